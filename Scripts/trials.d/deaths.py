@@ -1,5 +1,5 @@
 """Nodes die, are cut off, are paused: how long others notice, and what must not happen meanwhile."""
-import collections, os, random, subprocess, sys, threading, time
+import collections, contextlib, os, random, subprocess, sys, threading, time
 from ground import HERE, Late, Probe, Refused, addresses, now, processes, wait_for
 
 LATE_READS = 8      # that wait for a paused leader when it goes on
@@ -68,23 +68,17 @@ def probes(ground, nodes, every=0.02):
     return found
 
 
-def first_write(ground, victim, since, name, bound=120):
-    """Seconds from `since` until a service is created through a manager other than the victim."""
+def first_write(ground, victim, since, client, bound=120):
+    """Seconds from `since` until the client's `service create` succeeds through a manager other than the victim."""
     manager = random.choice([m for m in ground.managers if m != victim])
     while now() - since < bound:
-        api = ground.api(manager, 5)
-        try:
-            ground.create(name, api, replicas=0, network=None)
-            return now() - since
-        except Refused as refusal:
-            # It was agreed on, and only the answer to the first attempt was lost.
-            if refusal.status == 409:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            status, _, error = ground.ctl(manager, "service", "create", "--detach", "--no-resolve-image", "--replicas", 0,
+                                          "--name", f"written{since:.0f}-{client}", "busybox:latest",
+                                          timeout=5, client=client)
+            # With a conflict it was agreed on, and only the answer to an earlier attempt was lost.
+            if status == 0 or "name conflicts" in error:
                 return now() - since
-            time.sleep(0.01)
-        except OSError:
-            time.sleep(0.01)
-        finally:
-            api.close()
     return None
 
 
@@ -127,8 +121,8 @@ def death(report, ground, options, of_leader, silence=0):
         since = now()
         threads.append(threading.Thread(target=ground.kill, args=(victim,)))
     threads += [
-        threading.Thread(target=lambda: results.update(
-            write=first_write(ground, victim, since, f"written{since:.0f}"))),
+        threading.Thread(target=lambda: results.update(swarmctl=first_write(ground, victim, since, "ctl"))),
+        threading.Thread(target=lambda: results.update(docker=first_write(ground, victim, since, "docker"))),
         threading.Thread(target=lambda: results.update(
             replaced=replaced(ground, {t["ID"] for t in lost}, wanted, since, bound)))]
     for thread in threads:
@@ -137,8 +131,9 @@ def death(report, ground, options, of_leader, silence=0):
         thread.join()
     # Long enough to see answers that come back.
     time.sleep(max(3, silence - (now() - since)))
-    what = "cut" if silence else "death"
-    report.value(f"{what} to a write through another manager", results.get("write"), 2)
+    what = "cut" if silence else "leader's death" if of_leader else "worker's death"
+    for client in ["swarmctl", "docker"] if ground.engine == "ours" else ["docker"]:
+        report.value(f"{what} to {client} service create", results.get(client), 2)
     report.value(f"{what} to running replacements", results.get("replaced"), 5)
     until = float("inf")
     if silence:

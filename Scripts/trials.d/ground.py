@@ -123,9 +123,9 @@ class Ground:
             raise Refused(done.returncode, f"{' '.join(map(str, words))}: {done.stderr.strip()}")
         return done.stdout.strip()
 
-    def ctl(self, node, *words, timeout=60):
-        """(status, stdout, stderr) of the client against a node."""
-        done = subprocess.run([self.script, "ctl", str(node), *map(str, words)], env=self.environment, timeout=timeout,
+    def ctl(self, node, *words, timeout=60, client="ctl"):
+        """(status, stdout, stderr) of a client against a node: the engine's own, or "docker"."""
+        done = subprocess.run([self.script, client, str(node), *map(str, words)], env=self.environment, timeout=timeout,
                               stdin=subprocess.DEVNULL, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         return done.returncode, done.stdout.strip(), done.stderr.strip()
 

@@ -44,6 +44,14 @@ class Report:
         self.notes.append(text)
         print(f"   {text}", flush=True)
 
+    def add(self, other, source):
+        """Takes in what another cluster has found."""
+        for measure, (values, unit) in other.values.items():
+            self.values.setdefault(measure, ([], unit))[0].extend(values)
+        self.bars |= other.bars
+        self.faults += [f"{source}: {text}" for text in other.faults]
+        self.notes += [f"{source}: {text}" for text in other.notes]
+
     def round(self, number, count):
         print(f"== {self.name}: round {number} of {count}", flush=True)
 

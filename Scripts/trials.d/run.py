@@ -1,5 +1,5 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
-import argparse, os, subprocess, sys, traceback
+import argparse, concurrent.futures, os, subprocess, sys, traceback
 import deaths, endurance, followers, security, speed
 from ground import Ground, Late, Refused
 from report import Report
@@ -22,26 +22,12 @@ TRIALS = {
     "etcd": (speed.etcd, 3, 3, 5, "committed small writes, 1 and 64 clients, beside etcd 3.4 with three members"),
 }
 
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(prog="Scripts/trials", description="Trials of a cluster, by black box.",
-                                     formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     epilog="NAME, its rounds without --count, and what it shows:\n" + "\n".join(
-                                         f"  {n:<17}{t[3]:>3}  {t[4]}" for n, t in TRIALS.items()))
-    parser.add_argument("name", choices=list(TRIALS), metavar="NAME")
-    parser.add_argument("--count", type=int, help="rounds; fewer than the trial's own for a quick look")
-    parser.add_argument("--check", action="store_true", help="fail when a bar is missed")
-    parser.add_argument("--seconds", type=float, help="how long the trial's disturbance lasts")
-    parser.add_argument("--rate", type=float, default=0, help="requests a second through all nodes' ports meanwhile")
-    parser.add_argument("--moved", action="store_true", help="managers-down, one round: come back at other addresses")
-    parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
-    parser.add_argument("--keep", action="store_true", help="leave the cluster as it is in the end")
-    parser.add_argument("--nodes", type=int, help="another number of nodes")
-    options = parser.parse_args()
-    function, nodes, managers, count, _ = TRIALS[options.name]
-    options.count = options.count or count
+
+def play(options):
+    """The report of all rounds on one fresh cluster."""
+    function, nodes, managers, _, _ = TRIALS[options.name]
     nodes = options.nodes or nodes
     report = Report(options.name)
-    broken = False
     try:
         with Ground(options.engine, nodes, min(managers, nodes)) as ground:
             try:
@@ -52,8 +38,49 @@ if __name__ == "__main__":
     except (Late, Refused, OSError, subprocess.TimeoutExpired) as error:
         traceback.print_exc()
         report.fault(f"the trial did not end: {error}")
-        broken = True
     except KeyboardInterrupt:
-        broken = True
+        report.fault("the trial was interrupted")
+    return report
+
+
+def play_lane(options, lane):
+    """In a process of its own: the report of one lane's share of the rounds."""
+    for variable in "CLUSTER_NAME", "CLUSTER_DIR":
+        os.environ[variable] += f"-lane{lane}"
+    options.count = len(range(lane - 1, options.count, options.lanes))
+    return play(options)
+
+
+def play_side_by_side(options):
+    """One report of all lanes."""
+    report = Report(f"{options.name}, {options.lanes} clusters side by side")
+    with concurrent.futures.ProcessPoolExecutor(options.lanes, max_tasks_per_child=1) as pool:
+        lanes = {lane: pool.submit(play_lane, options, lane) for lane in range(1, options.lanes + 1)}
+        for lane, outcome in lanes.items():
+            report.add(outcome.result(), f"lane {lane}")
+    return report
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(prog="Scripts/trials", description="Trials of a cluster, by black box.",
+                                     formatter_class=argparse.RawDescriptionHelpFormatter,
+                                     epilog="NAME, its rounds without --count, and what it shows:\n" + "\n".join(
+                                         f"  {n:<17}{t[3]:>3}  {t[4]}" for n, t in TRIALS.items()))
+    parser.add_argument("name", choices=list(TRIALS), metavar="NAME")
+    parser.add_argument("--count", type=int, help="rounds; fewer than the trial's own for a quick look")
+    parser.add_argument("--lanes", type=int, default=1,
+                        help="clusters that share the rounds, and the cores: for promises rather than for times")
+    parser.add_argument("--check", action="store_true", help="fail when a bar is missed")
+    parser.add_argument("--seconds", type=float, help="how long the trial's disturbance lasts")
+    parser.add_argument("--rate", type=float, default=0, help="requests a second through all nodes' ports meanwhile")
+    parser.add_argument("--moved", action="store_true", help="managers-down, one round: come back at other addresses")
+    parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
+    parser.add_argument("--keep", action="store_true", help="leave the cluster as it is in the end")
+    parser.add_argument("--nodes", type=int, help="another number of nodes")
+    options = parser.parse_args()
+    options.count = options.count or TRIALS[options.name][3]
+    if not 1 <= options.lanes <= options.count:
+        parser.error(f"--lanes wants a number from 1 to that of the rounds, {options.count}")
+    report = play(options) if options.lanes == 1 else play_side_by_side(options)
     report.show(options.engine, os.environ.get("SWARM_BIN", ""))
-    sys.exit(1 if broken or report.faults or (options.check and report.failed) else 0)
+    sys.exit(1 if report.faults or (options.check and report.failed) else 0)
