@@ -129,8 +129,8 @@ def death(report, ground, options, of_leader, silence=0):
         thread.start()
     for thread in threads:
         thread.join()
-    # Long enough to see answers that come back.
-    time.sleep(max(3, silence - (now() - since)))
+    # A cut lasts until its tasks are replaced at least; a death long enough to see answers that come back.
+    time.sleep(max(0, silence - (now() - since)) if silence else 3)
     what = "cut" if silence else "leader's death" if of_leader else "worker's death"
     for client in ["swarmctl", "docker"] if ground.engine == "ours" else ["docker"]:
         report.value(f"{what} to {client} service create", results.get(client), 2)
