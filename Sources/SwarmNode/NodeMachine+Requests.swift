@@ -38,7 +38,8 @@ extension NodeMachine {
     static let noLeader = SwarmError(
         .notLeader,
         "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are "
-            + "online. Make sure more than half of the managers are online.")
+            + "online. Make sure more than half of the managers are online. If they are lost for good, run "
+            + "\"swarm init --force-new-cluster\" on a manager that is left.")
     static let unknownOutcome = SwarmError(
         .unavailable,
         "the leader was lost before it answered: the change may or may not have been made; look before you try again"

@@ -10,7 +10,7 @@ refuses() {
   grep -Eq "$words" <<<"$said" || fail "$what: '$said' does not say '$words'"
   echo "   $what: $said"
 }
-no_leader='The swarm does not have a leader'
+no_leader='The swarm does not have a leader.*swarm init --force-new-cluster'
 # pids_on I...: the process ids of the containers on these nodes.
 pids_on() { local i; for i in "$@"; do cluster docker $i ps -q | xargs -r "$root/Scripts/cluster" docker $i inspect --format '{{.State.Pid}}'; done | sort; }
 cluster up 5 >/dev/null
