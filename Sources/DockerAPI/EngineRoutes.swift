@@ -291,6 +291,7 @@ enum Hidden {
         var task = task
         (task.specVersion, task.serviceName, task.serviceLabels, task.defaultLogDriver) = (nil, nil, nil, nil)
         (task.endpoint, task.startAfter, task.runningSince, task.registryAuth) = (nil, nil, nil, nil)
+        task.isAbandoned = nil
         task.spec = strip(task.spec)
         if let container = task.status.containerStatus {
             task.status.containerStatus?.pid = container.pid ?? 0

@@ -75,12 +75,12 @@ extension Workspace {
         for node in store.nodesDown {
             let limit = node.updatedAt + Reconciler.orphanAfter
             for task in store.tasks(onNode: node.id) where !task.isStopped {
-                guard limit <= now else {
-                    revisit(at: limit)
-                    break
-                }
+                let isOverdue = limit <= now
+                if !isOverdue { revisit(at: limit) }
+                // What was to stop before its node went down may never have heard so.
+                guard isOverdue || task.desiredState >= .shutdown && task.isAbandoned != true else { continue }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-                orphan(task, "node has been down for too long")
+                if isOverdue { orphan(task, "node has been down for too long") } else { want(.shutdown, of: task) }
             }
         }
     }

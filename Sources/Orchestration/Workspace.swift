@@ -73,6 +73,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
                 task.status.timestamp = now
                 task.status.message = "shutdown"
                 task.status.err = nil
+            } else if store.nodes[task.nodeID ?? ""]?.status.state == "down" {
+                task.isAbandoned = true
             }
         }
         draft.put(.task(task))

@@ -143,6 +143,9 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var registryAuth: String?
     /// The cluster's default when the task was made, for a spec that names none; ours, hidden from clients.
     package var defaultLogDriver: Driver?
+    /// True when it was to stop while its node was down: no other node sends it anything, and its successor does not
+    /// wait for its end; ours, hidden from clients.
+    package var isAbandoned: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -184,7 +187,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             networksAttachments = "NetworksAttachments", genericResources = "GenericResources",
             jobIteration = "JobIteration", specVersion = "SpecVersion", serviceName = "ServiceName",
             serviceLabels = "ServiceLabels", endpoint = "Endpoint", startAfter = "StartAfter",
-            runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver"
+            runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
+            isAbandoned = "Abandoned"
     }
 
     package var uniqueName: String? { nil }

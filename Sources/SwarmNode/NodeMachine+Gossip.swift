@@ -8,7 +8,6 @@ package import SwarmModel
 /// Who lives: gossip's verdicts count at once and on every node, without a quorum.
 extension NodeMachine {
     mutating func hear(_ event: MembershipEvent, at now: Instant, time: Timestamp) -> [NodeEffect] {
-        let wasCutOff = isCutOff
         guard let verdicts = gossip?.receive(event, at: now) else { return [] }
         var effects: [NodeEffect] = []
         // Before a node counts as alive again, so that nothing goes to where it was.
@@ -46,23 +45,10 @@ extension NodeMachine {
             }
             .map(\.id)
             ?? []
-        if wasCutOff, !isCutOff { reachedAt = now }
         if session.nextDeadline == nil, session.session == nil, !session.candidates.isEmpty {
             session.start(at: now)
         }
         return effects
-    }
-
-    /// Whether the machines of all managers are silent, as this node has asked them: its gossip may take ten seconds to
-    /// hold them for dead, since who hears nobody doubts itself first, while they replace its tasks within one. Who has
-    /// just started knows none, and was not cut off.
-    var isCutOff: Bool {
-        guard session.session == nil else { return false }
-        let managers = (gossip?.members ?? []).lazy.filter {
-            $0.contact.metadata.role == .manager && $0.status != .left && $0.id != nodeID && !isExpelled($0.id)
-        }
-        return !managers.isEmpty
-            && managers.allSatisfy { deadNodes.contains($0.id) || hosts[$0.id]?.isSilent == true }
     }
 
     /// Managers have let somebody in, or have said for the first time whom.

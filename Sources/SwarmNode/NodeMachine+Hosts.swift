@@ -58,10 +58,8 @@ extension NodeMachine {
     }
 
     mutating func hostAnswered(_ id: ObjectID, at now: Instant) {
-        let wasCutOff = isCutOff
         hosts[id]?.answeredAt = now
         hosts[id]?.silences = 0
-        if wasCutOff, !isCutOff { reachedAt = now }
     }
 
     mutating func hostSilent(_ id: ObjectID, at now: Instant, _ time: Timestamp) -> [NodeEffect] {

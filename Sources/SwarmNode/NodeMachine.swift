@@ -32,9 +32,6 @@ package struct NodeMachine: Sendable {
     /// A task that other nodes may send to is told to stop so long after this node has withdrawn it: the change of its
     /// endpoint reaches them in less.
     package static let withdrawalPause: Duration = .milliseconds(250)
-    /// What a node that was cut off is told to stop so soon after it has heard a manager again was replaced while it
-    /// was away: others know that for longer than the node itself, and are not waited for.
-    static let returnWindow: Duration = .seconds(2)
     /// So many leaders, one after the other, may refuse a request.
     package static let forwardsMax = 5
     /// Messages that wait for their batch to be on disk.
@@ -92,8 +89,6 @@ package struct NodeMachine: Sendable {
     // Gossip
     package internal(set) var deadNodes: Set<ObjectID> = []
     var leftNodes: Set<ObjectID> = []
-    /// When this node last heard a manager again after it had been cut off from all of them.
-    var reachedAt: Instant?
     /// Members whose daemon is silent, until it is known what became of their machine.
     var hosts: [ObjectID: HostWatch] = [:]
     /// By node that was removed, what it said as if it were not.
@@ -454,9 +449,7 @@ package struct NodeMachine: Sendable {
             case .send(let message, let node): effects += post(.toManager(message), to: node)
             case .assign(let assignment):
                 mustStoreAssignment = true
-                agent.isReturning = isReturning(at: now)
                 effects += absorb(agent.receive(.assigned(assignment), at: time), at: now, time)
-                agent.isReturning = false
                 noticeDismissal()
             case .epochChanged(let epoch): effects += abandonLog(for: epoch, at: now, time)
             case .removed:
@@ -476,12 +469,10 @@ package struct NodeMachine: Sendable {
         return effects
     }
 
-    private func isReturning(at now: Instant) -> Bool { reachedAt.map { now - $0 < Self.returnWindow } ?? false }
-
     mutating func absorb(_ effects: [AgentEffect], at now: Instant, _ time: Timestamp) -> [NodeEffect] {
         effects.flatMap { effect -> [NodeEffect] in
             if case .awaitWithdrawal(let task) = effect {
-                withdrawals.append((isReturning(at: now) ? now : now + Self.withdrawalPause, task))
+                withdrawals.append((now + Self.withdrawalPause, task))
                 return []
             }
             guard case .report(let changed) = effect else { return [.agent(effect)] }

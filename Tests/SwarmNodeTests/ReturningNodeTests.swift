@@ -42,7 +42,7 @@ import Testing
         var running: Int { node.containers.values.filter(\.isRunning).count }
 
         /// The manager answers the last question for a session, which must have come after `count` messages.
-        mutating func open(desired: TaskState, after count: Int = 0) {
+        mutating func open(desired: TaskState, isAbandoned: Bool? = nil, after count: Int = 0) {
             var attempts: [UInt64] = []
             for case (.toManager(.open(let attempt, _, _)), "m1") in node.sent.dropFirst(count) {
                 attempts.append(attempt)
@@ -51,8 +51,22 @@ import Testing
                 Issue.record("the manager was not asked")
                 return
             }
+            sessions += 1
+            let delta = AssignmentDelta(changed: [task(desired: desired, isAbandoned: isAbandoned)])
+            tell(delta, base: .held(attempt: attempt), version: 1)
+        }
+
+        /// By default the first change in the session that is open.
+        mutating func tell(_ delta: AssignmentDelta, base: AssignmentUpdate.Base = .version(1), version: UInt64 = 2) {
+            let update = AssignmentUpdate(
+                session: SessionID(leader: claim, number: sessions), base: base, version: version, delta: delta,
+                managers: ["m1"], admitted: admitted)
+            node.send(.peer(.toAgent(.update(update)), from: "m1"))
+        }
+
+        func task(desired: TaskState, isAbandoned: Bool?) -> AssignmentItem {
             var task = SwarmTask(id: "t1", slot: 1, nodeID: "n1", desiredState: desired)
-            task.status.state = .assigned
+            (task.status.state, task.isAbandoned) = (.assigned, isAbandoned)
             task.spec.containerSpec = ContainerSpec(image: "busybox", stopGracePeriod: stopGracePeriod)
             task.spec.containerSpec?.mounts = mounts
             task.networksAttachments = [
@@ -60,11 +74,7 @@ import Testing
                     network: AttachedNetwork(id: "app", spec: NetworkSpec(name: "app")),
                     addresses: [IPv4Subnet(IPv4Address(10 << 24 | 9), prefixLength: 24)])
             ]
-            sessions += 1
-            let update = AssignmentUpdate(
-                session: SessionID(leader: claim, number: sessions), base: .held(attempt: attempt), version: 1,
-                delta: AssignmentDelta(changed: [.task(task)]), managers: ["m1"], admitted: admitted)
-            node.send(.peer(.toAgent(.update(update)), from: "m1"))
+            return .task(task)
         }
 
         /// The first datagram that gets through says that the manager lives.
@@ -103,7 +113,7 @@ import Testing
         worker.node.isNetworkStuck = true
         worker.hearManager()
         worker.node.advance(.milliseconds(10))
-        worker.open(desired: .shutdown, after: sent)
+        worker.open(desired: .shutdown, isAbandoned: true, after: sent)
         worker.node.advance(.milliseconds(10))
         #expect(worker.running == 0, "the others know for long that it takes nothing more")
     }
@@ -123,40 +133,35 @@ import Testing
         let sent = worker.node.sent.count
         worker.hearManager()
         worker.node.advance(.milliseconds(10))
-        worker.open(desired: .shutdown, after: sent)
+        worker.open(desired: .shutdown, isAbandoned: true, after: sent)
         worker.node.advance(.milliseconds(10))
         #expect(worker.node.gracePeriods == [granted])
     }
 
-    @Test(arguments: [(false, .milliseconds(100)), (true, .seconds(10))] as [(Bool, Duration)])
-    func `silent machines of managers are a cut, however long gossip takes to say so, and silent daemons are none`(
-        isMachineThere: Bool, granted: Duration
-    ) {
-        // After eight seconds a node that hears nobody held its managers for alive, and gave replaced tasks ten more.
+    @Test func `a cut too short for the node to notice ends its replaced tasks as soon as a long one`() {
         var worker = Worker()
         worker.open(desired: .running)
-        if isMachineThere { worker.node.answeringHosts = ["m1"] }
-        worker.node.advance(.seconds(4))
-        #expect(worker.node.machine.isCutOff == !isMachineThere)
+        worker.node.advance(.seconds(2))
+        worker.tell(AssignmentDelta(changed: [worker.task(desired: .shutdown, isAbandoned: true)]))
+        worker.node.advance(.milliseconds(10))
+        #expect(worker.node.gracePeriods == [.milliseconds(100)])
+    }
+
+    @Test func `a task that managers have forgotten ends as one that they have replaced`() {
+        var worker = Worker()
+        worker.open(desired: .running)
+        worker.tell(AssignmentDelta(removed: [.task("t1")]))
+        worker.node.advance(.milliseconds(10))
+        #expect(worker.node.gracePeriods == [.milliseconds(100)])
+    }
+
+    @Test func `when it was the managers that were away, a task has its time and the others hear of its end first`() {
+        var worker = Worker()
+        worker.open(desired: .running)
+        worker.node.advance(.seconds(60))
         let sent = worker.node.sent.count
         worker.hearManager()
         worker.node.advance(.milliseconds(10))
-        worker.open(desired: .shutdown, after: sent)
-        worker.node.advance(NodeMachine.withdrawalPause)
-        worker.node.advance(.milliseconds(10))
-        #expect(worker.node.gracePeriods == [granted])
-    }
-
-    @Test func `a node that was not cut off gives the others time to hear of a task's end`() {
-        var worker = Worker()
-        worker.open(desired: .running)
-        #expect(worker.running == 1)
-        let sent = worker.node.sent.count
-        // Its session is lost, though gossip hears the manager all the while.
-        for _ in 0..<10 {
-            worker.node.advance(.milliseconds(500))
-            worker.hearManager()
-        }
         worker.open(desired: .shutdown, after: sent)
         worker.node.advance(.milliseconds(10))
         #expect(worker.running == 1)

@@ -100,6 +100,18 @@ import Testing
         #expect(pair.state == "down")
     }
 
+    @Test func `a node that is down has its tasks abandoned, also those that were to stop before`() throws {
+        var pair = try Pair()
+        try pair.serve(replicas: 4)
+        try pair.serve(replicas: 2)
+        #expect(pair.tasks.count == 1)
+        #expect(pair.leader.store.tasks(onNode: "n2").map(\.isAbandoned) == [nil, nil])
+        pair.pass(seconds: 20)
+        #expect(pair.state == "down")
+        #expect(pair.leader.store.tasks(onNode: "n2").map(\.isAbandoned) == [true, true])
+        #expect(pair.leader.store.tasks(onNode: "n1").allSatisfy { $0.isAbandoned == nil })
+    }
+
     @Test func `a new leader doubts whoever does not come back within seconds, and takes nothing from it`() throws {
         var pair = try Pair()
         try pair.serve(replicas: 4)

@@ -5,7 +5,7 @@ package import SwarmModel
 
 /// From a task to what the runtime must create.
 extension AgentMachine {
-    /// A task that was replaced while its node was cut off has so long between its stop signal and its end: until then
+    /// A task that was replaced while its node was down has so long between its stop signal and its end: until then
     /// there are two of it.
     static let replacedGracePeriod: Duration = .milliseconds(100)
 
@@ -13,8 +13,9 @@ extension AgentMachine {
     /// may need the time to bring them in order; a global service has no successor elsewhere.
     func gracePeriod(of task: SwarmTask) -> Duration {
         let spec = task.spec.containerSpec ?? ContainerSpec()
-        let isReplaced = isReturning && task.slot != nil && spec.stopGracePeriod == nil && spec.mounts?.isEmpty != false
-        return isReplaced ? Self.replacedGracePeriod : spec.effectiveStopGracePeriod
+        let isReplaced = task.isAbandoned == true && task.slot != nil
+        let needsTime = spec.stopGracePeriod != nil || spec.mounts?.isEmpty == false
+        return isReplaced && !needsTime ? Self.replacedGracePeriod : spec.effectiveStopGracePeriod
     }
 
     /// - Throws: why the task's templates cannot be expanded.

@@ -95,8 +95,6 @@ package struct AgentMachine: Sendable {
     var peers: [ObjectID: IPv4Address] = [:] {
         didSet { if peers != oldValue { isNetworkStale = true } }
     }
-    /// What it is told to stop was replaced while this node was cut off: it goes soon, and before its own names do.
-    var isReturning = false
     var generator: SeededGenerator
     let facts: AgentFacts
     private var reported: [ObjectID: TaskStatus] = [:]
@@ -188,6 +186,8 @@ package struct AgentMachine: Sendable {
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
         }
         for id in machines.keys.sorted() where listed[id] == nil {
+            // Managers forget a task that still runs only when they have given up waiting for its node.
+            tasks[id]?.isAbandoned = true
             effects += step(id, at: time) { $0.remove(at: time) }
         }
         // Containers of tasks that are no longer ours: left over from before a restart.
@@ -258,7 +258,8 @@ package struct AgentMachine: Sendable {
         if before != (machine.needsNetwork, machine.isServing) { isNetworkStale = true }
         var effects: [AgentEffect] = []
         for operation in operations {
-            if operation == .withdraw, isReturning {
+            // The others have withdrawn it before this node heard of it, whose own names and balancers may follow.
+            if operation == .withdraw, tasks[id]?.isAbandoned == true {
                 effects += step(id, at: time) { $0.receive(.withdrawn, at: time) }
                 continue
             }
