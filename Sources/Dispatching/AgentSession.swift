@@ -272,7 +272,8 @@ package struct AgentSession: Sendable {
                     if base > version { version = update.version }
                     return []
                 }
-                return [.send(.resynchronize(update.session), to: relay ?? claim.nodeID)]
+                // The way by which this came works; a detour may have been chosen while none did.
+                return [.send(.resynchronize(update.session), to: source)]
             }
         }
         heardAt = now

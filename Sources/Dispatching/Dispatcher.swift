@@ -188,6 +188,13 @@ package struct Dispatcher: Sendable {
     /// Says once more who leads, to nodes that are back.
     package func announce(to node: ObjectID) -> Outgoing { Outgoing(node: node, message: .leader(claim)) }
 
+    /// An update that changes nothing, to a node that was given up while its session lasted: by the gap before it the
+    /// node sees at once, and not after its next beats, whether it has missed any.
+    package mutating func catchUp(_ node: ObjectID, at now: Instant) -> [Outgoing] {
+        guard var session = sessions[node] else { return [] }
+        return [next(&session, AssignmentDelta(), node, at: now)]
+    }
+
     private mutating func sendAll(
         _ node: ObjectID, _ store: ObjectStore, managers: [ObjectID], at now: Instant
     ) -> [Outgoing] {

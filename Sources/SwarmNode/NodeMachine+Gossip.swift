@@ -112,7 +112,10 @@ extension NodeMachine {
         hosts[id] = nil
         mustCheck(id)
         var effects: [NodeEffect] = []
-        if deadNodes.remove(id) != nil { effects += tellAgent(at: now, time) }
+        if deadNodes.remove(id) != nil {
+            effects += tellAgent(at: now, time)
+            effects += post(manager?.dispatcher.catchUp(id, at: now) ?? [])
+        }
         if let announcement = manager?.dispatcher.announce(to: id) { effects += post([announcement]) }
         return effects
     }

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import Glibc
 import NIOCore
 import NIOSSL
 import NIOTLS
@@ -32,6 +33,8 @@ final class PeerConnection: ChannelInboundHandler {
     /// A refused peer has so long to read why.
     static let refusalPatience = TimeAmount.milliseconds(500)
     static let heartbeatInterval = TimeAmount.seconds(1)
+    /// After so long without a word from the peer a heartbeat is missing.
+    static let stalledAfter = TimeAmount.milliseconds(1500)
     /// Calls of one peer that are being answered.
     static let callsMax = 64
 
@@ -315,6 +318,16 @@ final class PeerConnection: ChannelInboundHandler {
         // The channel may take its time: the peer's end of TLS is waited for.
         context?.close(promise: nil)
         core.over(self)
+    }
+
+    /// Ends a connection whose packets were lost: the kernel doubles its wait with each (RFC 6298, 5.5), and may give
+    /// up without another try. The kernel of a daemon that is merely slow or paused acknowledges them.
+    func endIfStalled() {
+        guard lastReceived + Self.stalledAfter <= .now(), let socket = context?.channel as? any SocketOptionProvider
+        else { return }
+        socket.getTCPInfo().assumeIsolated().whenSuccess { [self] info in
+            if info.tcpi_retransmits > 0 { end(SwarmError(.unavailable, "it stalled while the network was away")) }
+        }
     }
 
     /// An answer was the last thing that a stranger gets.

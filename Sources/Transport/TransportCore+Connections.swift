@@ -114,6 +114,7 @@ extension TransportCore {
     /// Gossip has found the node again: what was begun while it was away is not waited for.
     func returned(_ route: PeerRoute) {
         guard !isShutDown else { return }
+        for peer in peers.values { peer.current?.endIfStalled() }
         if let peer = peers[route.nodeID], peer.current == nil {
             if !route.addresses.isEmpty { peer.addresses = route.addresses }
             startOver(peer)

@@ -164,6 +164,21 @@ import Testing
         #expect(error.message.contains("node n2 does not answer and can't be promoted: "))
     }
 
+    @Test func `a node that was held for dead is shown at once how far its stream has got`() throws {
+        var node = try Self.leader()
+        node.send(.peer(.toManager(.open(attempt: 1, held: [:])), from: "n2"))
+        node.answeringHosts = []
+        node.advance(.seconds(5))
+        #expect(node.machine.deadNodes == ["n2"])
+        let sent = node.sent.count
+        let back = Claim(subject: "n2", incarnation: 9, content: .alive(Self.contact(2)))
+        let datagram = GossipDatagram(from: "n2", body: .gossip, claims: [back])
+        node.send(.gossip(.received(datagram, from: Self.contact(2).address)))
+        var deltas: [AssignmentDelta] = []
+        for case (.toAgent(.update(let update)), "n2") in node.sent.dropFirst(sent) { deltas.append(update.delta) }
+        #expect(deltas == [AssignmentDelta()])
+    }
+
     @Test func `a daemon that comes back is watched no more`() {
         var pair = Pair()
         pair.pass(.seconds(5))

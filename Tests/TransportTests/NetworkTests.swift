@@ -57,6 +57,30 @@ import Transport
         await a.transport.shutdown()
     }
 
+    @Test func `a connection that stalled in a cut is replaced when gossip finds the node again`() async throws {
+        let cluster = try TestCluster()
+        func patient(_ configuration: inout PeerTransport.Configuration) {
+            (configuration.unacknowledgedMax, configuration.silenceMax) = (.seconds(600), .seconds(600))
+        }
+        let a = try await TestNode(cluster.identity(manager("a")), patient).start()
+        let b = try await TestNode(cluster.identity(manager("b")), patient).start()
+        for number: UInt64 in 1...2 {
+            a.transport.returned(b.route)
+            a.transport.send(.refused(number: number), to: b.route)
+            #expect(await b.waitForNumber(number))
+        }
+        #expect(a.transport.statistics.connectionsOpened == 1, "one that is well stays")
+        #expect(losePackets(from: b.port) == 1)
+        let isReplaced = await eventually {
+            a.transport.returned(b.route)
+            return a.transport.statistics.connectionsOpened == 2
+        }
+        #expect(isReplaced)
+        b.transport.send(.refused(number: 3), to: a.route)
+        #expect(await a.waitForNumber(3))
+        for node in [a, b] { await node.transport.shutdown() }
+    }
+
     @Test func `what was dialed in vain is dialed anew as soon as anybody is back`() async throws {
         let a = try await TestNode(TestCluster().identity(manager("a"))).start()
         var isAtOnce = false
