@@ -1,6 +1,6 @@
 """Nodes die, are cut off, are paused: how long others notice, and what must not happen meanwhile."""
-import collections, contextlib, os, random, subprocess, sys, threading, time
-from ground import HERE, Late, Probe, Refused, addresses, now, processes, wait_for
+import collections, contextlib, os, random, select, subprocess, sys, threading, time
+from ground import HERE, Probe, Refused, addresses, now, processes, wait_for
 
 LATE_READS = 8      # that wait for a paused leader when it goes on
 
@@ -137,7 +137,7 @@ def death(report, ground, options, of_leader, silence=0):
     report.value(f"{what} to running replacements", results.get("replaced"), 5)
     until = float("inf")
     if silence:
-        heal(report, ground, victim, {t["ID"] for t in lost}, watchers)
+        heal(report, ground, victim, {t["ID"] for t in lost})
         until = now()
     for watcher in watchers:
         watcher.stop()
@@ -172,19 +172,18 @@ def death(report, ground, options, of_leader, silence=0):
     ground.run_all(60, probe=ground.size)
 
 
-def heal(report, ground, victim, lost, watchers):
+def heal(report, ground, victim, lost):
     """The cut node comes back: its old tasks stop, and no slot answers twice."""
+    # The kernel is asked for their end: a busy daemon lists them for up to a third of a second longer.
+    old = [os.pidfd_open(pid) for _, task, _, pid in processes(ground, [victim]).values() if task in lost]
+    if not old or len(old) != len(lost):
+        report.fault(f"{len(old)} of node {victim}'s {len(lost)} tasks ran until it healed")
     healed = now()
     ground.word("heal", victim)
-    def old():
-        return [c for c in processes(ground, [victim]).values() if c[1] in lost]
-    before = len(old())
-    try:
-        wait_for(60, "the old tasks to stop", lambda: not old(), 0.02)
-        report.value("healing to the old tasks' stop", now() - healed, 1)
-    except Late:
-        report.value("healing to the old tasks' stop", None, 1)
-    report.note(f"{before} old tasks ran on node {victim} when it healed")
+    ended = all(select.select([process], [], [], 60)[0] for process in old)
+    report.value("healing to the old tasks' stop", now() - healed if ended else None, 1)
+    for process in old:
+        os.close(process)
     ground.dead.discard(victim)
     report.value("healing to ready", (ground.settled(60) and now() - healed) or None)
     time.sleep(5)
