@@ -88,7 +88,7 @@ import Testing
         (.acceptsForeignStatuses, 9, 12, "does not run it"), (.obeysStaleSessions, 158, 12, "was deposed"),
         (.acknowledgesStatusesEarly, 11, 12, "come to rest"), (.reusesAddresses, 3, 12, "belongs to"),
         (.ignoresConstraints, 7, 12, "against its constraint"), (.liesAboutSyncing, 130, 12, "both led"),
-        (.sendsBeforePersisting, 13, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.sendsBeforePersisting, 114, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 7, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
         (.readsWithoutAsking, 1, 12, "a read saw"),
