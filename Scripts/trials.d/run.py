@@ -17,7 +17,7 @@ TRIALS = {
     "sealing": (security.sealing, 5, 3, 1, "markers are searched in LAN traffic and in data directories"),
     "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must be refused with words"),
     "spread-of-change": (speed.spread_of_change, 5, 3, 20, "a scale until every node's names and balancers have it"),
-    "start-100": (speed.start_100, 3, 3, 3, "100 tasks over three nodes"),
+    "start-100": (speed.start_100, 3, 3, 5, "100 tasks over three nodes"),
     "log-followers": (followers.log_followers, 3, 3, 3, "1,000 followers of logs, and creations meanwhile"),
     "etcd": (speed.etcd, 3, 3, 5, "committed small writes, 1 and 64 clients, beside etcd 3.4 with three members"),
 }

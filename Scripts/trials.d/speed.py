@@ -77,30 +77,26 @@ def scale(ground, name, replicas):
 
 def start_100(report, ground, options):
     """100 tasks, created to all running; and the same on as many Docker Engines, which wait in turn."""
-    figures = {}
-    def measure(ground, label):
-        ground.network()
-        ground.create("warm", replicas=3, mode="dnsrr", command=["sleep", "1000000"])
-        ground.run_all(60, warm=3)
+    with contextlib.ExitStack() as stack:
+        sides = [ground] if ground.engine == "docker" else [ground, stack.enter_context(rival(ground))]
+        figures = {side.engine: [] for side in sides}
+        for side in sides:
+            side.network()
+            side.create("warm", replicas=3, mode="dnsrr", command=["sleep", "1000000"])
+            side.run_all(60, warm=3)
         for number in range(1, options.count + 1):
-            since = time.time()
-            ground.create(f"hundred{number}", replicas=100, mode="dnsrr", command=["sleep", "1000000"], delay=0)
-            tasks = wait_for(300, "100 tasks", lambda: all_running(ground, f"hundred{number}", 100), 0.2)
-            took = max(stamp(t["Status"]["Timestamp"]) for t in tasks) - since
-            figures.setdefault(label, []).append(took)
-            report.value(f"100 tasks on {ground.size} nodes, {label}", took)
-            ground.remove(f"hundred{number}", seconds=180)
-    measure(ground, "docker" if ground.engine == "docker" else "ours")
-    if ground.engine == "docker":
-        return
-    # The cluster's nodes are at rest while the rival works: both are on the same machine.
-    for node in ground.nodes:
-        ground.word("kill", node)
-        ground.dead.add(node)
-    with rival(ground) as other:
-        measure(other, "docker")
-    middle = {k: sorted(v)[len(v) // 2] for k, v in figures.items()}
-    report.value("ratio of the medians", middle["docker"] / middle["ours"], 3, "times", at_least=True)
+            # By turns, since a borrowed machine is faster now and slower then.
+            for side in sides:
+                since = time.time()
+                side.create(f"hundred{number}", replicas=100, mode="dnsrr", command=["sleep", "1000000"], delay=0)
+                tasks = wait_for(300, "100 tasks", lambda: all_running(side, f"hundred{number}", 100), 0.2)
+                took = max(stamp(t["Status"]["Timestamp"]) for t in tasks) - since
+                figures[side.engine].append(took)
+                report.value(f"100 tasks on {side.size} nodes, {side.engine}", took)
+                side.remove(f"hundred{number}", seconds=180)
+    if ground.engine == "ours":
+        ratio = statistics.median(figures["docker"]) / statistics.median(figures["ours"])
+        report.value("ratio of the medians", ratio, 3, "times", at_least=True)
 
 
 def rival(ground):
