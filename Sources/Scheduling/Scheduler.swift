@@ -8,6 +8,7 @@ package struct Scheduler {
     let now: Timestamp
     private var nodes: NodeLoads
 
+    /// A plan's last step: what it decides is in the draft's actions, not in its store.
     package static func schedule(_ draft: inout StoreDraft, at now: Timestamp) {
         var pending: [ObjectID: [(slot: Int, id: ObjectID)]] = [:]
         draft.store.forEachPendingTask { task in
@@ -37,7 +38,7 @@ package struct Scheduler {
         var searches = ServiceSearches(of: service, in: draft.store, among: nodes, at: now)
         for id in tasks {
             guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
-            if place(&task, using: &searches) { draft.replace(task) }
+            if place(&task, using: &searches) { draft.conclude(task) }
         }
     }
 

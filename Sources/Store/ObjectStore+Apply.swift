@@ -75,14 +75,6 @@ extension ObjectStore {
         }
     }
 
-    /// A task that is there already, without a copy of what it was.
-    mutating func replace(_ task: SwarmTask) {
-        var before: TaskLinks?
-        tasks.visit(task.id) { before = TaskLinks($0) }
-        relink(task: before, TaskLinks(task))
-        tasks.put(task)
-    }
-
     /// Takes an object out, keeping every index true.
     mutating func take(_ object: StoreObject) {
         relink(object, nil)

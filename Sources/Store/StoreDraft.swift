@@ -8,14 +8,14 @@ package import SwarmModel
 /// object that ended up as it was.
 package struct StoreDraft: Sendable {
     package let base: ObjectStore
-    /// The snapshot with all changes so far.
+    /// The snapshot with all changes so far, but for those of ``conclude(_:)``.
     package internal(set) var store: ObjectStore
     /// Counts changes, also those of what was changed before.
     package private(set) var changes = 0
     /// At most this many objects change; steps leave the rest for the next pass.
     package let maximumActions: Int
-    private var touched: [Key] = []
-    private var changed: [Key: Change] = [:]
+    private var touched: [Change] = []
+    private var positions: [Key: Int] = [:]
 
     private struct Key: Hashable {
         var kind: ObjectKind
@@ -25,10 +25,13 @@ package struct StoreDraft: Sendable {
         func hash(into hasher: inout Hasher) { hasher.combine(id) }
     }
     private struct Change {
+        var key: Key
         /// Whether the snapshot has the object.
         var isInBase: Bool
         /// What was changed once is another; what was changed again may be as it was.
         var isRepeated = false
+        /// What the object becomes, where ``store`` does not say so.
+        var conclusion: StoreObject?
     }
 
     package init(_ base: ObjectStore, maximumActions: Int) {
@@ -39,7 +42,7 @@ package struct StoreDraft: Sendable {
 
     /// Whether one more change of this object fits.
     package func accepts(_ kind: ObjectKind, _ id: ObjectID) -> Bool {
-        !isFull || changed[Key(kind: kind, id: id)] != nil
+        !isFull || positions[Key(kind: kind, id: id)] != nil
     }
 
     package mutating func put(_ object: StoreObject) {
@@ -49,11 +52,10 @@ package struct StoreDraft: Sendable {
         store.put(object, replacing: before)
     }
 
-    /// As ``put(_:)`` of a task that is in ``store`` and certainly differs from what is there.
-    package mutating func replace(_ task: SwarmTask) {
-        note(.task, task.id, isNew: false)
-        store.replace(task)
-    }
+    /// The plan's last word on a task that is in ``store`` and certainly differs from what is there.
+    ///
+    /// Only ``actions`` shows it: tables and indexes that no later step reads would take half of the scheduler's time.
+    package mutating func conclude(_ task: SwarmTask) { note(.task, task.id, isNew: false, conclusion: .task(task)) }
 
     package mutating func remove(_ kind: ObjectKind, _ id: ObjectID) {
         guard let before = store.object(kind, id) else { return }
@@ -63,9 +65,9 @@ package struct StoreDraft: Sendable {
 
     /// What it takes to turn the snapshot into the draft.
     package var actions: [StoreAction] {
-        touched.compactMap { key in
-            guard let change = changed[key] else { return nil }
-            guard let after = store.object(key.kind, key.id) else {
+        touched.compactMap { change in
+            let key = change.key
+            guard let after = change.conclusion ?? store.object(key.kind, key.id) else {
                 return change.isInBase ? .remove(key.kind, key.id) : nil
             }
             guard change.isInBase else { return .create(after) }
@@ -73,13 +75,15 @@ package struct StoreDraft: Sendable {
         }
     }
 
-    private mutating func note(_ kind: ObjectKind, _ id: ObjectID, isNew: Bool) {
+    private mutating func note(_ kind: ObjectKind, _ id: ObjectID, isNew: Bool, conclusion: StoreObject? = nil) {
         changes += 1
         let key = Key(kind: kind, id: id)
-        if let before = changed.updateValue(Change(isInBase: !isNew), forKey: key) {
-            changed[key] = Change(isInBase: before.isInBase, isRepeated: true)
+        if let position = positions[key] {
+            touched[position].isRepeated = true
+            touched[position].conclusion = conclusion
         } else {
-            touched.append(key)
+            positions[key] = touched.count
+            touched.append(Change(key: key, isInBase: !isNew, conclusion: conclusion))
         }
     }
 }
