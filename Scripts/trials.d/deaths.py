@@ -221,7 +221,7 @@ def worker_cut(report, ground, options):
 def load(report, ground, options):
     """Requests through every node's published port while a leader and a worker die, a worker is cut off and healed,
     and a leader is paused."""
-    options.rate = options.rate or 300
+    options.rate = options.rate or 300 * ground.size
     prepare(ground)
     for number in range(1, options.count + 1):
         report.round(number, options.count)

@@ -156,8 +156,10 @@ class Ground:
         if self.kept:
             print(f"the cluster stays: CLUSTER_NAME={self.name} CLUSTER_DIR={self.folder}", file=sys.stderr)
             return
-        with contextlib.suppress(Exception):
+        try:
             self.word("down")
+        except (Refused, subprocess.TimeoutExpired) as error:
+            print(f"the cluster is not all gone ({error}); 'Scripts/trials down' removes the rest", file=sys.stderr)
 
     def keep_logs(self):
         """The daemons' logs outlive their cluster, until the next trial of the same name."""

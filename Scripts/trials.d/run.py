@@ -11,7 +11,7 @@ TRIALS = {
     "worker-cut": (deaths.worker_cut, 5, 3, 20, "a worker falls silent for 60 s (--seconds) and heals"),
     "leader-pause": (deaths.leader_pause, 5, 3, 20, "the leader's daemon is paused for 20 s (--seconds)"),
     "managers-down": (deaths.managers_down, 5, 3, 20, "all managers go for 90 s (--seconds), in even rounds they move"),
-    "load": (deaths.load, 5, 3, 1, "300 requests/s (--rate) through all nodes' ports during the first four"),
+    "load": (deaths.load, 5, 3, 1, "300 requests/s through each node's port during the first four"),
     "rolling-kill": (endurance.rolling_kill, 5, 3, 1, "kill -9 of daemons in turn for 600 s (--seconds) under writes"),
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
     "sealing": (security.sealing, 5, 3, 1, "markers are searched in LAN traffic and in data directories"),
@@ -72,7 +72,7 @@ if __name__ == "__main__":
                         help="clusters that share the rounds, and the cores: for promises rather than for times")
     parser.add_argument("--check", action="store_true", help="fail when a bar is missed")
     parser.add_argument("--seconds", type=float, help="how long the trial's disturbance lasts")
-    parser.add_argument("--rate", type=float, default=0, help="requests a second through all nodes' ports meanwhile")
+    parser.add_argument("--rate", type=float, default=0, help="requests a second meanwhile, summed over all nodes' ports")
     parser.add_argument("--moved", action="store_true", help="managers-down, one round: come back at other addresses")
     parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
     parser.add_argument("--keep", action="store_true", help="leave the cluster as it is in the end")
