@@ -256,6 +256,8 @@ extension TransportCore {
         }
         replace(other, by: connection, peer)
         other.drain()
+        // The new one carries nothing until that goodbye is answered, which a stalled connection will not do in time.
+        other.endIfStalled()
     }
 
     private func replace(_ other: PeerConnection, by connection: PeerConnection, _ peer: Peer) {

@@ -81,6 +81,31 @@ import Transport
         for node in [a, b] { await node.transport.shutdown() }
     }
 
+    @Test func `who is dialed anew waits for no goodbye over a connection that has stalled`() async throws {
+        let cluster = try TestCluster()
+        func patient(_ configuration: inout PeerTransport.Configuration) {
+            (configuration.unacknowledgedMax, configuration.silenceMax) = (.seconds(600), .seconds(600))
+            configuration.drainTimeout = .seconds(60)
+        }
+        let a = try await TestNode(cluster.identity(manager("a")), patient).start()
+        let b = try await TestNode(cluster.identity(manager("b")), patient).start()
+        a.transport.send(.refused(number: 1), to: b.route)
+        #expect(await b.waitForNumber(1))
+        // b falls deaf first, so it has heard nothing for at least as long as a.
+        #expect(losePackets(to: b.port) == 1)
+        b.transport.send(.refused(number: 2), to: a.route)
+        #expect(await a.waitForNumber(2))
+        #expect(losePackets(from: b.port) == 1)
+        let isReplaced = await eventually {
+            a.transport.returned(b.route)
+            return a.transport.statistics.connectionsOpened == 2
+        }
+        #expect(isReplaced)
+        b.transport.send(.refused(number: 3), to: a.route)
+        #expect(await a.waitForNumber(3))
+        for node in [a, b] { await node.transport.shutdown() }
+    }
+
     @Test func `what was dialed in vain is dialed anew as soon as anybody is back`() async throws {
         let a = try await TestNode(TestCluster().identity(manager("a"))).start()
         var isAtOnce = false
