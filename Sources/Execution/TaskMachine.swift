@@ -94,6 +94,13 @@ package struct TaskMachine: Sendable, Equatable {
         return proceed(at: time)
     }
 
+    /// The task has less time to end than it had: a stop that is under way is asked for again, with what is left.
+    package mutating func shortenGracePeriod() -> [TaskOperation] {
+        guard step == .withdrawing || step == .stopping else { return [] }
+        step = .stopping
+        return [.stopContainer]
+    }
+
     package mutating func receive(_ event: TaskEvent, at time: Timestamp) -> [TaskOperation] {
         switch event {
         case .begin: return begin(at: time)

@@ -60,6 +60,8 @@ struct NodeHarness {
     var networking = DesiredNetworking()
     /// The kernel takes its time: nothing that was asked of it is answered.
     var isNetworkStuck = false
+    /// Containers go on after they were told to stop.
+    var ignoresStopSignals = false
     var names = NameSpaceView()
     /// What this node's own networks are made from.
     var configurations: [LocalNetwork] = []
@@ -228,7 +230,7 @@ struct NodeHarness {
             answer(task, .started(pid: 4711))
         case .stopContainer(_, let id, let gracePeriod):
             gracePeriods.append(gracePeriod)
-            end(id, code: 143)
+            if !ignoresStopSignals { end(id, code: 143) }
         case .removeContainer(let task, let id):
             containers[id] = nil
             answer(task, .removed)

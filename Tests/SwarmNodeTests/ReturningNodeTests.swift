@@ -147,6 +147,25 @@ import Testing
         #expect(worker.node.gracePeriods == [.milliseconds(100)])
     }
 
+    @Test(
+        arguments: [(nil, [.seconds(10), .milliseconds(100)]), (30_000_000_000, [.seconds(30)])]
+            as [(Int64?, [Duration])])
+    func `a task that was stopping when its node was cut off has no more time than one that ran`(
+        stated: Int64?, granted: [Duration]
+    ) {
+        var worker = Worker()
+        (worker.stopGracePeriod, worker.node.ignoresStopSignals) = (stated, true)
+        worker.open(desired: .running)
+        worker.tell(AssignmentDelta(changed: [worker.task(desired: .shutdown, isAbandoned: nil)]))
+        worker.node.advance(.seconds(2))
+        let abandoned = AssignmentDelta(changed: [worker.task(desired: .shutdown, isAbandoned: true)])
+        for version: UInt64 in 2...3 {
+            worker.tell(abandoned, base: .version(version), version: version + 1)
+            worker.node.advance(.milliseconds(10))
+            #expect(worker.node.gracePeriods == granted)
+        }
+    }
+
     @Test func `a task that managers have forgotten ends as one that they have replaced`() {
         var worker = Worker()
         worker.open(desired: .running)

@@ -181,7 +181,10 @@ package struct AgentMachine: Sendable {
         var effects: [AgentEffect] = []
         let listed = Dictionary(assignment.tasks.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         for task in assignment.tasks where !task.isAttachment {
-            tasks[task.id] = addressed(task)
+            let before = tasks.updateValue(addressed(task), forKey: task.id)
+            if task.isAbandoned == true, let before, gracePeriod(of: task) < gracePeriod(of: before) {
+                effects += step(task.id, at: time) { $0.shortenGracePeriod() }
+            }
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
         }
