@@ -40,14 +40,26 @@ extension RaftMachine {
         return continueChange(at: now)
     }
 
-    /// Whether a new voter says nothing at all.
+    /// Whether a voter that the change waits for says nothing at all.
     func isWaitingInVain(_ pending: PendingChange, at now: Instant) -> Bool {
-        pending.voters.subtracting(membership.voters).contains { member in
+        let awaited =
+            isFollowed(by: pending.voters, at: now) ? pending.voters.subtracting(membership.voters) : pending.voters
+        return awaited.contains { member in
             progress[member].map { now - $0.lastHeard >= configuration.newcomerSilenceMax } ?? false
         }
     }
 
-    /// Enters the joint configuration as soon as every new voter is close behind.
+    /// Whether a majority of these has taken entries from this leader, and still answers.
+    private func isFollowed(by voters: Set<MemberID>, at now: Instant) -> Bool {
+        ClusterConfiguration(voters: voters).hasQuorum { member in
+            guard member != id else { return true }
+            guard let follower = progress[member] else { return false }
+            return follower.matched > 0 && now - follower.lastHeard <= configuration.electionTimeout
+        }
+    }
+
+    /// Enters the joint configuration as soon as every new voter is close behind, and a majority of the voters to be is
+    /// there. It holds from the moment that it is appended: without that majority nobody could ever take it back.
     mutating func continueChange(at now: Instant) -> [RaftEffect] {
         guard role == .leader, let pending = change, pending.catchUpBy != nil, lastConfigurationIndex <= commitIndex
         else { return [] }
@@ -56,7 +68,7 @@ extension RaftMachine {
             guard let follower = progress[member], follower.mode == .pipelining else { return false }
             return follower.matched + configuration.catchUpEntriesMax >= log.lastIndex
         }
-        guard isReady else { return [] }
+        guard isReady, isFollowed(by: pending.voters, at: now) else { return [] }
         change?.catchUpBy = nil
         if pending.voters == membership.voters { return finishChange(at: now) }
         let joint = ClusterConfiguration(

@@ -234,6 +234,23 @@ import Testing
         #expect(world.rejections[1] == .catchUpTimedOut)
     }
 
+    @Test(arguments: [false, true])
+    func `no voter is removed whom the majority would miss`(isLeaderNew: Bool) throws {
+        var (world, first) = try Self.led()
+        let dead = try #require(world.ids.first { ($0 == first) == isLeaderNew })
+        world.crash(dead)
+        // A new leader counts everybody as just heard.
+        for _ in 0..<500 where world.leader == nil { world.run(for: .milliseconds(10)) }
+        world.run(for: isLeaderNew ? .milliseconds(100) : .seconds(2))
+        let leader = try #require(world.leader)
+        world.deliver(.reconfigure(voters: [leader, dead], learners: [], ticket: 1), to: leader)
+        world.run(for: .seconds(4))
+        #expect(world.rejections[1] == .catchUpTimedOut)
+        world.deliver(.reconfigure(voters: [leader], learners: [], ticket: 2), to: leader)
+        world.run(for: .seconds(1))
+        #expect(world.check.acknowledged.contains(2) && world.check.violations == [])
+    }
+
     @Test func `a leader that removes itself hands over, and the removed disturbs nobody`() throws {
         var (world, leader) = try Self.led(4)
         let rest = Set(world.ids.filter { $0 != leader })
