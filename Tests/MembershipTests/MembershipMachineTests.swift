@@ -150,6 +150,23 @@ import Testing
         #expect(machine.members.map(\.id) == ["self", "a", "late"])
     }
 
+    @Test func `the probe of a member that is removed meanwhile does not stay due`() throws {
+        var machine = Self.machine(["a"])
+        var now = Instant.zero
+        for _ in 0..<20 {
+            now = max(now, try #require(machine.nextDeadline))
+            _ = machine.receive(.deadlineReached, at: now)
+            if machine.statistics.probes > 0 { break }
+        }
+        _ = machine.receive(.admitted(["self"]), at: now)
+        for _ in 0..<5 {
+            guard let due = machine.nextDeadline else { break }
+            #expect(due > now)
+            now = due
+            _ = machine.receive(.deadlineReached, at: now)
+        }
+    }
+
     @Test func `a ping for somebody else is not answered`() {
         var machine = Self.machine(["a"])
         let source = PeerAddress(host: "198.18.0.1", port: 10)

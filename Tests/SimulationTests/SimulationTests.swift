@@ -43,6 +43,8 @@ import Testing
         ("a node was promoted on its way out", 702_135),
         ("the last voter but one was demoted for a member that did not vote yet, and never did", 901_325),
         ("a node was asked to balance anew before it knew, after a restart, what it runs", 810_108),
+        ("a manager was demoted beside a dead one that gossip had forgotten in a power cut", 2_400_246),
+        ("the probe of a member that was removed meanwhile stayed due", 2_400_977),
     ]
 
     @Test(arguments: SimulationTests.found)
