@@ -211,12 +211,21 @@ extension ContainerdRuntimeService {
     }
 
     package func kill(_ containerID: String, signal: String) async throws(SwarmError) {
+        try await kill(containerID, signal: signal, isUrgent: false)
+    }
+
+    private func kill(_ containerID: String, signal: String, isUrgent: Bool) async throws(SwarmError) {
         guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
         let number = try SignalName.number(signal)
         let state = states[containerID]?.state
         // First, for the process may have ended before containerd has answered.
         if state == .running || state == .paused {
             broadcast(.signalled(containerID: containerID, signal: Int(number)))
+        }
+        if isUrgent, state == .running, let pid = states[containerID]?.pid,
+            ContainerProcess(pid: pid, containerID: containerID).signal(Int32(clamping: number))
+        {
+            return
         }
         do {
             try await containerdOnce("Tasks.Kill") {
@@ -236,15 +245,18 @@ extension ContainerdRuntimeService {
         _ containerID: String, signal: String?, gracePeriod: Duration?
     ) async throws(SwarmError) {
         guard let record = records[containerID] else { return }
+        let gracePeriod = gracePeriod ?? .seconds(10)
+        // Two signals by way of containerd may take longer than this.
+        let isUrgent = gracePeriod < .seconds(1)
         do throws(SwarmError) {
-            try await kill(containerID, signal: signal ?? record.stopSignal)
-            return try await waitForExit(containerID, within: gracePeriod ?? .seconds(10))
+            try await kill(containerID, signal: signal ?? record.stopSignal, isUrgent: isUrgent)
+            return try await waitForExit(containerID, within: gracePeriod)
         } catch {
             if error.code == .conflict { return }
             guard error.code == .deadlineExceeded else { throw error }
         }
         do throws(SwarmError) {
-            try await kill(containerID, signal: "SIGKILL")
+            try await kill(containerID, signal: "SIGKILL", isUrgent: isUrgent)
             try await waitForExit(containerID, within: .seconds(30))
         } catch {
             // It ended between the two.

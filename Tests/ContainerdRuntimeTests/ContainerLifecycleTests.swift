@@ -175,6 +175,22 @@ extension ContainerdRuntimeService {
         }
     }
 
+    @Test func `a signal past containerd reaches its container, and nobody else who has that number`() async throws {
+        try await withRuntime { runtime, _ in
+            let sleeper = request(["sleep", "1000"])
+            let events = await runtime.events()
+            try await runtime.create(sleeper)
+            let pid = try await runtime.start(sleeper.id)
+            #expect(!ContainerProcess(pid: pid, containerID: "another").signal(SIGKILL))
+            try #require(ContainerProcess(pid: pid, containerID: sleeper.id).signal(SIGKILL))
+            for await case .exited(sleeper.id, let code, _, _) in events {
+                #expect(code == 137)
+                break
+            }
+            #expect(!ContainerProcess(pid: pid, containerID: sleeper.id).signal(SIGKILL))
+        }
+    }
+
     @Test func `a process that ignores its stop signal is killed after the grace period`() async throws {
         try await withRuntime { runtime, _ in
             let stubborn = request(["sh", "-c", "trap '' TERM; echo ready; while true; do sleep 1; done"])

@@ -12,4 +12,7 @@ int clinux_unmount(const char *path);
 int clinux_is_namespace(const char *path);
 // Whether this kernel runs programs of the x32 ABI: 1 or 0; 1 also when a filter of system calls forbids to ask.
 int clinux_runs_x32(void);
+// A descriptor that names this process for good, whoever gets its number later; -1 with errno.
+int clinux_pidfd_open(int pid);
+int clinux_pidfd_send_signal(int descriptor, int signal);
 #endif
