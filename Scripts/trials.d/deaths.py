@@ -1,8 +1,10 @@
 """Nodes die, are cut off, are paused: how long others notice, and what must not happen meanwhile."""
-import collections, contextlib, os, random, select, subprocess, sys, threading, time
+import collections, contextlib, ctypes, os, random, select, socket, subprocess, sys, threading, time
 from ground import HERE, Probe, Refused, addresses, now, processes, wait_for
 
 LATE_READS = 8      # that wait for a paused leader when it goes on
+BACKLOG = 511       # connections that wait for a server, as with nginx
+PIDFD_GETFD = 438   # the system call's number
 
 
 class Load(Probe):
@@ -50,6 +52,20 @@ def lay_out(ground, web=10, rr=5, **options):
                   **options)
     ground.create("rr", replicas=rr, mode="dnsrr", delay=0, **options)
     return ground.run_all(90, web=web, rr=rr, probe=len(ground.alive))
+
+
+def widen_backlogs(ground, nodes):
+    """busybox's httpd lets nine connections wait. What is dropped beyond them looks as if a dead task had been given
+    it, and a node that heals hands on at once all that its clients had queued."""
+    for _, _, slot, pid in processes(ground, nodes).values():
+        if not slot.startswith("web."):
+            continue
+        process = os.pidfd_open(pid)
+        copy = ctypes.CDLL(None).syscall(PIDFD_GETFD, process, 3, 0)
+        os.close(process)
+        if copy >= 0:       # else it does not listen yet
+            with socket.socket(fileno=copy) as listener:
+                listener.listen(BACKLOG)
 
 
 def on(ground, tasks, node):
@@ -129,6 +145,9 @@ def death(report, ground, options, of_leader, silence=0):
         thread.start()
     for thread in threads:
         thread.join()
+    if silence and load:
+        time.sleep(1)
+        widen_backlogs(ground, others)
     # A cut lasts until its tasks are replaced at least; a death long enough to see answers that come back.
     time.sleep(max(0, silence - (now() - since)) if silence else 3)
     what = "cut" if silence else "leader's death" if of_leader else "worker's death"
