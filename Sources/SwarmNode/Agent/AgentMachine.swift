@@ -1,6 +1,6 @@
 package import Dispatching
 package import Execution
-package import NameService
+import NameService
 package import Overlay
 package import Ports
 package import SwarmCore
@@ -18,21 +18,6 @@ package enum AgentEffect: Sendable {
     /// Make the kernel and the resolvers match; answered by `.networkApplied` with the same version.
     case applyNetworking(DesiredNetworking, NameSpaceView, version: UInt64)
     case report([ObjectID: TaskStatus])
-}
-
-/// What resolvers must know: the names, and which container may see which networks.
-package struct NameSpaceView: Sendable, Equatable {
-    package var directory: ServiceDirectory
-    package var scopes: [String: ResolverScope]
-    /// Per container: nameservers that replace the host's.
-    package var upstreams: [String: [String]]
-
-    package init(
-        directory: ServiceDirectory = ServiceDirectory(networks: [:]), scopes: [String: ResolverScope] = [:],
-        upstreams: [String: [String]] = [:]
-    ) {
-        (self.directory, self.scopes, self.upstreams) = (directory, scopes, upstreams)
-    }
 }
 
 package enum AgentEvent: Sendable {
