@@ -296,6 +296,8 @@ package struct NodeMachine: Sendable {
 
     private mutating func leave(at now: Instant, time: Timestamp) -> [NodeEffect] {
         isLeaving = true
+        leftNodes.insert(nodeID)
+        manager?.nodesToCheck = .all
         var effects = absorb(agent.receive(.leave, at: time), at: now, time)
         effects += hear(.leave, at: now, time: time)
         if raft.isLeader {

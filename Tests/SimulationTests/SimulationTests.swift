@@ -45,6 +45,7 @@ import Testing
         ("a node was asked to balance anew before it knew, after a restart, what it runs", 810_108),
         ("a manager was demoted beside a dead one that gossip had forgotten in a power cut", 2_400_246),
         ("the probe of a member that was removed meanwhile stayed due", 2_400_977),
+        ("a manager that was elected on its way out took its vote with it", 2_500_745),
     ]
 
     @Test(arguments: SimulationTests.found)

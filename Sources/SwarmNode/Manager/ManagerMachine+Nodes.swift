@@ -9,7 +9,7 @@ struct ClusterView: Sendable {
     var nodeID: ObjectID
     /// Nodes that gossip holds for dead or gone.
     var dead: Set<ObjectID>
-    /// Those of them that said farewell.
+    /// Those of them that said farewell, and this node once it leaves.
     var left: Set<ObjectID>
     var configuration: ClusterConfiguration
     var isForced: Bool
@@ -49,9 +49,6 @@ extension ManagerMachine {
                 if due > now { checkNodesAt = checkNodesAt.map { min($0, due) } ?? due }
                 if view.left.contains(node.id) {
                     (wanted.status.state, wanted.status.message) = ("down", "the node left the swarm")
-                    if node.spec.role == "manager", keepsQuorum(without: node.id, store, view) {
-                        wanted.spec.role = "worker"
-                    }
                 } else {
                     switch presence {
                     case .present: (wanted.status.state, wanted.status.message) = ("ready", nil)
@@ -65,6 +62,10 @@ extension ManagerMachine {
                     case .silent, .doubted, .unknown: break
                     }
                 }
+            }
+            // Also this leader itself: it may have been elected on its way out, or found nobody to hand over to.
+            if view.left.contains(node.id), node.spec.role == "manager", keepsQuorum(without: node.id, store, view) {
+                wanted.spec.role = "worker"
             }
             if view.isForced, node.id != view.nodeID, node.spec.role == "manager" {
                 wanted.spec.role = "worker"
