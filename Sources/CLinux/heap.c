@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-void clinux_limit_heap(void) { mallopt(M_ARENA_MAX, 2); }
+void clinux_limit_heap(void) { mallopt(M_ARENA_MAX, 1); }
 void clinux_trim_heap(void) { malloc_trim(0); }
 
 void clinux_widen_heap_caches(char *const *arguments) {

@@ -1,7 +1,8 @@
 // What this process keeps in memory: the C library's heap, whose defaults suit machines with many cores, and code.
 #ifndef CLINUX_HEAP_H
 #define CLINUX_HEAP_H
-/// At most two arenas for all threads (glibc's default is eight for each core, each keeping what it once held).
+/// One arena for all threads (glibc's default is eight for each core, each keeping what it once held). All but
+/// the first grow by one mprotect(2) a page: three such calls for every four objects that a cluster stored.
 void clinux_limit_heap(void);
 /// Starts the program anew, once, with room for 256 freed blocks of each size in each thread instead of seven. Here most
 /// are freed by another thread than the one that took them, many at a time, and what finds no room costs a lock and a
