@@ -76,7 +76,7 @@ let modules: [Module] = [
         "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto"], nio + [nioHTTP, nioSSL, httpClient, logging]),
     Module(
         "Persistence", .adapter,
-        ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CSQLite"]),
+        ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite"]),
     Module("ContainerdAPI", .adapter, [], grpc),
     Module(
         "ContainerdRuntime", .adapter,
@@ -175,7 +175,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports",
             ],
-            [logging]
+            nio + [logging]
         ),
     ]
 

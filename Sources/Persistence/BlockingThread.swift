@@ -1,4 +1,6 @@
+import CLinux
 import Glibc
+import SwarmCore
 import Synchronization
 
 /// One thread of its own for calls that block: an actor that returns it as its executor never holds up the
@@ -26,10 +28,29 @@ package final class BlockingThread: SerialExecutor, TaskExecutor {
 
     package func enqueue(_ job: consuming ExecutorJob) { inbox.append(UnownedJob(job)) }
 
+    /// Returns once the thread has had no job for so long; for one caller at a time.
+    ///
+    /// It costs nothing while the thread is busy, whereas each `Task.sleep` of a loop that looks wakes three threads.
+    func idle(for pause: Duration) async {
+        await withCheckedContinuation { inbox.watch(IdleWatcher(pause: pause, continuation: $0)) }
+    }
+
+    private struct IdleWatcher {
+        let pause: Duration
+        let continuation: CheckedContinuation<Void, Never>
+    }
+
     /// Jobs in the order they came, and the way to wake the one thread that waits for them.
     private final class Inbox: Sendable {
         private let shared = Mutex<(jobs: [UnownedJob], isClosed: Bool)>(([], false))
+        private let watcher = Mutex<IdleWatcher?>(nil)
         private let wakeUp = WakeUp()
+
+        func watch(_ new: IdleWatcher) {
+            let former = watcher.withLock { exchange(&$0, with: new) }
+            precondition(former == nil, "two wait for one thread to be idle")
+            wakeUp.post()
+        }
 
         func append(_ job: UnownedJob) {
             shared.withLock { $0.jobs.append(job) }
@@ -50,7 +71,11 @@ package final class BlockingThread: SerialExecutor, TaskExecutor {
                 }
                 if !jobs.isEmpty { return jobs }
                 if isClosed { return nil }
-                wakeUp.wait()
+                if let pause = watcher.withLock({ $0?.pause }) {
+                    if !wakeUp.wait(upTo: pause) { watcher.withLock { $0.take() }?.continuation.resume() }
+                } else {
+                    wakeUp.wait()
+                }
             }
         }
     }
@@ -96,4 +121,7 @@ package final class BlockingThread: SerialExecutor, TaskExecutor {
 
     func post() { unsafe sem_post(semaphore) }
     func wait() { while unsafe sem_wait(semaphore) != 0 && errno == EINTR {} }
+
+    /// - Returns: false when the time has passed.
+    func wait(upTo limit: Duration) -> Bool { unsafe clinux_semaphore_wait(semaphore, limit.wholeNanoseconds) }
 }

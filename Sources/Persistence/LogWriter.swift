@@ -235,7 +235,6 @@ private actor LogWorker {
     /// Nil once it is shut down or has failed.
     private var storage: SQLiteLogStorage?
     private var isStalled = false
-    private var writeCount = 0
     private var hasVoted = false
     private var isConfirmationDue = false
 
@@ -266,13 +265,9 @@ private actor LogWorker {
         Task { await self.confirm() }
     }
 
-    /// Once nothing was written for a while: it costs the processor as much as a write does.
+    /// Once there was nothing to do for a while: it costs the processor as much as a write does.
     private func confirm() async {
-        var seen: Int
-        repeat {
-            seen = writeCount
-            try? await Task.sleep(for: LogWriter.confirmationPause)
-        } while seen != writeCount
+        await thread.idle(for: LogWriter.confirmationPause)
         isConfirmationDue = false
         storage?.confirm()
     }
@@ -284,7 +279,6 @@ private actor LogWorker {
             try storage.persist(batches)
             if batches.contains(where: { $0.hardState != nil }) { hasVoted = true }
         }
-        writeCount += 1
         if isStalled { report(.writing) }
         isStalled = false
         if queue.done(work), case .write(let batches, _) = work, let last = batches.last {

@@ -21,6 +21,21 @@ import Testing
         #expect(try Rings.storage(scratch.database, Rings.first).recover().entries == Batches.entries(1...500))
     }
 
+    @Test(.timeLimit(.minutes(1))) func `the last write of every burst is confirmed`() async throws {
+        let scratch = Scratch()
+        let path = scratch.tail
+        let (tails, note) = AsyncStream.makeStream(of: [UInt8].self)
+        let writer = try LogWriter(path: scratch.database) { _ in note.yield(Files.read(path)) }
+        var reported = tails.makeAsyncIterator()
+        // The first has a vote, which does not wait.
+        for number in 1...3 as ClosedRange<UInt64> {
+            writer.append(Batches.batch(number, [Batches.entry(number)], term: number == 1 ? 1 : nil))
+            let unconfirmed = try #require(await reported.next())
+            while Files.read(scratch.tail) == unconfirmed { try await Task.sleep(for: LogWriter.confirmationPause) }
+        }
+        await writer.shutdown()
+    }
+
     @Test func `a daemon waits half a minute for the locks of one that is dying`() throws {
         // The heir of a killed swarmd found its log locked after 14 s, and gave up two seconds later.
         let scratch = Scratch()
