@@ -33,6 +33,8 @@ package actor NodeDriver {
     /// threads. Each one costs a write some twenty microseconds, and it had nine of them.
     nonisolated let loop: any EventLoop = loops.next()
     package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
+    /// Writes on their way from the API's threads to this one.
+    private nonisolated let writes: Handover
     let configuration: DaemonConfiguration
     package nonisolated let facts: NodeFacts
     nonisolated let service: ContainerdRuntimeService
@@ -128,6 +130,7 @@ package actor NodeDriver {
     ) {
         (self.configuration, self.facts, self.service) = (configuration, facts, service)
         (self.network, self.names, self.logger) = (network, names, logger)
+        writes = Handover(to: loop)
     }
 
     nonisolated var paths: StatePaths { StatePaths(directory: configuration.dataDirectory + "/swarm") }
@@ -337,7 +340,7 @@ package actor NodeDriver {
         needsManager: Bool = false, _ event: @escaping @Sendable (UInt64) -> NodeEvent
     ) async throws(SwarmError) -> ControlResponse {
         try await withCheckedContinuation { waiter in
-            enter { $0.beginWrite(needsManager: needsManager, event, waiter) }
+            writes.execute { self.assumeIsolated { $0.beginWrite(needsManager: needsManager, event, waiter) } }
         }.get()
     }
 
