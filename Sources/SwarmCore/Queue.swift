@@ -1,7 +1,8 @@
 /// A first-in, first-out list whose head leaves without moving the rest; whoever fills it bounds it.
 ///
 /// Inlinable, so that other modules have it compiled for their elements: a leader's writes go through two of them.
-package struct Queue<Element>: RandomAccessCollection, ExpressibleByArrayLiteral {
+/// Without the attribute on the type itself, the compiler passes over those of its members in silence.
+@usableFromInline package struct Queue<Element>: RandomAccessCollection, ExpressibleByArrayLiteral {
     /// The gap in front is closed once it is this long and half of the whole.
     @usableFromInline static var gapMin: Int { 64 }
     @usableFromInline var storage: [Element?] = []

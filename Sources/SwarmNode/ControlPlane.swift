@@ -5,7 +5,9 @@ package import SwarmCore
 package import SwarmModel
 
 /// A change that a client asks for. The manager validates it, gives ids and times, and agrees on it.
-package enum ControlRequest: Sendable, Equatable {
+///
+/// Indirect, or every request would be as large as a service's spec, in each queue and frame that it passes.
+package indirect enum ControlRequest: Sendable, Equatable {
     case initializeSwarm(SwarmInitialization)
     case leaveSwarm(force: Bool)
     case updateSwarm(version: UInt64, ClusterSpec, SwarmRotation)

@@ -1,5 +1,6 @@
-import SwarmCore
 import Testing
+
+@testable import SwarmCore
 
 private struct Leaf: Codable, Equatable {
     var name: String
@@ -87,5 +88,18 @@ private struct Older: Codable, Equatable { var at: Timestamp }
             }
             _ = try? Packed.decode(Tree.self, from: noise)
         }
+    }
+
+    @Test func `a text is read just as the standard library validates it`() {
+        // Where the rules of UTF-8 change (RFC 3629, section 4).
+        let edges: [UInt8] = [0, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc1, 0xc2, 0xe0, 0xed, 0xf0, 0xf4, 0xf5]
+        var texts: [[UInt8]] = [[]]
+        for _ in 0..<4 { texts = [[]] + texts.flatMap { text in edges.map { text + [$0] } } }
+        let misread = (texts + texts.map { Array("too long to be stored inline".utf8) + $0 }).filter { text in
+            let read = try? Packed.decode(String.self, from: [Packed.Tag.text.rawValue, UInt8(text.count)] + text)
+            let valid = String(validating: text, as: UTF8.self)
+            return read != valid || read?.utf16.count != valid?.utf16.count
+        }
+        #expect(misread.first == nil)
     }
 }

@@ -52,10 +52,11 @@ final class PackedSource {
     }
 
     func string(_ range: Range<Int>) throws -> String {
-        guard let text = String(validating: bytes[range], as: UTF8.self) else {
+        // `String(validating:as:)` is not compiled for its argument, and looks types up for each text.
+        let bytes = self.bytes
+        do { return String(copying: try UTF8Span(validating: bytes.span.extracting(range))) } catch {
             throw damage("a text is not UTF-8", at: range.lowerBound)
         }
-        return text
     }
 
     /// What is in a list or map.
@@ -130,16 +131,14 @@ final class PackedSource {
     }
 
     func read<Value: Decodable>(_ type: Value.Type, at position: Int) throws -> Value {
-        if type == String.self, let text = try string(at: position) as? Value { return text }
-        if type == Timestamp.self, tag(at: position) == .time,
-            let time = Timestamp(nanoseconds: try zigzag(at: position)) as? Value
-        {
-            return time
+        if type == String.self { return Packed.same(try string(at: position), as: type) }
+        if type == Timestamp.self, tag(at: position) == .time {
+            return Packed.same(Timestamp(nanoseconds: try zigzag(at: position)), as: type)
         }
         if Packed.isTextMap(type) {
             var map: [String: String] = [:]
             try forEachEntry(at: position) { key, value in map[try string(key)] = try string(at: value) }
-            if let map = map as? Value { return map }
+            return Packed.same(map, as: type)
         }
         return try Value(from: PackedDecoder(source: self, position: position))
     }
@@ -219,12 +218,12 @@ final class PackedEntries {
     }
 
     /// As ``find(_:)``; what is null is not there.
-    func findValue(_ key: any CodingKey) -> Int? {
+    func findValue(_ key: some CodingKey) -> Int? {
         guard let value = find(key.stringValue), !source.isNull(at: value) else { return nil }
         return value
     }
 
-    func require(_ key: any CodingKey) throws -> Int {
+    func require(_ key: some CodingKey) throws -> Int {
         guard let value = find(key.stringValue) else {
             throw DecodingError.keyNotFound(
                 key, .init(codingPath: [], debugDescription: "no \(key.stringValue) is there"))
@@ -280,7 +279,8 @@ private struct PackedMapReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
         try entries.findValue(key).map { try source.integer(type, at: $0) }
     }
     func decodeIfPresent<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value? {
-        try entries.findValue(key).map { try source.read(type, at: $0) }
+        guard let position = entries.findValue(key) else { return nil }
+        return try source.read(type, at: position)
     }
 
     private func integer<Value: FixedWidthInteger>(_ type: Value.Type, _ key: Key) throws -> Value {

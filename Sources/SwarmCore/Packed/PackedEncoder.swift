@@ -54,7 +54,7 @@ final class PackedWriter {
     /// - Returns: where the length goes; see ``close(_:)``.
     func open(_ tag: Packed.Tag) -> Int {
         self.tag(tag)
-        bytes.append(contentsOf: [0, 0, 0, 0])
+        for _ in 0..<4 { bytes.append(0) }
         return bytes.count
     }
 
@@ -68,12 +68,13 @@ final class PackedWriter {
 
     /// Some types are written without their own detour: they are most of what there is.
     func write<Value: Encodable>(_ value: Value) throws {
-        if Value.self == String.self, let text = value as? String { return write(text) }
-        if Value.self == Timestamp.self, let time = value as? Timestamp {
+        if Value.self == String.self { return write(Packed.same(value, as: String.self)) }
+        if Value.self == Timestamp.self {
             tag(.time)
-            return zigzag(time.nanoseconds)
+            return zigzag(Packed.same(value, as: Timestamp.self).nanoseconds)
         }
-        if Packed.isTextMap(Value.self), let map = value as? [String: String] {
+        if Packed.isTextMap(Value.self) {
+            let map = Packed.same(value, as: [String: String].self)
             let start = open(.map)
             // In order, so that equal values have equal bytes.
             for (key, text) in map.sorted(by: { $0.key < $1.key }) {

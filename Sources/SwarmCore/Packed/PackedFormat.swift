@@ -42,6 +42,13 @@ package enum Packed {
     private static let textMap = ObjectIdentifier([String: String].self)
     static func isTextMap(_ type: Any.Type) -> Bool { ObjectIdentifier(type) == textMap }
 
+    /// The value as the type that it is known to have. A function with `as?` in it looks up the type of an optional at
+    /// every call, also when it does not come to the cast.
+    @inline(__always) static func same<Known, Wanted>(_ value: Known, as type: Wanted.Type) -> Wanted {
+        precondition(Known.self == type, "the types differ")
+        return unsafe unsafeBitCast(value, to: type)
+    }
+
     /// Whether the bytes are meant to be packed; what was written before this form is JSON, and begins with a brace.
     package static func isPacked(_ bytes: [UInt8]) -> Bool { bytes.first.map { Tag(rawValue: $0) != nil } ?? false }
 }
