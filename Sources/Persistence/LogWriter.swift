@@ -306,7 +306,11 @@ private actor LogWorker {
     func use(log: KeyRing, snapshot: KeyRing) async throws(SwarmError) {
         try opened().use(log: log, snapshot: snapshot)
         var progress = Resealing()
-        while try opened().resealSome(&progress) { await Task.yield() }
+        while try opened().resealSome(&progress) {
+            // The thread is not idle before all of this is over.
+            storage?.confirm()
+            await Task.yield()
+        }
     }
 
     // MARK: Snapshots
