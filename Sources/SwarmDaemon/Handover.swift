@@ -5,8 +5,8 @@ import Synchronization
 /// Takes work to an event loop in bursts: what another loop hands over during one of its turns arrives together.
 ///
 /// A thread that is woken for each piece takes the core from the one that has the next piece ready, and a leader makes
-/// a batch, with a sync on every manager, of the first write alone. There is no timer: a lone piece is not held back.
-/// Whoever hands work over bounds it, by waiting for its result.
+/// a batch, with a sync on every manager, of the first write alone. There is no timer: a burst leaves when the turn
+/// that began it ends. Whoever hands work over bounds it, by waiting for its result.
 final class Handover: Sendable {
     /// So many pieces do not wait for the turn's end: with everything in one burst, either thread idles by turns.
     static let burstMax = 8

@@ -28,17 +28,20 @@ import Testing
         #expect(await done.first { _ in true } == "burst")
     }
 
-    @Test func workFromManyThreadsArrivesOnceAndInOrder() async {
+    @Test func workFromManyThreadsArrivesOnceAndInOrder() async throws {
         let (senders, pieces) = (4, 5000)
         let handover = Handover(to: loop)
         let (done, note) = AsyncStream.makeStream(of: (sender: Int, piece: Int?).self)
+        let origins = MultiThreadedEventLoopGroup(numberOfThreads: senders - 1)
         for sender in 0..<senders {
-            Task.detached {
+            @Sendable func send() {
                 for piece in 0..<pieces { handover.execute { note.yield((sender, loop.inEventLoop ? piece : nil)) } }
             }
+            if sender == 0 { Task.detached { send() } } else { origins.next().execute(send) }
         }
         var arrived = [[Int?]](repeating: [], count: senders)
         for await (sender, piece) in done.prefix(senders * pieces) { arrived[sender].append(piece) }
         #expect(arrived.allSatisfy { $0 == (0..<pieces).map(Optional.some) })
+        try await origins.shutdownGracefully()
     }
 }
