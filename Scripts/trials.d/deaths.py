@@ -56,7 +56,7 @@ def lay_out(ground, web=10, rr=5, **options):
 
 def widen_backlogs(ground, nodes):
     """busybox's httpd lets nine connections wait. What is dropped beyond them looks as if a dead task had been given
-    it, and a node that heals hands on at once all that its clients had queued."""
+    it. More wait while replacements start beside it, and when a node heals and hands on all its clients had queued."""
     for _, _, slot, pid in processes(ground, nodes).values():
         if not slot.startswith("web."):
             continue
@@ -126,6 +126,8 @@ def death(report, ground, options, of_leader, silence=0):
     watchers = probes(ground, others)
     load = Load(ground, options.rate) if options.rate else None
     time.sleep(1)
+    if load:
+        widen_backlogs(ground, ground.nodes)
     results, threads = {}, []
     ground.dead.add(victim)
     if silence:

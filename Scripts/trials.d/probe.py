@@ -170,8 +170,7 @@ def ready(descriptor):
 
 tick = vip_tick = now()
 while not stopped:
-    wait = tick - now()
-    if wait <= 0:
+    if now() >= tick:
         # A machine that was busy is not asked for all that was missed at once.
         tick = max(tick + options.every, now() - options.every)
         for name in options.name:
@@ -185,9 +184,10 @@ while not stopped:
             name, at = waiting.popitem(last=False)[1]
             heard(name, at, None, "timeout")
         while calls and next(iter(calls.values()))[2] < limit:
-            end(next(iter(calls)), "timeout")
-        continue
-    for descriptor, _ in poll.poll(wait):
+            first = next(iter(calls))
+            end(first, "timeout, connected" if calls[first][4] else "timeout, not connected")
+    # Also when the next questions are overdue: on a busy machine, answers that lie unread would count as lost.
+    for descriptor, _ in poll.poll(max(0, tick - now())):
         if descriptor != dns.fileno():
             ready(descriptor)
             continue
