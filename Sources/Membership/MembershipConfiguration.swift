@@ -57,6 +57,8 @@ package struct MembershipConfiguration: Sendable {
     package var departedRetention: Duration = .seconds(24 * 3600)
     package var departedMax = 1024
     package var leaveDuration: Duration = .seconds(1)
+    /// A farewell is repeated no more often.
+    package var farewellInterval: Duration = .milliseconds(250)
 
     // Bounds of memory and input
     package var membersMax = 8192

@@ -16,6 +16,8 @@ package enum MembershipEvent: Sendable, Equatable {
     /// Whom managers have let in, this node included; nil when that is not known.
     case admitted(Set<NodeID>?)
     case leave
+    /// This node has left, and that member still counts on it.
+    case repeatFarewell(to: NodeID)
 }
 
 /// What the driver does for a ``MembershipMachine``, in order.

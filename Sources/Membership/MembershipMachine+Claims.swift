@@ -199,9 +199,15 @@ extension MembershipMachine {
 
     /// - Parameter speaker: nil when the member says so itself, with its certificate.
     private mutating func absorbLeft(_ claim: Claim, from speaker: NodeID?, at now: Instant) -> [MembershipEffect] {
-        guard let record = records[claim.subject], claim.incarnation >= record.member.incarnation,
-            record.member.status != .left || claim.incarnation > record.member.incarnation
-        else { return [] }
+        guard let record = records[claim.subject] else { return [] }
+        var claim = claim
+        // Who has left refutes nothing: an accusation with a higher number would outrank its own word for ever.
+        if speaker == nil { claim.incarnation = max(claim.incarnation, record.member.incarnation) }
+        guard claim.incarnation >= record.member.incarnation else { return [] }
+        guard record.member.status != .left || claim.incarnation > record.member.incarnation else {
+            // No news, but until now it may have been hearsay.
+            return speaker == nil ? [.memberLeft(record.member, isProven: true)] : []
+        }
         guard let speaker, record.member.isPresent, !mutations.contains(.believesDeparturesByHearsay) else {
             return bury(claim, as: .left, isProven: speaker == nil, at: now)
         }

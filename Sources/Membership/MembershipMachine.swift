@@ -65,6 +65,7 @@ package struct MembershipMachine: Sendable {
     var exchanges: [OpenExchange] = []
     var departures: [DoubtedDeparture] = []
     var leaveAt = Instant.zero
+    var nextFarewellAt = Instant.zero
 
     /// - Parameter incarnation: any number; one that grows with each start (seconds of the wall clock) saves a
     ///   returning node one refutation.
@@ -83,7 +84,7 @@ package struct MembershipMachine: Sendable {
         let now = max(clock, instant)
         noticeOwnPause(at: now)
         clock = now
-        guard phase != .left || isJoin(event) else { return [] }
+        guard phase != .left || isTakenAfterLeaving(event) else { return [] }
         switch event {
         case .join(let seeds): return join(seeds, at: now) + work(at: now)
         case .received(let datagram, let source): return received(datagram, from: source, at: now)
@@ -106,10 +107,13 @@ package struct MembershipMachine: Sendable {
             return []
         case .admitted(let names): return admit(only: names, at: now)
         case .leave: return leave(at: now)
+        case .repeatFarewell(let member): return repeatFarewell(to: member, at: now)
         }
     }
 
-    private func isJoin(_ event: MembershipEvent) -> Bool { if case .join = event { true } else { false } }
+    private func isTakenAfterLeaving(_ event: MembershipEvent) -> Bool {
+        if case .join = event { true } else if case .repeatFarewell = event { true } else { false }
+    }
 
     // MARK: Queries
 
@@ -185,6 +189,15 @@ package struct MembershipMachine: Sendable {
         leaveAt = now + configuration.leaveDuration
         nextGossipAt = now
         return work(at: now)
+    }
+
+    /// A rumour dies out, and proves nothing: this goes over a stream, which shows who speaks. No answer is awaited.
+    private mutating func repeatFarewell(to member: NodeID, at now: Instant) -> [MembershipEffect] {
+        guard phase == .left, nextFarewellAt <= now, let address = records[member]?.member.contact.address
+        else { return [] }
+        nextFarewellAt = now + configuration.farewellInterval
+        let farewell = StateExchange(from: id, members: Array(members.prefix(1)))
+        return [.openExchange(ticket: takeSequence(), to: address, farewell)]
     }
 
     /// Everything that is due.

@@ -116,6 +116,7 @@ extension World {
         case .deadlineReached: "wakes"
         case .contactChanged: "contact"
         case .admitted: "admitted"
+        case .repeatFarewell(let member): "farewell to \(member)"
         case .leave: "leave"
         }
     }

@@ -10,6 +10,12 @@ import SwarmNode
 extension World {
     package var leader: Int? { nodes.indices.first { nodes[$0].machine?.isLeader == true } }
 
+    /// Whose vote the leader counts on.
+    package var voters: [Int] {
+        let members = leader.flatMap { nodes[$0].machine?.voters } ?? []
+        return nodes.indices.filter { members.contains(NodeMachine.memberID(of: nodes[$0].id)) }
+    }
+
     package mutating func advance(by nanoseconds: Int64) throws(Violation) {
         try advance(to: now + nanoseconds)
     }

@@ -103,13 +103,13 @@ extension World {
         schedule(.leave(node: candidates[below(candidates.count)]), after: 0)
     }
 
-    mutating func leave(_ node: Int) throws(Violation) {
+    package mutating func leave(_ node: Int) throws(Violation) {
         guard nodes[node].isUp, !isCalm else { return }
         note("\(nodes[node].id) leaves")
         checker.leaving.insert(nodes[node].id)
         nodes[node].hasLeft = true
         try step(node, .leave)
-        schedule(.gone(node: node, at: now + Self.farewellNanosecondsMax), after: 2_000_000_000)
+        schedule(.gone(node: node, at: now + NodeMachine.farewellTimeout.wholeNanoseconds), after: 2_000_000_000)
     }
 
     /// As the daemon does it: not before nobody needs its vote, if that is soon.

@@ -88,8 +88,6 @@ package struct World {
     static let restNanoseconds: Int64 = 3_000_000_000
     /// So often something may be written after everything looked well.
     static let restsMax = 3
-    /// A node that leaves waits so long at most until it may go.
-    static let farewellNanosecondsMax: Int64 = 7_000_000_000
     /// A crash loses what changed in the assignment so shortly before.
     static let assignmentWriteNanoseconds: Int64 = 100_000_000
     /// What arrives in this time may share a step.
@@ -241,7 +239,8 @@ package struct World {
             guard nodes[to].boot == boot else { return }
             try step(to, .gossip(.exchangeAnswered(ticket: ticket, state)))
         case .streamPing(let sequence, let from, let to, let boot, let target):
-            guard nodes[to].isUp, nodes[to].pausedUntil <= now, nodes[to].id == target,
+            // Who has said farewell answers no more, as with datagrams.
+            guard nodes[to].machine?.hasSaidFarewell == false, nodes[to].pausedUntil <= now, nodes[to].id == target,
                 nodes[from].boot == boot
             else { return }
             schedule(

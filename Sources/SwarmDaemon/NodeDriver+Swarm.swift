@@ -36,8 +36,6 @@ struct SwarmParts: Sendable {
 extension NodeDriver {
     /// `swarm join` waits so long, as Docker's does.
     static let joinTimeout: Duration = .seconds(20)
-    /// Containers' grace periods aside, leaving takes at most so long.
-    static let farewellTimeout: Duration = .seconds(5)
     static let leaveTimeout: Duration = .seconds(120)
     /// A daemon whose machine is there may be away for so long (a restart, an upgrade, a pause) before its tasks are
     /// replaced; they serve meanwhile. A machine that is gone is noticed by gossip, in about a second.
@@ -349,9 +347,11 @@ extension NodeDriver {
         try beginChange()
         defer { isChangingSwarm = false }
         step(.leave)
+        logger.info("this node leaves the swarm")
         _ = await wait(upTo: Self.leaveTimeout) { $0.agent.isEmpty }
-        if machine.gossip?.members.contains(where: { $0.isPresent && $0.id != machine.nodeID }) == true {
-            _ = await wait(upTo: Self.farewellTimeout) { $0.mayGo }
+        // Managers that seem dead from here may be back in a moment, and count on this one's vote.
+        if machine.voters.count > 1 || !machine.likelyPeers.isEmpty {
+            _ = await wait(upTo: NodeMachine.farewellTimeout) { $0.mayGo }
         }
         await forgetSwarm()
         return .done

@@ -141,8 +141,10 @@ package struct NodeMachine: Sendable {
 
     package var isLeader: Bool { manager != nil }
     /// Whether a node that leaves may stop: everybody was told, and no quorum waits for its vote. A manager that cannot
-    /// be spared never may, so that whoever waits for this needs a bound.
+    /// be spared never may, and goes after ``farewellTimeout``.
     package var mayGo: Bool { hasSaidFarewell && !isLeader && !isManager }
+    /// Containers' grace periods aside, leaving takes at most so long.
+    package static let farewellTimeout: Duration = .seconds(5)
     /// Whether the store is as new as it was when this node stopped: before, it is the last snapshot's.
     package var hasCaughtUp: Bool { isLeader || raft.commitIndex >= recoveredIndex }
     /// Whether this node takes part in consensus, as far as it knows.
@@ -353,7 +355,10 @@ package struct NodeMachine: Sendable {
             guard isManager || !isLeaving else { return [] }
             nodeIDs[message.from] = source
             if case .append = message.body { isDismissed = false }
-            return interpret(raft.receive(.received(message), at: now), at: now, time)
+            let effects = interpret(raft.receive(.received(message), at: now), at: now, time)
+            // A leader that counts on this node's vote may have missed the farewell, and let other voters go instead.
+            guard hasSaidFarewell, isManager, raft.leader == message.from else { return effects }
+            return effects + hear(.repeatFarewell(to: source), at: now, time: time)
         case .toManager(let message): return serve(message, of: source, from: source, at: now)
         case .toAgent(let message): return follow(.received(message, from: source), at: now, time)
         // Whoever is no manager speaks for itself alone.

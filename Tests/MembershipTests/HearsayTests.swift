@@ -90,6 +90,39 @@ import Testing
         #expect(effects.contains { if case .memberLeft(_, isProven: false) = $0 { true } else { false } })
     }
 
+    @Test func `a departure that was hearsay is proven when the member repeats its farewell`() throws {
+        var leaver = MembershipMachine(id: "x", contact: Base.contact(11), incarnation: 3, seed: 1)
+        _ = leaver.receive(.join(seeds: []), at: .zero)
+        Base.tell(&leaver, "self", Base.contact(1), 5)
+        #expect(leaver.receive(.repeatFarewell(to: "self"), at: .zero).isEmpty, "it has not left")
+        let later = Instant(nanoseconds: 1_000_000_000)
+        _ = leaver.receive(.leave, at: .zero)
+        #expect(leaver.receive(.deadlineReached, at: later).contains(.leftCluster))
+        let repeated = leaver.receive(.repeatFarewell(to: "self"), at: later)
+        guard case .openExchange(let ticket, Base.contact(1).address, let farewell)? = repeated.first else {
+            return #expect(Bool(false), "nobody is told")
+        }
+        #expect(leaver.receive(.repeatFarewell(to: "self"), at: later).isEmpty, "not with every heartbeat")
+
+        var machine = Base.machine(["a", "x"])
+        let heard = machine.receive(Base.hear([Base.claim("x", 3, .left)], from: "a"), at: .zero)
+        _ = machine.receive(.exchangeFailed(ticket: try #require(Self.questions(heard).first?.ticket)), at: .zero)
+        let left = try #require(machine.member("x"))
+        #expect(left.status == .left)
+        let proof = MembershipEffect.memberLeft(left, isProven: true)
+        let hearsay = StateExchange(from: "a", members: farewell.members)
+        #expect(!machine.receive(.exchangeRequested(ticket: 9, hearsay), at: later).contains(proof))
+        #expect(machine.receive(.exchangeRequested(ticket: ticket, farewell), at: later).contains(proof))
+    }
+
+    @Test func `no accusation outranks a member's own farewell`() {
+        var machine = Base.machine(["a", "x"])
+        _ = machine.receive(Base.hear([Base.claim("x", 4, .dead(by: "a"))]), at: .zero)
+        #expect(machine.member("x")?.incarnation == 4)
+        Base.tell(&machine, "x", Base.contact(11), 3, .left)
+        #expect(machine.member("x")?.status == .left)
+    }
+
     @Test func `a departure of which nothing more is heard counts after the silence of a dead member`() {
         var machine = Base.machine(["a", "x"])
         _ = machine.receive(Base.hear([Base.claim("x", 3, .left)], from: "a"), at: .zero)

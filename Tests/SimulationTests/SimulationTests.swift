@@ -46,6 +46,7 @@ import Testing
         ("a manager was demoted beside a dead one that gossip had forgotten in a power cut", 2_400_246),
         ("the probe of a member that was removed meanwhile stayed due", 2_400_977),
         ("a manager that was elected on its way out took its vote with it", 2_500_745),
+        ("a deaf leader missed a manager's farewell, and let the other voters go", 2_700_005),
     ]
 
     @Test(arguments: SimulationTests.found)
@@ -181,6 +182,20 @@ import Testing
         try world.advance(by: 8_000_000_000)
         #expect((0..<10).filter { !lost.contains($0) }.map { world.runningContainers(of: $0).count }.reduce(0, +) == 8)
         for node in lost { world.revive(node) }
+        try world.settle()
+    }
+
+    @Test func `a manager whose farewell the leader has missed takes no vote with it`() throws {
+        var world = try quiet()
+        let leader = try #require(world.leader)
+        let leaver = try #require((0..<3).last { $0 != leader })
+        world.cutLink(leader, leaver)
+        try world.leave(leaver)
+        try world.advance(by: 2_500_000_000)
+        #expect(world.voters.contains(leaver), "what others say of a manager does not dismiss it")
+        world.mendLink()
+        try world.advance(by: 1_000_000_000)
+        #expect(world.voters == (0..<3).filter { $0 != leaver })
         try world.settle()
     }
 

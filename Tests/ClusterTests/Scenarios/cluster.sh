@@ -148,3 +148,18 @@ eventually 5 "an answer through that" answered
 on 1 service rm web probe after >/dev/null
 empty() { local i; for i in 1 2 3 4 5; do [ "$(cluster docker $i ps -q | wc -l)" = 0 ] || return 1; done; }
 eventually 60 "all containers to be gone" empty
+
+echo "== a manager that leaves while nobody hears it takes no vote with it"
+managers() { on "$1" node ls --format '{{.Hostname}} {{.ManagerStatus}}' | awk -v status="$2" '$2 ~ status { print substr($1, 5) }'; }
+leader=$(managers 1 Leader) leaver=$(managers 1 Reachable | tail -1)
+cluster cut "$leaver"
+missed() { [ "$(managers "$leader" Unreachable)" = "$leaver" ]; }
+eventually 20 "node $leaver to be Unreachable" missed
+on "$leaver" swarm leave --force >/dev/null &
+leaving=$!
+begun() { cluster logs "$leaver" | finds "this node leaves the swarm"; }
+eventually 10 "node $leaver to begin leaving" begun
+cluster heal "$leaver"
+wait $leaving || fail "a manager cannot leave by force"
+spared() { [ "$(managers "$leader" . | wc -l)" = 2 ]; }
+eventually 10 "two managers to be left" spared
