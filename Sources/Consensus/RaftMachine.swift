@@ -276,8 +276,7 @@ package struct RaftMachine: Sendable {
             electionDeadline = nil
             return
         }
-        let base = configuration.electionTimeout.wholeNanoseconds
-        let jitter = Int64(generator.next() % UInt64(max(base, 1)))
-        electionDeadline = now + .nanoseconds(base + jitter)
+        let jitter = Int64(generator.next() % UInt64(max(configuration.electionJitter.wholeNanoseconds, 1)))
+        electionDeadline = now + configuration.electionTimeout + .nanoseconds(jitter)
     }
 }

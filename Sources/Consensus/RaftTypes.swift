@@ -136,8 +136,10 @@ package struct Leadership: Sendable, Equatable {
 /// Names for every time and bound.
 package struct RaftConfiguration: Sendable {
     package var heartbeatInterval: Duration = .milliseconds(100)
-    /// An election starts after one to two of these without a leader.
+    /// An election starts after so long without a leader, and a random part of ``electionJitter``.
     package var electionTimeout: Duration = .milliseconds(1000)
+    /// Keeps candidates apart; it should be many times what an election takes (thesis §9.2).
+    package var electionJitter: Duration = .milliseconds(1000)
     package var appendEntriesMax = 256
     /// A message takes entries until it has so many bytes; a single entry may be larger.
     package var appendBytesMax = 1 << 20
@@ -168,6 +170,13 @@ package struct RaftConfiguration: Sendable {
     static let termStepMax: Term = 1 << 36
 
     package init() {}
+
+    /// Sets the times of a daemon by the silence that it bears of a leader.
+    ///
+    /// The jitter is half of the thesis': all of it may be time without a leader, and a split vote costs less.
+    package mutating func pace(electionTimeout timeout: Duration) {
+        (electionTimeout, electionJitter, heartbeatInterval) = (timeout, timeout / 2, timeout / 7)
+    }
 }
 
 /// Wrong turns that a test can make the machine take, to prove that the checkers notice. Never set elsewhere.

@@ -363,6 +363,8 @@ package struct World {
         setup.snapshotInterval = 40
         // More of them under way is more to go wrong; the driver's own number comes with its way to share steps.
         if !plan.sharesSteps { setup.batchesMax = 4 }
+        // So do its times on a LAN.
+        if plan.sharesSteps { setup.raft.pace(electionTimeout: .milliseconds(700)) }
         setup.raft.trailingEntriesMax = 8
         setup.raft.snapshotPieceBytesMax = 2
         // Every other life of a leader sends what its nodes are to hold by a few objects at a time.

@@ -142,8 +142,7 @@ extension NodeDriver {
         setup.isFounder = record.isFounder && damage == nil
         setup.epoch = record.epoch
         setup.isForced = record.isForced
-        setup.raft.electionTimeout = configuration.gossipProfile.electionTimeout
-        setup.raft.heartbeatInterval = setup.raft.electionTimeout / 7
+        setup.raft.pace(electionTimeout: configuration.gossipProfile.electionTimeout)
         setup.dispatch.silenceMax = Self.daemonPatience
         setup.managers = record.peers.filter(\.isManager).map(\.nodeID)
         let metadata = MemberMetadata(
@@ -444,7 +443,7 @@ extension GossipProfile {
         }
     }
 
-    /// A leader's silence that starts an election, up to twice this.
+    /// A leader's silence that starts an election, up to half as much again.
     var electionTimeout: Duration {
         switch self {
         case .lan, .local: .milliseconds(700)

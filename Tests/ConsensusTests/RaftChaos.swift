@@ -21,6 +21,7 @@ struct RaftChaos {
         var configuration = RaftConfiguration()
         configuration.heartbeatInterval = .milliseconds(60)
         configuration.electionTimeout = .milliseconds(300)
+        configuration.electionJitter = .milliseconds(300)
         configuration.appendEntriesMax = 1 + Int(dice.next() % 6)
         configuration.appendBytesMax = 200
         configuration.inflightBytesMax = 200 + Int(dice.next() % 600)

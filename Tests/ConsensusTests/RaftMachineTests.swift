@@ -108,6 +108,19 @@ import Testing
         #expect(world.now - both < world.configuration.electionTimeout * 3 / 4)
     }
 
+    /// Of the two seconds until a write is acknowledged again, the client needs its part to ask anew.
+    @Test(arguments: [3, 5, 9] as [UInt64])
+    func `at a daemon's pace a dead leader is replaced within 1.2 s`(members: UInt64) throws {
+        var configuration = RaftConfiguration()
+        configuration.pace(electionTimeout: .milliseconds(700))
+        for seed in 1...60 as ClosedRange<UInt64> {
+            var (world, first) = try RaftFeatureTests.led(members, seed: seed, configuration: configuration)
+            world.crash(first)
+            world.run(for: .milliseconds(1200)) { $0.leader != nil }
+            #expect(world.leader != nil, "seed \(seed)")
+        }
+    }
+
     @Test(arguments: 1...10)
     func `a member that was cut off does not depose the leader when it returns`(seed: Int) {
         var world = RaftWorld(members: 3, seed: UInt64(seed))
