@@ -7,7 +7,7 @@ package import SwarmCore
 /// configuration changes (§4.3), snapshots (§5), ReadIndex (§6.4), CheckQuorum (§6.2), PreVote (§9.6),
 /// pipelining and parallel writing (§10.2).
 ///
-/// A member that is not in its own configuration listens and never campaigns: whoever is to join starts with no
+/// A member that has no vote listens and does not campaign (see ``mayCampaign``): whoever is to join starts with no
 /// voters and learns them from the log.
 package struct RaftMachine: Sendable {
     package enum Role: Sendable, Equatable { case follower, preCandidate, candidate, leader }
@@ -75,8 +75,15 @@ package struct RaftMachine: Sendable {
     package var isMember: Bool { configurations[configurations.count - 1].configuration.isMember(id) }
     var isVoter: Bool { membership.isVoter(id) }
     /// A voter until its removal is known to be agreed: the others may need what only this member's log holds,
-    /// and would not be voted for by it (thesis §4.2.2).
-    package var mayCampaign: Bool { isVoter || membership(at: commitIndex).isVoter(id) }
+    /// and would not be voted for by it (thesis §4.2.2). After a restart only the snapshot is known to be agreed, and
+    /// that may be older than this member's first vote: every configuration since counts.
+    package var mayCampaign: Bool {
+        for (index, configuration) in configurations.reversed() {
+            if configuration.isVoter(id) { return true }
+            if index <= commitIndex { break }
+        }
+        return false
+    }
 
     /// The members as of that index, to be stored beside a snapshot of it.
     package func membership(at index: LogIndex) -> ClusterConfiguration {
@@ -270,7 +277,7 @@ package struct RaftMachine: Sendable {
     /// An entry of the present term is committed: this leader knows everything that was ever committed.
     var hasCommittedInTerm: Bool { log.term(at: commitIndex) == hardState.term }
 
-    /// Learners and outsiders wait to be told; they never campaign.
+    /// Learners and outsiders wait to be told.
     mutating func resetElectionDeadline(at now: Instant) {
         guard mayCampaign else {
             electionDeadline = nil

@@ -21,26 +21,43 @@ import Testing
         #expect(entries.first?.entry.payload == [7])
     }
 
-    @Test func `a leader that restarts before its own removal is agreed on stands for election again`() {
-        func change(_ index: LogIndex, _ configuration: ClusterConfiguration) -> Entry {
-            Entry(term: 1, index: index, kind: .configuration, payload: configuration.encoded())
-        }
+    /// Member 1 after a restart, with that snapshot and these changes of members in its log.
+    private func restarted(from snapshot: Set<MemberID>, through changes: [ClusterConfiguration]) -> RaftMachine {
         var state = RecoveredState()
-        state.hardState = HardState(term: 1, vote: 1)
-        state.configuration = ClusterConfiguration(voters: [1, 2])
-        state.entries = [
-            change(1, ClusterConfiguration(voters: [2], outgoing: [1, 2])), change(2, ClusterConfiguration(voters: [2])),
-        ]
-        var machine = RaftMachine(id: 1, voters: [1, 2], seed: 1)
+        state.hardState = HardState(term: 1, vote: nil)
+        state.configuration = ClusterConfiguration(voters: snapshot)
+        state.entries = zip(1..., changes).map {
+            Entry(term: 1, index: $0, kind: .configuration, payload: $1.encoded())
+        }
+        var machine = RaftMachine(id: 1, voters: [], seed: 1)
         _ = machine.receive(.recovered(state), at: .zero)
+        return machine
+    }
+
+    private let promotion = [ClusterConfiguration(voters: [1, 2], outgoing: [2]), ClusterConfiguration(voters: [1, 2])]
+    private let removal = [ClusterConfiguration(voters: [2], outgoing: [1, 2]), ClusterConfiguration(voters: [2])]
+
+    @Test(arguments: [true, false])
+    func `a voter that restarts before its own removal is agreed on stands for election`(votesInSnapshot: Bool) throws {
+        var machine =
+            votesInSnapshot
+            ? restarted(from: [1, 2], through: removal) : restarted(from: [2], through: promotion + removal)
         // Member 2 has the joint configuration only: without the vote of 1 it cannot win, and 1 knows more than it.
-        guard let due = machine.nextDeadline else { Issue.record("it waits for ever"); return }
+        let due = try #require(machine.nextDeadline, "it waits for ever")
         let asked = machine.receive(.deadlineReached, at: due)
         #expect(
             asked.contains {
                 guard case .send(let message) = $0, case .requestVote = message.body else { return false }
                 return message.to == 2
             })
+    }
+
+    @Test func `a voter that hears that its removal is agreed on stands no more`() {
+        var machine = restarted(from: [2], through: promotion + removal)
+        let heartbeat = RaftMessage(
+            from: 2, to: 1, term: 1, body: .append(previousIndex: 4, previousTerm: 1, entries: [], commit: 4, round: 0))
+        _ = machine.receive(.received(heartbeat), at: .zero)
+        #expect(machine.receive(.deadlineReached, at: .zero + .seconds(60)).isEmpty)
     }
 
     @Test func `a single member that restarts applies its whole log again`() {
@@ -110,7 +127,7 @@ import Testing
 
     /// Of the two seconds until a write is acknowledged again, the client needs its part to ask anew.
     @Test(arguments: [3, 5, 9] as [UInt64])
-    func `at a daemon's pace a dead leader is replaced within 1.2 s`(members: UInt64) throws {
+    func `at a daemon's pace a dead leader is replaced within 1.2 s in each of 60 seeds`(members: UInt64) throws {
         var configuration = RaftConfiguration()
         configuration.pace(electionTimeout: .milliseconds(700))
         for seed in 1...60 as ClosedRange<UInt64> {
