@@ -100,7 +100,11 @@ extension World {
                 && (voters.count > 3 || !voters.contains(NodeMachine.memberID(of: nodes[node].id)))
         }
         guard !candidates.isEmpty else { return }
-        schedule(.leave(node: candidates[below(candidates.count)]), after: 0)
+        let leaver = candidates[below(candidates.count)]
+        // The daemon refuses while a demotion is under way, and this user forces only voters that can be spared.
+        guard voters.contains(NodeMachine.memberID(of: nodes[leaver].id)) || nodes[leaver].machine?.mayBeNeeded != true
+        else { return }
+        schedule(.leave(node: leaver), after: 0)
     }
 
     package mutating func leave(_ node: Int) throws(Violation) {

@@ -340,6 +340,7 @@ extension NodeDriver {
             }
             return try await abandonSwarm()
         }
+        if !force { try await awaitDemotion() }
         guard let machine else { throw SwarmError(.unavailable, SwarmText.notMember) }
         if !force, let damage { throw damage }
         if !force, machine.isManager { throw Self.refusalToLeave(machine) }
@@ -354,6 +355,18 @@ extension NodeDriver {
         }
         await forgetSwarm()
         return .done
+    }
+
+    /// A manager's log says that it is demoted before the others have agreed; until then they may have no quorum without
+    /// it. A worker's certificate shows that they have, long ago or not.
+    private func awaitDemotion() async throws(SwarmError) {
+        guard machine?.isManager == false, swarm?.identity.principal.role == .manager else { return }
+        _ = await wait(upTo: NodeMachine.farewellTimeout) { !$0.mayBeNeeded }
+        guard machine?.isManager == false, machine?.mayBeNeeded == true else { return }
+        throw SwarmError(
+            .unavailable,
+            "this node is being demoted, and has not heard that the other managers go on without it: they may lose "
+                + "their quorum if it leaves now. Try again once it reaches them, or use `--force`")
     }
 
     private static func refusalToLeave(_ machine: NodeMachine) -> SwarmError {

@@ -149,6 +149,8 @@ package struct NodeMachine: Sendable {
     package var hasCaughtUp: Bool { isLeader || raft.commitIndex >= recoveredIndex }
     /// Whether this node takes part in consensus, as far as it knows.
     package var isManager: Bool { raft.isMember && !isDismissed }
+    /// Whether the others may need this node's vote: also after its demotion, until it hears that they have agreed.
+    package var mayBeNeeded: Bool { raft.mayCampaign && !isDismissed }
     package var term: Term { raft.hardState.term }
     package var commitIndex: LogIndex { raft.commitIndex }
     package var voters: Set<MemberID> { raft.membership.voters }
@@ -174,8 +176,7 @@ package struct NodeMachine: Sendable {
     private var keepsTime: Bool {
         // Reads that nobody answers must end, whatever this node is by then.
         !reads.isEmpty
-            || (isManager || raft.isLeader || raft.mayCampaign && !isDismissed)
-                && (!raft.isLeader || !raft.membership.isOnly(raft.id))
+            || (isManager || raft.isLeader || mayBeNeeded) && (!raft.isLeader || !raft.membership.isOnly(raft.id))
     }
     /// The node that leads, as far as this one knows.
     package var leaderID: ObjectID? { manager?.claim.nodeID ?? knownLeader?.nodeID }

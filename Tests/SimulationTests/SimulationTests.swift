@@ -47,6 +47,8 @@ import Testing
         ("the probe of a member that was removed meanwhile stayed due", 2_400_977),
         ("a manager that was elected on its way out took its vote with it", 2_500_745),
         ("a deaf leader missed a manager's farewell, and let the other voters go", 2_700_005),
+        ("a voter that was newer than its snapshot did not stand while its removal was open", 3_301_127),
+        ("a node left as a worker while its demotion waited for its vote", 3_400_713),
     ]
 
     @Test(arguments: SimulationTests.found)
