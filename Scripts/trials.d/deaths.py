@@ -199,8 +199,7 @@ def heal(report, ground, victim, lost):
     old = [os.pidfd_open(pid) for _, task, _, pid in processes(ground, [victim]).values() if task in lost]
     if not old or len(old) != len(lost):
         report.fault(f"{len(old)} of node {victim}'s {len(lost)} tasks ran until it healed")
-    healed = now()
-    ground.word("heal", victim)
+    healed = ground.rejoin(victim)
     ended = all(select.select([process], [], [], 60)[0] for process in old)
     report.value("healing to the old tasks' stop", now() - healed if ended else None, 1)
     for process in old:

@@ -230,6 +230,21 @@ class Ground:
     def unplug(self, node):
         subprocess.run(["ip", "-n", f"{self.name}-lan", "link", "set", f"p-node{node}", "down"], check=True)
 
+    def rejoin(self, node):
+        """The word `heal`, by an nft that has started already: on busy cores the script takes a good part of the second
+        that is measured. Returns a time before the link was whole."""
+        nft = subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}-lan", "nft", "-f", "-"],
+                               stdin=subprocess.PIPE, text=True)
+        def is_reading():
+            with open(f"/proc/{nft.pid}/syscall") as call:
+                return call.read().startswith("0 0x0 ")
+        wait_for(10, "nft to read its input", is_reading)
+        before = now()
+        nft.communicate(f"delete element bridge cut links {{ p-node{node} }}\n")
+        if nft.returncode != 0:
+            raise Refused(nft.returncode, f"node {node} was not cut")
+        return before
+
     def kill(self, node):
         self.dead.add(node)
         self.word("kill", node)
