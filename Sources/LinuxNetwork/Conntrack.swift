@@ -4,10 +4,9 @@ import Logging
 import Overlay
 import SwarmCore
 
-/// Which UDP flows must choose again. TCP ends by itself; a datagram socket that keeps sending would stay with a task
-/// that is gone, or with nobody, for ever.
+/// Which flows must choose again.
 enum StaleFlows: Hashable {
-    /// Those that lead to this task.
+    /// Those that a balancer led to this task.
     case to(IPv4Address)
     /// Those that were sent to this virtual address while nobody was behind it.
     case unanswered(IPv4Address)
@@ -16,9 +15,10 @@ enum StaleFlows: Hashable {
 }
 
 extension KernelNetwork {
-    /// Makes UDP flows of one network choose again: those of tasks that left, and those that found nobody.
+    /// Makes UDP flows of one network choose again: those of tasks that left, and those that found nobody. A datagram
+    /// socket that keeps sending would stay with a task that is gone, or with nobody, for ever.
     func forget(_ networkID: String, _ departed: [IPv4Address], _ awakened: [IPv4Address]) {
-        forget(departed.map { .to($0) } + awakened.map { .unanswered($0) }, in: networkPath(networkID))
+        forget(.udp, departed.map { .to($0) } + awakened.map { .unanswered($0) }, in: networkPath(networkID))
     }
 
     /// As for a network, for the node's published ports.
@@ -28,13 +28,24 @@ extension KernelNetwork {
         let idle = Set(old.ports.filter { $0.transport == .udp && $0.backends.isEmpty }.map(\.key))
         let awakened = new.ports.filter { idle.contains($0.key) && !$0.backends.isEmpty }.map(\.publishedPort)
         forget(
-            departed.map { .to($0) } + awakened.map { .unansweredPort($0) }, in: configuration.hostNamespace)
+            .udp, departed.map { .to($0) } + awakened.map { .unansweredPort($0) }, in: configuration.hostNamespace)
     }
 
-    private func forget(_ flows: [StaleFlows], in namespace: String?) {
+    /// TCP ends by itself, unless its task was lost with its node. Then the kernel remembers it for minutes or days,
+    /// and leads the next connection from the same client port there, too. Once it is forgotten, its next packet goes
+    /// to a task that lives, whose reset tells the client. IPVS has `expire_nodest_conn` for this.
+    func forgetLost(_ old: DesiredNetworking?, _ new: DesiredNetworking) {
+        for (id, network) in new.networks {
+            let lost = network.lost.subtracting(old?.networks[id]?.lost ?? [])
+            // Published ports are balanced by the host.
+            forget(.tcp, lost.map { .to($0) }, in: network.isIngress ? configuration.hostNamespace : networkPath(id))
+        }
+    }
+
+    private func forget(_ transport: TransportProtocol, _ flows: [StaleFlows], in namespace: String?) {
         guard !flows.isEmpty else { return }
         let sweeper = self.sweeper
-        Task { await sweeper.forget(flows, in: namespace) }
+        Task { await sweeper.forget(transport, flows, in: namespace) }
     }
 }
 
@@ -47,14 +58,14 @@ actor FlowSweeper {
 
     init(logger: Logger) { self.logger = logger }
 
-    func forget(_ flows: [StaleFlows], in namespace: String?) {
+    func forget(_ transport: TransportProtocol, _ flows: [StaleFlows], in namespace: String?) {
         // A network that is gone by now has taken its flows along.
         if let namespace, !isNetworkNamespace(namespace) { return }
         do throws(SwarmError) {
             let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
                 try NetlinkSocket(NETLINK_NETFILTER)
             }
-            try socket.forget(Set(flows))
+            try socket.forget(transport, Set(flows))
         } catch {
             logger.warning("old flows are still remembered", metadata: ["error": "\(error)"])
         }
@@ -70,45 +81,46 @@ extension NetlinkSocket {
         Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(type.rawValue)
     }
 
-    /// conntrack -D --proto udp …, with one walk through the kernel's table for all of them: a service of a hundred
+    /// conntrack -D --proto …, with one walk through the kernel's table for all of them: a service of a hundred
     /// tasks that ended would cost every node four seconds otherwise.
-    fileprivate func forget(_ stale: Set<StaleFlows>) throws(SwarmError) {
-        let messages = try dump(Self.message(IPCTNL_MSG_CT_GET), .udpFlows, "list UDP flows")
-        for flow in messages.compactMap(UDPFlow.init) where !flow.kinds.isDisjoint(with: stale) {
+    fileprivate func forget(_ transport: TransportProtocol, _ stale: Set<StaleFlows>) throws(SwarmError) {
+        let messages = try dump(Self.message(IPCTNL_MSG_CT_GET), .flows(of: transport), "list flows") {
+            Flow($0)?.kinds.contains(where: stale.contains) == true
+        }
+        for flow in messages.compactMap(Flow.init) {
             var payload = NetlinkPayload.netfilter()
             payload.put(Int(CTA_TUPLE_ORIG.rawValue) | NetlinkPayload.nested, flow.tuple)
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
-            try request(type, payload, "forget a UDP flow", ignoring: [NLE_OBJ_NOTFOUND])
+            try request(type, payload, "forget a flow", ignoring: [NLE_OBJ_NOTFOUND])
         }
     }
 }
 
 /// One that the kernel remembers.
-private struct UDPFlow {
+private struct Flow {
     /// The sender's packets as they were before any rule (`CTA_TUPLE_ORIG`), which name the flow.
     var tuple: [UInt8]
-    var kinds: Set<StaleFlows>
+    var kinds: [StaleFlows]
 
     init?(_ message: [UInt8]) {
-        let parts = Self.parts(message.dropFirst(NetlinkPayload.netfilter().bytes.count))
-        guard let original = parts[CTA_TUPLE_ORIG.rawValue], let reply = parts[CTA_TUPLE_REPLY.rawValue],
+        let parts = message.dropFirst(NetlinkPayload.netfilter().bytes.count)
+        guard let original = Self.part(CTA_TUPLE_ORIG.rawValue, of: parts),
+            let reply = Self.part(CTA_TUPLE_REPLY.rawValue, of: parts),
             let target = Self.address(CTA_IP_V4_DST, in: original),
             let answerer = Self.address(CTA_IP_V4_SRC, in: reply),
-            let port = Self.parts(Self.parts(original)[CTA_TUPLE_PROTO.rawValue] ?? [])[CTA_PROTO_DST_PORT.rawValue]
+            let port = Self.part(CTA_PROTO_DST_PORT.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: original))
         else { return nil }
         tuple = Array(original)
-        kinds = [
-            .to(answerer), .unanswered(target), .unansweredPort(port.reduce(0) { $0 << 8 | UInt16($1) }),
-        ]
+        kinds = [.unanswered(target), .unansweredPort(port.reduce(0) { $0 << 8 | UInt16($1) })]
+        if answerer != target { kinds.append(.to(answerer)) }
     }
 
-    private static func parts(_ bytes: ArraySlice<UInt8>) -> [UInt32: ArraySlice<UInt8>] {
-        Dictionary(
-            NetlinkAttribute.list(bytes).map { (UInt32($0.type), $0.value) }, uniquingKeysWith: { first, _ in first })
+    private static func part(_ type: UInt32, of bytes: ArraySlice<UInt8>?) -> ArraySlice<UInt8>? {
+        bytes.flatMap { NetlinkAttribute.list($0).first { $0.type == type }?.value }
     }
 
     private static func address(_ type: ctattr_ip, in tuple: ArraySlice<UInt8>) -> IPv4Address? {
-        parts(parts(tuple)[CTA_TUPLE_IP.rawValue] ?? [])[type.rawValue].flatMap { NetlinkSocket.ipv4(Array($0)) }
+        part(type.rawValue, of: part(CTA_TUPLE_IP.rawValue, of: tuple)).flatMap { NetlinkSocket.ipv4(Array($0)) }
     }
 }
 
@@ -118,13 +130,17 @@ extension NetlinkPayload {
     /// Which parts of a tuple are compared (kernel: `CTA_FILTER_F_CTA_PROTO_NUM`, not in its public headers).
     private static let comparesTransport: UInt32 = 1 << 3
 
-    /// Asks for IPv4's UDP flows alone.
-    fileprivate static var udpFlows: NetlinkPayload {
+    /// Asks for IPv4's flows of one protocol alone.
+    fileprivate static func flows(of transport: TransportProtocol) -> NetlinkPayload {
+        let number =
+            switch transport {
+            case .tcp: UInt8(IPPROTO_TCP)
+            case .udp: UInt8(IPPROTO_UDP)
+            case .sctp: UInt8(IPPROTO_SCTP)
+            }
         var payload = netfilter()
         payload.nest(Int(CTA_TUPLE_ORIG.rawValue) | nested) { tuple in
-            tuple.nest(Int(CTA_TUPLE_PROTO.rawValue) | nested) { transport in
-                transport.put(Int(CTA_PROTO_NUM.rawValue), UInt8(IPPROTO_UDP))
-            }
+            tuple.nest(Int(CTA_TUPLE_PROTO.rawValue) | nested) { $0.put(Int(CTA_PROTO_NUM.rawValue), number) }
         }
         payload.nest(Int(CTA_FILTER.rawValue) | nested) { filter in
             filter.put(Int(CTA_FILTER_ORIG_FLAGS.rawValue), comparesTransport)

@@ -108,7 +108,10 @@ package actor KernelNetwork {
 
     /// Makes the kernel match; one bad object never keeps the others from being applied.
     package func apply(_ desired: DesiredNetworking) -> NetworkReport {
+        let old = self.desired
         self.desired = desired
+        // After the rules: a connection that chooses again must not find the same task.
+        defer { forgetLost(old, desired) }
         if let tunnel = desired.tunnel { lookForLink(of: tunnel.address) }
         return carryOut(NetworkPlanner.plan(desired, from: observed)).report
     }

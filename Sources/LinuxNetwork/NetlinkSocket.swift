@@ -41,12 +41,14 @@ import SwarmCore
     /// A dump that another change interrupted is repeated so often.
     private static let dumpsMax = 8
 
+    /// - Parameter isWanted: asked as messages come, so that a long list is never held whole.
     /// - Returns: what the kernel lists, each message without its header.
     func dump(
-        _ type: Int, _ payload: NetlinkPayload, _ action: @autoclosure () -> String
+        _ type: Int, _ payload: NetlinkPayload, _ action: @autoclosure () -> String,
+        where isWanted: @escaping ([UInt8]) -> Bool = { _ in true }
     ) throws(SwarmError) -> [[UInt8]] {
         for _ in 0..<Self.dumpsMax {
-            let collected = Collected()
+            let collected = Collected(isWanted)
             let status = unsafe dump(type, payload, collected)
             if status == -NLE_DUMP_INTR { continue }
             guard status >= 0 else { throw SwarmError(.unavailable, "cannot \(action()): \(Self.reason(status))") }
@@ -56,7 +58,12 @@ import SwarmCore
     }
 
     private final class Collected {
-        var messages: [[UInt8]] = []
+        private let isWanted: ([UInt8]) -> Bool
+        private(set) var messages: [[UInt8]] = []
+
+        init(_ isWanted: @escaping ([UInt8]) -> Bool) { self.isWanted = isWanted }
+
+        func offer(_ message: [UInt8]) { if isWanted(message) { messages.append(message) } }
     }
 
     @unsafe private func dump(_ type: Int, _ payload: NetlinkPayload, _ collected: Collected) -> Int32 {
@@ -77,7 +84,7 @@ import SwarmCore
                 let length = Int(unsafe nlmsg_datalen(header))
                 let raw = unsafe UnsafeRawBufferPointer(start: nlmsg_data(header), count: max(0, length))
                 let collected = unsafe Unmanaged<Collected>.fromOpaque(argument).takeUnretainedValue()
-                collected.messages.append(unsafe Array(raw))
+                collected.offer(unsafe Array(raw))
                 return Int32(NL_OK.rawValue)
             }, argument)
         return withExtendedLifetime(collected) { unsafe nl_recvmsgs(handle, callbacks) }

@@ -62,6 +62,8 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var services: [VirtualService]
     /// Tasks on other nodes: their address here, and their node's data-path address.
     package var remotes: [IPv4Address: IPv4Address]
+    /// Those of them that were lost with their node, so that nobody will close their connections.
+    package var lost: Set<IPv4Address> = []
     /// With one, there is no namespace, bridge, balancer or way out: containers are on the parent's LAN by themselves.
     package var parent: DesiredParent?
 

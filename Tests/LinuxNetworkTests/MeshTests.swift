@@ -191,6 +191,34 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false])
+    func `a client port that was connected to a lost task leads to one that lives`(isPublished: Bool) async throws {
+        var (a, b) = (Self.a, Self.b)
+        a.isServing = false
+        try await withCluster(2, [a, b]) { cluster in
+            let client = isPublished ? "/run/netns/\(cluster.name)x" : cluster.path(a)
+            let (host, port) = isPublished ? ("198.18.0.1", 8080) : ("10.0.1.5", 80)
+            // In repair mode (TCP_REPAIR, 19) a socket ends without a word, like one that has given up on its peer.
+            let connect = """
+                socket(S, PF_INET, SOCK_STREAM, 6); bind(S, sockaddr_in(41000, INADDR_ANY));
+                connect(S, sockaddr_in(\(port), inet_aton("\(host)"))) && setsockopt(S, 6, 19, 1) && print "connected";
+                """
+            #expect(shell("nsenter --net=\(client) perl -MSocket -e '\(connect)'") == "connected")
+            _ = cluster.host(2, "ip link set lan0 down")
+            func ask() -> String {
+                shell("nsenter --net=\(client) curl -s -m 0.5 --local-port 41000 http://\(host):\(port)/cgi-bin/who")
+            }
+            // A task that only stops serving keeps its connections.
+            (a.isServing, b.isServing) = (true, false)
+            await cluster.apply([a, b])
+            #expect(ask() == "")
+            b.isLost = true
+            await cluster.apply([a, b])
+            // Old flows are forgotten behind the rules' back.
+            #expect((0..<10).contains { _ in ask().hasPrefix("a ") })
+        }
+    }
+
     @Test func `frames from nodes that are no members are dropped`() async throws {
         try await withCluster(2, [Self.a, Self.b]) { cluster in
             let log = listen(7000, in: cluster.path(Self.a), of: cluster)

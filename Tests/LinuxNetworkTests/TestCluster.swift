@@ -15,6 +15,7 @@ final class TestCluster {
         /// The last byte of its addresses: `10.0.1.x` on `app`, `10.0.0.x` on `ingress`.
         var number: Int
         var isServing = true
+        var isLost = false
 
         var app: IPv4Address { address("10.0.1.\(number)") }
         var ingress: IPv4Address { address("10.0.0.\(number)") }
@@ -79,6 +80,8 @@ final class TestCluster {
             app.remotes[task.app] = nodeAddress(task.node)
             ingress.remotes[task.ingress] = nodeAddress(task.node)
         }
+        let lost = others.filter(\.isLost)
+        (app.lost, ingress.lost) = (Set(lost.map(\.app)), Set(lost.map(\.ingress)))
         var desired = DesiredNetworking()
         desired.networks["ingress"] = ingress
         for task in tasks where task.node == node {

@@ -131,6 +131,24 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(names == before.1)
     }
 
+    @Test mutating func `a task is lost once gossip and the leader have both given it up, unless its node left`() {
+        send(.peers(["n2": ip("198.18.0.2"), "n3": ip("198.18.0.3")]))
+        var assignment = Self.assignment()
+        assignment.services[0].endpoints.removeAll { !$0.isServing }
+        send(.assigned(assignment))
+        send(.unreachable(["n3"]))
+        #expect(app?.lost == [])
+        // On n2, which lives, this is a task that drains.
+        for index in 1...2 { assignment.services[0].endpoints[index].isServing = false }
+        send(.assigned(assignment))
+        #expect(app?.lost == [ip("10.0.1.13")])
+        #expect(networking.networks["ingress"]?.lost == [ip("10.0.0.13")])
+        // A farewell, in the order in which the agent is told of it.
+        send(.peers(["n3": ip("198.18.0.3")]))
+        send(.unreachable(["n2", "n3"]))
+        #expect(app?.lost == [ip("10.0.1.13")])
+    }
+
     @Test mutating func `nothing is applied when nothing changes`() {
         send(.peers(["n2": ip("198.18.0.2")]))
         send(.assigned(Self.assignment()))

@@ -103,6 +103,7 @@ extension AgentMachine {
         }
         let local = localEndpoints()
         let remotes = remotes(assignment)
+        let lost = lostEndpoints(assignment)
         var networks: [String: DesiredNetwork] = [:]
         for network in assignment.networks {
             guard network.spec.isOverlay else {
@@ -118,6 +119,7 @@ extension AgentMachine {
                 nodeAddress: isIngress ? subnet.broadcast.advanced(by: -1) : nil,
                 services: isIngress ? [] : virtualServices(on: network.id, assignment, local),
                 remotes: remotes[network.id] ?? [:])
+            networks[network.id]?.lost = Set(lost.compactMap { $0.addresses[network.id] })
         }
         var sandboxes: [String: DesiredSandbox] = [:]
         for (id, machine) in machines where machine.needsNetwork {
@@ -166,6 +168,15 @@ extension AgentMachine {
             }
         }
         return remotes
+    }
+
+    /// Tasks that do not serve by the leader's word, on nodes that gossip holds for dead. Either alone is too little: a
+    /// task that drains has its connections to finish, and one whose node only seemed dead goes on with them.
+    private func lostEndpoints(_ assignment: Assignment) -> [TaskEndpoint] {
+        // A node that has said farewell is no peer any more, and lets its tasks finish.
+        let dead = unreachable.filter { peers[$0] != nil }
+        guard !dead.isEmpty else { return [] }
+        return assignment.services.flatMap { $0.endpoints.filter { !$0.isServing && dead.contains($0.nodeID) } }
     }
 
     private func tunnel(_ assignment: Assignment) -> DesiredTunnel? {
