@@ -49,6 +49,7 @@ import Testing
         ("a deaf leader missed a manager's farewell, and let the other voters go", 2_700_005),
         ("a voter that was newer than its snapshot did not stand while its removal was open", 3_301_127),
         ("a node left as a worker while its demotion waited for its vote", 3_400_713),
+        ("a leader that was leaving let two other voters go before itself", 3_501_108),
     ]
 
     @Test(arguments: SimulationTests.found)
@@ -94,7 +95,7 @@ import Testing
         (.acceptsForeignStatuses, 9, 12, "does not run it"), (.obeysStaleSessions, 158, 12, "was deposed"),
         (.acknowledgesStatusesEarly, 11, 12, "come to rest"), (.reusesAddresses, 3, 12, "belongs to"),
         (.ignoresConstraints, 7, 12, "against its constraint"), (.liesAboutSyncing, 130, 12, "both led"),
-        (.sendsBeforePersisting, 114, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.sendsBeforePersisting, 210, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 7, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
         (.readsWithoutAsking, 1, 12, "a read saw"),

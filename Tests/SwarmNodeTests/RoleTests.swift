@@ -88,6 +88,20 @@ import Testing
         try node.demand(.joinSwarm(NodeJoin(nodeID: "n9", role: "manager", address: "198.18.0.99")))
     }
 
+    @Test func `a leader that leaves lets nobody go whose place its own vote would take`() throws {
+        var node = NodeHarness()
+        node.start()
+        for (id, role) in [("n2", "manager"), ("n3", "worker"), ("n4", "worker")] {
+            try node.demand(.joinSwarm(NodeJoin(nodeID: id, role: role, address: "198.18.0.1\(id.dropFirst())")))
+        }
+        let manager = try #require(node.machine.manager)
+        let all = ClusterConfiguration(voters: Set(["n1", "n2", "n3", "n4"].map { NodeMachine.memberID(of: $0) }))
+        var view = ClusterView(nodeID: "n1", dead: [], left: [], configuration: all, isForced: false)
+        #expect(manager.wantedVoters(node.store, view)?.count == 2)
+        view.left = ["n1"]
+        #expect(manager.wantedVoters(node.store, view) == nil)
+    }
+
     @Test func `a dead manager goes before a new one comes, which may not be able to catch up`() throws {
         var node = NodeHarness()
         node.start()

@@ -97,8 +97,8 @@ extension ManagerMachine {
     /// The managers that the store asks for, as far as they can be had now; nil when consensus has them already.
     func wantedVoters(_ store: ObjectStore, _ view: ClusterView) -> Set<MemberID>? {
         guard store.cluster != nil, !view.configuration.isJoint else { return nil }
-        // Consensus gets no answer from them, whatever became of their machines.
-        let silent = Set(view.dead.union(view.absent).map { NodeMachine.memberID(of: $0) })
+        // Consensus gets no answer from them, whatever became of their machines; nor soon from a leader that leaves.
+        let silent = Set(view.dead.union(view.absent).union(view.left).map { NodeMachine.memberID(of: $0) })
         var voters = view.configuration.voters
         var known: Set<MemberID> = []
         for node in store.nodes.sorted {
