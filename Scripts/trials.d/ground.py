@@ -231,7 +231,7 @@ class Ground:
         subprocess.run(["ip", "-n", f"{self.name}-lan", "link", "set", f"p-node{node}", "down"], check=True)
 
     def rejoin(self, node):
-        """The word `heal`, by an nft that has started already: on busy cores the script takes a good part of the second
+        """The word `heal`, by an nft that has started already: on busy cores the script takes up to 0.15 s of the second
         that is measured. Returns a time before the link was whole."""
         nft = subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}-lan", "nft", "-f", "-"],
                                stdin=subprocess.PIPE, text=True)

@@ -89,7 +89,7 @@ extension NetlinkSocket {
         }
         for flow in messages.compactMap(Flow.init) {
             var payload = NetlinkPayload.netfilter()
-            payload.put(Int(CTA_TUPLE_ORIG.rawValue) | NetlinkPayload.nested, flow.tuple)
+            payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "forget a flow", ignoring: [NLE_OBJ_NOTFOUND])
         }
@@ -98,8 +98,9 @@ extension NetlinkSocket {
 
 /// One that the kernel remembers.
 private struct Flow {
-    /// The sender's packets as they were before any rule (`CTA_TUPLE_ORIG`), which name the flow.
-    var tuple: [UInt8]
+    /// The answers that are expected (`CTA_TUPLE_REPLY`), which name the flow. The sender's packets would also name
+    /// its successor, which may have been led to a task that lives since this one was listed.
+    var tuple: ArraySlice<UInt8>
     var kinds: [StaleFlows]
 
     init?(_ message: [UInt8]) {
@@ -110,7 +111,7 @@ private struct Flow {
             let answerer = Self.address(CTA_IP_V4_SRC, in: reply),
             let port = Self.part(CTA_PROTO_DST_PORT.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: original))
         else { return nil }
-        tuple = Array(original)
+        tuple = reply
         kinds = [.unanswered(target), .unansweredPort(port.reduce(0) { $0 << 8 | UInt16($1) })]
         if answerer != target { kinds.append(.to(answerer)) }
     }

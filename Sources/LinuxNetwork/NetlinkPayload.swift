@@ -104,16 +104,15 @@ struct NetlinkAttribute {
     private static let typeMask = 0x3FFF
 
     /// Those that follow each other in `bytes`, up to the first that is cut off.
-    static func list(_ bytes: ArraySlice<UInt8>) -> [NetlinkAttribute] {
-        var (rest, found) = (bytes, [NetlinkAttribute]())
-        while rest.count >= 4 {
+    static func list(_ bytes: ArraySlice<UInt8>) -> some Sequence<NetlinkAttribute> {
+        sequence(state: bytes) { rest -> NetlinkAttribute? in
+            guard rest.count >= 4 else { return nil }
             let start = rest.startIndex
             let length = Int(rest[start]) | Int(rest[start + 1]) << 8
-            guard length >= 4, length <= rest.count else { break }
+            guard length >= 4, length <= rest.count else { return nil }
             let type = (Int(rest[start + 2]) | Int(rest[start + 3]) << 8) & typeMask
-            found.append(NetlinkAttribute(type: type, value: rest[(start + 4)..<(start + length)]))
-            rest = rest.dropFirst((length + 3) & ~3)
+            defer { rest = rest.dropFirst((length + 3) & ~3) }
+            return NetlinkAttribute(type: type, value: rest[(start + 4)..<(start + length)])
         }
-        return found
     }
 }
