@@ -357,8 +357,8 @@ extension NodeDriver {
         return .done
     }
 
-    /// A manager's log says that it is demoted before the others have agreed; until then they may have no quorum without
-    /// it. A worker's certificate shows that they have, long ago or not.
+    /// A manager's log says that it is demoted before the others have agreed; until then they may have no quorum
+    /// without it. A worker's certificate shows that they have, long ago or not.
     private func awaitDemotion() async throws(SwarmError) {
         guard machine?.isManager == false, swarm?.identity.principal.role == .manager else { return }
         _ = await wait(upTo: NodeMachine.farewellTimeout) { !$0.mayBeNeeded }
