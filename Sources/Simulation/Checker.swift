@@ -1,3 +1,4 @@
+import Consensus
 import Dispatching
 import Membership
 import Overlay
@@ -14,6 +15,7 @@ struct Checker {
     static let quiet: Int64 = 12_000_000_000
 
     struct LeadershipKey: Hashable { var epoch, term: UInt64 }
+    struct LogPlace: Hashable { var epoch, index, term: UInt64 }
     struct StreamKey: Hashable {
         var session: SessionID
         var version: UInt64
@@ -24,6 +26,8 @@ struct Checker {
     var epoch: UInt64 = 0
     var states: [UInt64: ObjectStore] = [:]
     var leaders: [LeadershipKey: Int] = [:]
+    /// The first entry that any disk held at a place, and the term of the one before it.
+    var logged: [LogPlace: (entry: Entry, previous: Term)] = [:]
     var createdAt: [ObjectID: UInt64] = [:]
     /// The last index at which a service had the name.
     var names: [String: UInt64] = [:]
@@ -70,6 +74,25 @@ struct Checker {
             for case .scale(id, let asked) in clients.open.values.map(\.operation) { uncertain.insert(asked) }
             guard possible.contains(where: { $0.count == count }) || uncertain.contains(count) else {
                 throw Violation(text: "service \(id) has \(count) replicas, which nobody asked for last")
+            }
+        }
+    }
+
+    // MARK: Logs
+
+    /// Log matching (Raft §5.3): one index and term, one entry and one predecessor, and by induction one log up to it.
+    mutating func checkLog(of node: SimulatedNode, from first: LogIndex) throws(Violation) {
+        var previous = node.disk.snapshotTerm
+        for entry in node.disk.entries {
+            defer { previous = entry.term }
+            guard entry.index >= first else { continue }
+            let place = LogPlace(epoch: node.epoch, index: entry.index, term: entry.term)
+            guard let known = logged[place] else {
+                logged[place] = (entry, previous)
+                continue
+            }
+            guard known == (entry, previous) else {
+                throw Violation(text: "\(node.id) has another log up to entry \(entry.index) of term \(entry.term)")
             }
         }
     }
@@ -193,6 +216,7 @@ extension World {
             if checker.leaders[key] == nil { note("\(nodes[node].id) leads in term \(machine.term)") }
             checker.leaders[key] = node
         }
+        if let first = nodes[node].firstUnchecked.take() { try checker.checkLog(of: nodes[node], from: first) }
         if machine.epoch == checker.epoch, machine.store.index != (checker.indexes[node] ?? 0),
             machine.store.index > 0
         {

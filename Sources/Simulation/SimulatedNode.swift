@@ -27,6 +27,8 @@ struct SimulatedNode {
     /// Counts erasures of the log: answers of the disk to what was written before are dropped.
     var diskGeneration = 0
     var disk = RecoveredState()
+    /// The first entry that has reached the disk since the checker looked.
+    var firstUnchecked: LogIndex?
     var pending: [LogBatch] = []
     var diskBusyUntil: Int64 = 0
     var isDiskSlow = false
@@ -62,6 +64,7 @@ struct SimulatedNode {
         }
         if let first = batch.truncateFrom { disk.entries.removeAll { $0.index >= first } }
         disk.entries += batch.entries.filter { $0.index > disk.snapshotIndex }
+        if let first = batch.entries.first { firstUnchecked = min(firstUnchecked ?? .max, first.index) }
     }
 
     mutating func save(image: [UInt8], index: LogIndex, term: Term, _ configuration: ClusterConfiguration) {

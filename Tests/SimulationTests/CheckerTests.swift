@@ -1,3 +1,4 @@
+import Consensus
 import Store
 import SwarmCore
 import SwarmModel
@@ -6,7 +7,7 @@ import Testing
 
 @testable import Simulation
 
-/// Two checkers that no planted fault reaches, because others speak before them.
+/// Checkers that no planted fault reaches, because others speak before them.
 @Suite struct CheckerTests {
     private var checker = Checker()
     private var store = ObjectStore()
@@ -31,6 +32,22 @@ import Testing
         self = before
         try put(.running, desired: .shutdown)
         #expect(throws: Violation.self) { try put(.running) }
+    }
+
+    @Test mutating func `logs that agree in an index and its term and differ up to there are noticed`() throws {
+        func check(_ terms: [Term], last payload: UInt8 = 0, epoch: UInt64 = 0) throws(Violation) {
+            var (node, batch) = (SimulatedNode(index: 0), LogBatch(sequence: 1))
+            batch.entries = zip(1..., terms).map { Entry(term: $1, index: $0, kind: .command, payload: [0]) }
+            batch.entries[terms.count - 1].payload = [payload]
+            node.epoch = epoch
+            node.write(batch)
+            try checker.checkLog(of: node, from: node.firstUnchecked ?? .max)
+        }
+        try check([1, 1, 3])
+        try check([1, 2])
+        try check([1, 2, 3], epoch: 1)
+        #expect(throws: Violation.self) { try check([1, 1, 3], last: 1) }
+        #expect(throws: Violation.self) { try check([1, 2, 3]) }
     }
 
     @Test mutating func `an acknowledged service that is lost is noticed, and one that comes back`() throws {
