@@ -252,16 +252,19 @@ import Testing
         #expect(node.store.services[id]?.updateStatus?.state == "completed")
     }
 
-    @Test func `a rotated join token keeps the half that names the cluster`() throws {
+    @Test(arguments: [false, true])
+    func `a rotated join token keeps the half that names the cluster`(isManagers: Bool) throws {
         var node = try started()
         let before = try #require(node.store.cluster)
-        try node.demand(
-            .updateSwarm(version: before.version.index, before.spec, SwarmRotation(workerToken: true)))
+        let rotation = SwarmRotation(workerToken: !isManagers, managerToken: isManagers)
+        try node.demand(.updateSwarm(version: before.version.index, before.spec, rotation))
         let after = try #require(node.store.cluster?.joinTokens)
         let tokens = try #require(before.joinTokens)
-        #expect(after.manager == tokens.manager)
-        #expect(after.worker != tokens.worker)
-        #expect(after.worker.split(separator: "-").prefix(3) == tokens.worker.split(separator: "-").prefix(3))
+        #expect((after.manager != tokens.manager) == isManagers)
+        #expect((after.worker == tokens.worker) == isManagers)
+        for (new, old) in [(after.worker, tokens.worker), (after.manager, tokens.manager)] {
+            #expect(new.split(separator: "-").prefix(3) == old.split(separator: "-").prefix(3))
+        }
     }
 
     @Test func `a rotation of the CA without a new root changes nothing`() throws {

@@ -427,6 +427,22 @@ private func attachment(_ id: String, of container: String) -> ContainerAttachme
         #expect(harness.machine.store.tasks[id] == nil)
     }
 
+    @Test func aWorkerThatAsksToEndAnAttachmentEndsOnlyItsOwn() throws {
+        var (harness, _) = try cluster()
+        for id in ["n2", "n3"] {
+            try harness.demand(.joinSwarm(NodeJoin(nodeID: id, role: "worker", address: "198.18.0.1\(id.dropFirst())")))
+        }
+        let claim = try #require(harness.machine.manager).claim
+        let wish = AttachmentWish(network: "app", containerName: "debug", aliases: [], address: nil)
+        harness.send(.peer(.ask(number: 1, .attach(containerID: "c1", wish), leader: claim), from: "n2"))
+        let task = try #require(harness.machine.store.tasks.sorted.first)
+        #expect(task.nodeID == "n2")
+        harness.send(.peer(.ask(number: 1, .detach(attachment: task.id), leader: claim), from: "n3"))
+        #expect(harness.machine.store.tasks[task.id] == task)
+        harness.send(.peer(.ask(number: 2, .detach(attachment: task.id), leader: claim), from: "n2"))
+        #expect(harness.machine.store.tasks[task.id] != task)
+    }
+
     @Test func onlyAttachableNetworksTakeStandaloneContainersAndOnlyItsNodeEndsAnAttachment() throws {
         var (harness, _) = try cluster()
         try harness.demand(.createNetwork(NetworkSpec(name: "closed")))

@@ -137,6 +137,9 @@ fi
 
 # A manager that runs nothing, is heard at one address alone, and says where containers' traffic goes.
 docker swarm leave --force >/dev/null
-docker swarm init --availability drain --advertise-addr 198.18.0.11 --listen-addr 198.18.0.11:2399 --data-path-addr 198.18.0.11 >/dev/null
+cluster run 1 ip addr add 198.18.0.111/24 dev eth0
+docker swarm init --availability drain --advertise-addr 198.18.0.11 --listen-addr 198.18.0.11:2399 --data-path-addr 198.18.0.111 >/dev/null
+# That tunnels end at the recorded address is shown by cluster.sh, which has peers.
+is "where its tunnels end" 198.18.0.111 "$(find "$node" -name node.json -exec grep -ohP '"dataPathAddress" ?: ?"\K[^"]*' {} +)"
 is "the availability" Drain "$(docker node ls --format '{{.Availability}}')"
 is "the addresses it listens at" 198.18.0.11:2399 "$(cluster run 1 ss -ltnH 'sport = :2399 or sport = :2377' | awk '{ print $4 }')"
