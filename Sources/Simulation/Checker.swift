@@ -293,7 +293,8 @@ extension World {
         guard let index = index(of: node.id), nodes.indices.contains(index) else { return }
         let leader = nodes.indices.first { nodes[$0].machine?.isLeader == true } ?? index
         for involved in [index, leader] {
-            guard nodes[involved].isUp, now - nodes[involved].troubledAt > Checker.quiet else { return }
+            let troubledAt = max(nodes[involved].troubledAt, nodes[involved].diskSlowUntil)
+            guard nodes[involved].isUp, now - troubledAt > Checker.quiet else { return }
         }
         guard !network.hasTrouble, !checker.leaving.contains(node.id) else { return }
         throw Violation(text: "\(node.id) is taken for down although nothing is wrong with it")

@@ -32,6 +32,8 @@ struct SimulatedNode {
     var pending: [LogBatch] = []
     var diskBusyUntil: Int64 = 0
     var isDiskSlow = false
+    /// When the last write ends that a slow disk took; that may be long after the disk is fast again.
+    var diskSlowUntil: Int64 = 0
     /// The agent's file, and what is not in it yet.
     var held: HeldAssignment?
     var unsaved: HeldAssignment?

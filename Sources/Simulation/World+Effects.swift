@@ -70,6 +70,7 @@ extension World {
         let duration = nodes[node].isDiskSlow ? milliseconds(50...400) : milliseconds(0...4)
         let done = max(nodes[node].diskBusyUntil, now) + duration
         nodes[node].diskBusyUntil = done
+        if nodes[node].isDiskSlow { nodes[node].diskSlowUntil = done }
         agenda.add(
             .written(
                 node: node, boot: nodes[node].boot, generation: nodes[node].diskGeneration,

@@ -50,6 +50,7 @@ import Testing
         ("a voter that was newer than its snapshot did not stand while its removal was open", 3_301_127),
         ("a node left as a worker while its demotion waited for its vote", 3_400_713),
         ("a leader that was leaving let two other voters go before itself", 3_501_108),
+        ("the checker took a leader for well whose slow disk still held back a true verdict of death", 4_300_412),
     ]
 
     @Test(arguments: SimulationTests.found)
