@@ -119,7 +119,7 @@ let modules: [Module] = [
     Module("SwarmCLI", .adapter, ["SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose"], nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
-    Module("swarmd", .executable, ["CLinux", "SwarmCore", "SwarmDaemon"], [logging]),
+    Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon"], [logging]),
 ]
 
 /// Seams without logic of their own, and planner steps that the node machine's scenarios exercise.
@@ -202,6 +202,7 @@ let systemLibraries: [Target] = [
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "CLinux"),
+    .target(name: "CBuildInfo"),
 ]
 
 let coreOnly = Context.environment["CORE_ONLY"] == "1"

@@ -25,6 +25,12 @@ package enum Daemon {
             throw SwarmError(
                 .permissionDenied, "swarmd needs root: it runs containers and programs the kernel's network")
         }
+        guard !configuration.stopsContainers else {
+            let runtime = RuntimeConfiguration(
+                dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
+                containerdSocket: configuration.containerdSocket)
+            return try await ContainerShutdown(configuration: runtime, logger: logger).run()
+        }
         try StateDirectory.make(configuration.dataDirectory)
         try StateDirectory.make(configuration.runDirectory)
         let network = KernelNetwork(
@@ -58,9 +64,11 @@ package enum Daemon {
         let asked = APIListeners(configuration)
         let metrics = try asked.metrics(MetricsRoutes.router(driver), logger)
         let listeners = try asked.make(router, headers, logger) + [metrics].compactMap(\.self)
+        let readiness = ReadinessNotifier(
+            socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], listeners: listeners.count, logger: logger)
         let serving = Task {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for listener in listeners { group.addTask { try await listener.run() } }
+                for listener in listeners { group.addTask { try await listener.run { await readiness.listenerStarted() } } }
                 // One address that cannot be served ends the daemon, with its name in the error.
                 try await group.waitForAll()
             }

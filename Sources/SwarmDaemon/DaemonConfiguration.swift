@@ -31,6 +31,8 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var gossipProfile = GossipProfile.lan
     /// Removes containers, namespaces and links, then ends; the data directory keeps the rest.
     package var removesEverything = false
+    /// Stops all containers and containerd, then exits.
+    package var stopsContainers = false
 
     package static let file = "/etc/swarmd/swarmd.env"
 
@@ -74,6 +76,10 @@ package struct DaemonConfiguration: Sendable, Equatable {
             }
             if flag == "--remove-everything" {
                 removesEverything = true
+                continue
+            }
+            if flag == "--stop-containers" {
+                stopsContainers = true
                 continue
             }
             if Self.switches.contains(flag) {

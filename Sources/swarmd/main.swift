@@ -1,3 +1,4 @@
+import CBuildInfo
 import CLinux
 import Foundation  // all of it: see `selfContained` in Package.swift
 import Glibc
@@ -25,11 +26,17 @@ let usage = """
       --gossip-profile NAME  how soon silence counts, a leader's too: lan (default), wan, or local (one machine)
       --remove-everything   remove containers, namespaces and links, then end; --data-dir keeps the rest: images,
                             volumes, and what the node knows of its swarm
-    Each but the last is also SWARMD_DATA_DIR and so on, in the environment or in /etc/swarmd/swarmd.env.
+      --stop-containers     stop all containers and containerd, then exit; for the host's shutdown, after swarmd
+      --version             print the version and the commit
+    Each but the last three is also SWARMD_DATA_DIR and so on, in the environment or in /etc/swarmd/swarmd.env.
     """
 let arguments = Array(CommandLine.arguments.dropFirst())
 if arguments.contains("--help") || arguments.contains("-h") {
     print(usage)
+    exit(0)
+}
+if arguments == ["--version"] {
+    print(DaemonVersion.line(commit: unsafe String(cString: build_info_commit())))
     exit(0)
 }
 unsafe clinux_widen_heap_caches(CommandLine.unsafeArgv)
