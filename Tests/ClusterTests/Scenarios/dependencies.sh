@@ -24,7 +24,7 @@ package docker-ce "Depends: containerd.io, docker-ce-cli" "Conflicts: docker.io"
 package swarmd "$(sed -n 's/^Depends: @LIBRARIES@,/Depends:/p' "$root/Scripts/package.d/control")"
 # One package stands for all the other dependencies.
 others=$("$root/Scripts/install-dependencies" --list | grep -vxE 'runc|jq|containerd|docker.io' | paste -sd,)
-package others "Provides: $others"
+package others "Provides: $others, init-system-helpers"
 (cd "$repository" && dpkg-scanpackages . >Packages 2>/dev/null)
 cat >"$APT_CONFIG" <<END
 Dir "$DPKG_ROOT";
