@@ -158,7 +158,6 @@ package actor NodeDriver {
                 try? await Task.sleep(for: Self.repairInterval)
                 _ = await self.network.repair()
                 clinux_trim_heap()
-                clinux_trim_code()
             }
         }
     }
