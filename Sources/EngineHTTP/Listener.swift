@@ -42,8 +42,10 @@ package struct Listener: Sendable {
         let patience: Scheduled<Void>?
     }
 
-    /// Connections that one listener has at a time. More would take descriptors that containers need.
-    static let connectionsMax = 4096
+    /// Clients beyond the limit get an error response if they send a request within this time.
+    private static let refusalTimeout = TimeAmount.seconds(1)
+    /// At most this many clients wait for that response. Further connections are closed at once.
+    private static let maximumRefusals = 64
     /// How long a client from the network may take for its handshake and its first request's head.
     static let patience = TimeAmount.seconds(30)
 
@@ -69,20 +71,30 @@ package struct Listener: Sendable {
         let acceptor = Task.detached {
             await withDiscardingTaskGroup { group in
                 var isFull = false
+                let limit = ClientLimit.current
+                let refused = Connections()
                 do {
                     try await server.executeThenClose { accepted in
                         for try await connection in accepted {
-                            guard connections.count < Self.connectionsMax else {
+                            guard connections.count < limit else {
                                 // Once for each time that it is full: whoever fills it could fill the log, too.
                                 if !isFull {
                                     logger.warning(
                                         "clients are turned away: too many connections",
-                                        metadata: ["connections.max": "\(Self.connectionsMax)"])
+                                        metadata: ["connections.max": "\(limit)"])
                                 }
                                 isFull = true
                                 connection.patience?.cancel()
-                                // Only this ends a wrapped channel: one that is dropped traps.
-                                try? await connection.wire.executeThenClose { _ in }
+                                guard refused.count < Self.maximumRefusals else {
+                                    // Only this ends a wrapped channel: one that is dropped traps.
+                                    try? await connection.wire.executeThenClose { _ in }
+                                    continue
+                                }
+                                let key = refused.add(connection.wire.channel)
+                                group.addTask {
+                                    await refuse(connection.wire, limit: limit)
+                                    refused.remove(key)
+                                }
                                 continue
                             }
                             isFull = false
@@ -97,6 +109,22 @@ package struct Listener: Sendable {
             }
         }
         await acceptor.value
+    }
+
+    private func refuse(_ wire: Connection.Wire, limit: Int) async {
+        let channel = wire.channel
+        let timeout = channel.eventLoop.scheduleTask(in: Self.refusalTimeout) { channel.close(promise: nil) }
+        defer { timeout.cancel() }
+        let response = Response.error(
+            .serviceUnavailable, "swarmd serves at most \(limit) API clients at a time: close some and retry")
+        try? await wire.executeThenClose { inbound in
+            let parts = PartReader(inbound)
+            guard let request = try await parts.nextHead(), case .bytes(let body) = response.body else { return }
+            let head = ResponseHead(
+                status: response.status, headers: response.headers, framing: .length(body.readableBytes), close: true)
+            try await WireSender(channel: channel).send(.whole(head, request.method == .HEAD ? ByteBuffer() : body))
+            try await parts.discardAll()
+        }
     }
 
     private func serve(_ accepted: Accepted) async {

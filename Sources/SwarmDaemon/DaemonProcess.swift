@@ -2,12 +2,28 @@ import Glibc
 import Synchronization
 
 /// The process: its signals and its end.
-enum DaemonProcess {
+package enum DaemonProcess {
     private static let stopRequested = Atomic<Bool>(false)
     /// How long a stop signal may go unnoticed.
     private static let pollInterval: Duration = .milliseconds(50)
 
-    static func exit(code: Int32) -> Never { Glibc.exit(code) }
+    /// Ends the process without running exit handlers.
+    ///
+    /// Other threads are still running, and the handlers free what they use: OpenSSL's frees its providers and locks,
+    /// and a thread that is hashing or encrypting then crashes. The daemon's files are durable without any handler.
+    package static func exit(code: Int32) -> Never {
+        _ = fflush(nil)
+        _exit(code)
+    }
+
+    /// Raises the soft limit on open files to the hard limit. The usual 1,024 is too few for a node.
+    static func raiseDescriptorLimit() {
+        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+        var limit = rlimit()
+        guard unsafe getrlimit(resource, &limit) == 0 else { return }
+        limit.rlim_cur = limit.rlim_max
+        _ = unsafe setrlimit(resource, &limit)
+    }
 
     /// Returns once SIGTERM or SIGINT has come.
     static func stopSignal() async {

@@ -48,7 +48,8 @@ do {
     var logger = Logger(label: "swarmd")
     logger.logLevel = configuration.logLevel
     try await Daemon.run(configuration, logger: logger)
+    DaemonProcess.exit(code: 0)
 } catch {
     print("swarmd: \(error)")
-    exit(1)
+    DaemonProcess.exit(code: 1)
 }
