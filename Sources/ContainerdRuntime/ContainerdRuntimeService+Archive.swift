@@ -194,10 +194,11 @@ struct ContainerTree: Sendable {
             case S_IFLNK: .symbolicLink
             default: .other
             }
-        let modified = Int64(about.st_mtim.tv_sec) * 1_000_000_000 + Int64(about.st_mtim.tv_nsec)
+        // A file can be dated after 2262, where nanoseconds since 1970 overflow.
+        let age = Duration.seconds(about.st_mtim.tv_sec) + .nanoseconds(about.st_mtim.tv_nsec)
         return PathStatus(
             name: shown == "." ? "/" : shown, size: Int64(about.st_size), kind: kind,
-            permissions: UInt32(about.st_mode) & 0o7777, modified: Timestamp(nanoseconds: modified),
+            permissions: UInt32(about.st_mode) & 0o7777, modified: Timestamp(nanoseconds: age.wholeNanoseconds),
             target: kind == .symbolicLink ? Self.target(of: name, in: folder) : "")
     }
 

@@ -52,7 +52,7 @@ extension ContainerdRuntimeService {
                 guard let about = LayerComparison.status(child) else { continue }
                 switch about.st_mode & S_IFMT {
                 case S_IFDIR: folders.append(child)
-                case S_IFREG: total += Int64(about.st_size)
+                case S_IFREG: total += min(Int64(about.st_size), .max - total)
                 default: break
                 }
             }

@@ -181,7 +181,7 @@ extension EngineRoutes {
                 guard unsafe lstat(child, &about) == 0 else { continue }
                 switch about.st_mode & S_IFMT {
                 case S_IFDIR: folders.append(child)
-                case S_IFREG: total += Int64(about.st_size)
+                case S_IFREG: total += min(Int64(about.st_size), .max - total)
                 default: break
                 }
             }

@@ -39,7 +39,7 @@ struct ContainerDocuments {
         ]
         if let sizeBytes {
             members["SizeRw"] = .integer(sizeBytes.written)
-            members["SizeRootFs"] = .integer(sizeBytes.written + sizeBytes.image)
+            members["SizeRootFs"] = .integer(sizeBytes.written + min(sizeBytes.image, .max - sizeBytes.written))
         }
         return .object(members)
     }
@@ -102,7 +102,7 @@ struct ContainerDocuments {
         ]
         if let sizeBytes {
             members["SizeRw"] = .integer(sizeBytes.written)
-            members["SizeRootFs"] = .integer(sizeBytes.written + sizeBytes.image)
+            members["SizeRootFs"] = .integer(sizeBytes.written + min(sizeBytes.image, .max - sizeBytes.written))
         }
         members["Mounts"] = .array(shownMounts)
         members["Config"] = configuration

@@ -47,7 +47,9 @@ final class LogFile: Sendable {
     }
 
     init(path: String, bytesMax: Int = LogFile.defaultBytesMax, filesMax: Int = LogFile.defaultFilesMax) {
-        (self.path, self.bytesMax, self.filesMax) = (path, max(bytesMax, 64 * 1024), max(filesMax, 1))
+        (self.path, self.bytesMax) = (path, max(bytesMax, 64 * 1024))
+        // Reading and rotating try every name, so a huge number would hold the lock for ever.
+        self.filesMax = min(max(filesMax, 1), 10_000)
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o640)
         Self.closeRecord(in: path, descriptor)
         let size = descriptor < 0 ? 0 : Int(lseek(descriptor, 0, SEEK_END))
