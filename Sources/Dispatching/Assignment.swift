@@ -5,7 +5,7 @@ package import SwarmModel
 /// Everything one node must know to run its tasks: its part of the store, and nothing else.
 package struct Assignment: Sendable, Equatable, Codable {
     package var nodeID: ObjectID
-    package var tasks: [SwarmTask] = []
+    package var tasks = TaskList()
     /// The networks of those tasks, and the ingress network on every node.
     package var networks: [Network] = []
     package var secrets: [Secret] = []
@@ -81,12 +81,13 @@ extension Assignment {
     /// - Parameter directory: what is known already of that store's services.
     init(of store: ObjectStore, node nodeID: ObjectID, _ directory: inout EndpointDirectory) {
         self.init(nodeID: nodeID)
-        tasks = store.tasks(onNode: nodeID).filter { $0.status.state >= .assigned }
+        store.forEachTask(onNode: nodeID) { if $0.status.state >= .assigned { tasks.put($0) } }
         var networkIDs: Set<ObjectID> = []
         var secretIDs: Set<ObjectID> = []
         var configIDs: Set<ObjectID> = []
-        for task in tasks where !task.status.state.isTerminal {
-            networkIDs.formUnion((task.networksAttachments ?? []).map(\.network.id))
+        tasks.visit { task in
+            guard !task.status.state.isTerminal else { return }
+            for attachment in task.networksAttachments ?? [] { networkIDs.insert(attachment.network.id) }
             secretIDs.formUnion((task.spec.containerSpec?.secrets ?? []).map(\.secretID))
             configIDs.formUnion((task.spec.containerSpec?.configs ?? []).map(\.configID))
         }

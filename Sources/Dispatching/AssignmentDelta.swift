@@ -118,12 +118,22 @@ package struct AssignmentDelta: Sendable, Equatable {
 extension Assignment {
     /// Every item, in the order in which a reader would need them.
     package var items: [AssignmentItem] {
-        networks.map { .network($0) } + secrets.map { .secret($0) } + configs.map { .config($0) }
-            + services.map { .endpoints($0) } + tasks.map { .task($0) }
+        sharedObjects + services.map { .endpoints($0) } + tasks.map { .task($0) }
     }
 
-    package var fingerprints: [AssignmentKey: UInt64] {
-        Dictionary(items.map { ($0.key, $0.fingerprint) }, uniquingKeysWith: { first, _ in first })
+    private var sharedObjects: [AssignmentItem] {
+        networks.map { .network($0) } + secrets.map { .secret($0) } + configs.map { .config($0) }
+    }
+
+    package var fingerprints: [AssignmentKey: UInt64] { fingerprints(ofServices: \.fingerprint) }
+
+    func fingerprints(ofServices fingerprint: (ServiceEndpoints) -> UInt64?) -> [AssignmentKey: UInt64] {
+        var result: [AssignmentKey: UInt64] = [:]
+        result.reserveCapacity(services.count + tasks.count + networks.count)
+        for item in sharedObjects { result[item.key] = item.fingerprint }
+        for service in services { result[.endpoints(service.id)] = fingerprint(service) }
+        tasks.visit { result[.task($0.id)] = $0.version.index }
+        return result
     }
 
     /// What somebody lacks who holds items with these fingerprints.
@@ -132,17 +142,20 @@ extension Assignment {
     }
 
     /// - Parameter current: the fingerprints of this assignment.
-    func delta(from held: [AssignmentKey: UInt64], to current: [AssignmentKey: UInt64]) -> AssignmentDelta {
-        AssignmentDelta(
-            changed: items.filter { held[$0.key] != current[$0.key] },
-            removed: held.keys.filter { current[$0] == nil }.sorted())
+    package func delta(from held: [AssignmentKey: UInt64], to current: [AssignmentKey: UInt64]) -> AssignmentDelta {
+        var changed = sharedObjects.filter { held[$0.key] != current[$0.key] }
+        for service in services where held[.endpoints(service.id)] != current[.endpoints(service.id)] {
+            changed.append(.endpoints(service))
+        }
+        tasks.visit { if held[.task($0.id)] != $0.version.index { changed.append(.task($0)) } }
+        return AssignmentDelta(changed: changed, removed: held.keys.filter { current[$0] == nil }.sorted())
     }
 
     /// The assignment after that change; lists stay in the order of their identifiers.
     package mutating func apply(_ delta: AssignmentDelta) {
         for key in delta.removed {
             switch key {
-            case .task(let id): tasks.removeAll { $0.id == id }
+            case .task(let id): tasks.remove(id: id)
             case .network(let id): networks.removeAll { $0.id == id }
             case .secret(let id): secrets.removeAll { $0.id == id }
             case .config(let id): configs.removeAll { $0.id == id }
@@ -151,7 +164,7 @@ extension Assignment {
         }
         for item in delta.changed {
             switch item {
-            case .task(let task): tasks.place(task, by: \.id)
+            case .task(let task): tasks.put(task)
             case .network(let network): networks.place(network, by: \.id)
             case .secret(let secret): secrets.place(secret, by: \.id)
             case .config(let config): configs.place(config, by: \.id)
@@ -163,7 +176,7 @@ extension Assignment {
 
 extension Array {
     /// Replaces the element of that identifier, or inserts it in order.
-    fileprivate mutating func place(_ element: Element, by id: (Element) -> String) {
+    mutating func place(_ element: Element, by id: (Element) -> String) {
         let key = id(element)
         var (low, high) = (0, count)
         while low < high {

@@ -75,15 +75,22 @@ package struct Dispatcher: Sendable {
     /// Must follow every change of the store before anything else is asked.
     /// - Parameter nodes: whose assignments may have changed; nil for all.
     /// - Parameter services: whose endpoints may have changed, for whoever holds them.
+    /// - Parameter tasks: the changed tasks, if no other object has changed. The rest is then not compared.
     package mutating func storeChanged(
         _ store: ObjectStore, managers: [ObjectID], nodes: Set<ObjectID>? = nil, services: Set<ObjectID> = [],
-        at now: Instant
+        tasks: TaskChanges? = nil, at now: Instant
     ) -> [Outgoing] {
         var messages: [Outgoing] = []
         let period = store.cluster?.spec.dispatcher?.heartbeatPeriod ?? 0
         stretch = period > 0 ? Duration.nanoseconds(period) / configuration.heartbeatPeriod : 1
         if nodes == nil { directory.forgetAll() }
-        for service in services { directory.forget(service) }
+        for service in services {
+            if let changed = tasks?.byService[service] {
+                directory.update(service, tasks: changed.sorted(), in: store)
+            } else {
+                directory.forget(service)
+            }
+        }
         // A service without a network is on no other node's list.
         let stale = services.sorted().filter { directory.entry($0, in: store)?.whole.service.isVisible == true }
         let joined = store.nodes.ids == knownNodes ? [] : Set(store.nodes.ids).subtracting(knownNodes).sorted()
@@ -91,10 +98,14 @@ package struct Dispatcher: Sendable {
         for node in joined { messages.append(Outgoing(node: node, message: .leader(claim))) }
         for node in stale.isEmpty ? nodes?.sorted() ?? store.nodes.ids : store.nodes.ids where sessions[node] != nil {
             guard store.nodes.contains(node) else { continue }
-            if nodes?.contains(node) ?? true {
-                messages += refresh(node, store, managers: managers, at: now)
-            } else {
+            if nodes?.contains(node) == false {
                 messages += refreshEndpoints(node, stale, store, managers: managers, at: now)
+            } else if let changed = tasks?.byNode[node],
+                let sent = refreshTasks(changed.sorted(), of: node, services, store, managers: managers, at: now)
+            {
+                messages += sent
+            } else {
+                messages += refresh(node, store, managers: managers, at: now)
             }
         }
         // Only the news: all names, each time one of a thousand nodes joins, would be gigabytes.
@@ -111,7 +122,7 @@ package struct Dispatcher: Sendable {
     }
 
     /// Services came, went or changed their networks; ``storeChanged`` follows.
-    package mutating func servicesChanged() { directory.forgetAll() }
+    package mutating func servicesChanged(_ services: Set<ObjectID>) { directory.forget(services: services) }
 
     /// - Parameter partArrived: the next one is due, even when meanwhile nothing is left to send.
     private mutating func refresh(
@@ -152,19 +163,52 @@ package struct Dispatcher: Sendable {
         _ node: ObjectID, _ services: [ObjectID], _ store: ObjectStore, managers: [ObjectID], at now: Instant
     ) -> [Outgoing] {
         guard var session = sessions[node], !session.hasMore else { return [] }
-        var delta = AssignmentDelta()
+        let delta = AssignmentDelta(changed: changedEndpoints(of: services, &session, store))
+        guard !delta.isEmpty else { return [] }
+        session.managers = managers
+        return [next(&session, delta, node, at: now)]
+    }
+
+    /// Sends a node the tasks that have changed, without deriving its whole assignment.
+    ///
+    /// Returns nil when the change may add or remove anything else, such as a network, or is too large for one update.
+    private mutating func refreshTasks(
+        _ ids: [ObjectID], of node: ObjectID, _ services: Set<ObjectID>, _ store: ObjectStore, managers: [ObjectID],
+        at now: Instant
+    ) -> [Outgoing]? {
+        guard var session = sessions[node], !session.hasMore, session.managers == managers,
+            session.removed == store.removedNodes
+        else { return nil }
+        var tasks: [AssignmentItem] = []
+        for id in ids {
+            guard let task = store.tasks[id], task.nodeID == node, task.status.state >= .assigned,
+                !task.status.state.isTerminal, task.dependencies.allSatisfy({ session.sent[$0] != nil })
+            else { return nil }
+            guard session.sent.updateValue(task.version.index, forKey: .task(id)) != task.version.index else {
+                continue
+            }
+            tasks.append(.task(task))
+        }
+        let delta = AssignmentDelta(changed: changedEndpoints(of: services.sorted(), &session, store) + tasks)
+        guard node == claim.nodeID || delta.size <= configuration.updateBytesMax else { return nil }
+        return delta.isEmpty ? [] : [next(&session, delta, node, at: now)]
+    }
+
+    /// The services that the session holds in an outdated state. They are recorded in it as sent.
+    private mutating func changedEndpoints(
+        of services: [ObjectID], _ session: inout Session, _ store: ObjectStore
+    ) -> [AssignmentItem] {
+        var changed: [AssignmentItem] = []
         for service in services {
             let key = AssignmentKey.endpoints(service)
             guard let held = session.sent[key],
                 let view = directory.view(service, in: store, on: { session.sent[.network($0)] != nil }),
                 held != view.fingerprint
             else { continue }
-            delta.changed.append(.endpoints(view.service))
+            changed.append(.endpoints(view.service))
             session.sent[key] = view.fingerprint
         }
-        guard !delta.isEmpty else { return [] }
-        session.managers = managers
-        return [next(&session, delta, node, at: now)]
+        return changed
     }
 
     private mutating func next(

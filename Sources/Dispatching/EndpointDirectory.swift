@@ -32,6 +32,28 @@ struct EndpointDirectory: Sendable {
     /// Only tasks of the service, or nodes that they run on, have changed.
     mutating func forget(_ service: ObjectID) { entries[service] = nil }
 
+    /// These services were created, removed or changed. The entries of all others stay valid.
+    mutating func forget(services: Set<ObjectID>) {
+        members = [:]
+        for service in services { entries[service] = nil }
+    }
+
+    /// Only these tasks of the service have changed: its other endpoints are kept.
+    mutating func update(_ id: ObjectID, tasks: [ObjectID], in store: ObjectStore) {
+        guard var service = entries.removeValue(forKey: id)?.whole.service else { return }
+        for taskID in tasks {
+            let endpoint = store.tasks[taskID].flatMap { task in
+                TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
+            }
+            if let endpoint {
+                service.endpoints.place(endpoint, by: \.taskID)
+            } else {
+                service.endpoints.removeAll { $0.taskID == taskID }
+            }
+        }
+        entries[id] = Entry(whole: View(service), networks: service.allNetworks)
+    }
+
     mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {
         if let known = entries[id] { return known }
         guard
@@ -81,17 +103,8 @@ struct EndpointDirectory: Sendable {
 
     /// Fingerprints of all items, hashing nothing that was hashed before.
     mutating func fingerprints(of assignment: Assignment, in store: ObjectStore) -> [AssignmentKey: UInt64] {
-        var result: [AssignmentKey: UInt64] = [:]
-        result.reserveCapacity(assignment.services.count + assignment.tasks.count + assignment.networks.count)
         let own = Set(assignment.networks.map(\.id))
-        for item in assignment.items {
-            if case .endpoints(let service) = item {
-                result[item.key] = view(service.id, in: store, on: own.contains)?.fingerprint
-            } else {
-                result[item.key] = item.fingerprint
-            }
-        }
-        return result
+        return assignment.fingerprints { view($0.id, in: store, on: own.contains)?.fingerprint }
     }
 }
 

@@ -27,7 +27,7 @@ struct Slot {
     var tasks: [SwarmTask]
 
     /// Tasks that are meant to run now or soon.
-    var current: [SwarmTask] { tasks.filter(\.isCurrent) }
+    var current: [SwarmTask] { tasks.allSatisfy { $0.isCurrent } ? tasks : tasks.filter { $0.isCurrent } }
     var newest: SwarmTask? { tasks.last }
     var isRunning: Bool { tasks.contains { $0.isCurrent && $0.status.state == .running } }
 

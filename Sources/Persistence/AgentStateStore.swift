@@ -15,6 +15,13 @@ package final class AgentStateStore: Sendable {
     /// Between two attempts on a disk that is full.
     package static let retryPause: Duration = .seconds(5)
 
+    /// The endpoints of a service are written whole, so larger assignments are written less often: 2 ms of pause for
+    /// each endpoint, and at most 2 s.
+    package static func writePause(after assignment: Assignment) -> Duration {
+        let endpoints = assignment.services.reduce(0) { $0 + $1.endpoints.count }
+        return min(max(writePause, .milliseconds(2) * endpoints), .seconds(2))
+    }
+
     private let pending = PendingAssignment()
     private let worker: AgentStateWorker
 
@@ -162,7 +169,7 @@ private actor AgentStateWorker {
             do throws(SwarmError) {
                 try write(held)
                 hasWarned = false
-                try? await Task.sleep(for: AgentStateStore.writePause)
+                try? await Task.sleep(for: AgentStateStore.writePause(after: held.assignment))
             } catch {
                 if !hasWarned { warn(error) }
                 hasWarned = true
@@ -182,7 +189,7 @@ private actor AgentStateWorker {
         head.count = fingerprints.count
         for (key, fingerprint) in fingerprints { head.digest &+= Self.digest(key, fingerprint) }
         guard known == nil || head != written?.head else { return }
-        let delta = held.assignment.delta(from: known ?? [:])
+        let delta = held.assignment.delta(from: known ?? [:], to: fingerprints)
         written = nil
         try connection.transaction { () throws(SwarmError) in
             if known == nil { try connection.execute("DELETE FROM item") }

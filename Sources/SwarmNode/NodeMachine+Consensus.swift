@@ -221,10 +221,10 @@ extension NodeMachine {
     /// Sends agents what has changed for them.
     private mutating func dispatch(_ affected: AffectedNodes, at now: Instant) -> [NodeEffect] {
         let managers = managerIDs
-        if affected.isReshaped { manager?.dispatcher.servicesChanged() }
+        if !affected.reshaped.isEmpty { manager?.dispatcher.servicesChanged(affected.reshaped) }
         let messages = manager?.dispatcher.storeChanged(
             store, managers: managers, nodes: affected.all ? nil : affected.nodes,
-            services: affected.services, at: now)
+            services: affected.services, tasks: affected.all ? nil : affected.tasks, at: now)
         return messages.map { post($0) } ?? []
     }
 
@@ -265,8 +265,10 @@ private struct AffectedNodes {
     var nodes: Set<ObjectID> = []
     /// Services whose endpoints are others now.
     var services: Set<ObjectID> = []
-    /// Whether services came, went or changed their networks.
-    var isReshaped = false
+    /// Services that were created, removed or changed.
+    var reshaped: Set<ObjectID> = []
+    /// Nil once an object other than a task has changed.
+    var tasks: TaskChanges? = TaskChanges()
     private var hasChanges = false
 
     init(all: Bool = false) { self.all = all }
@@ -276,6 +278,9 @@ private struct AffectedNodes {
     mutating func add(_ commit: Commit, _ store: ObjectStore) {
         hasChanges = hasChanges || !commit.changes.isEmpty
         for change in commit.changes {
+            for object in [change.before, change.after] {
+                if case .task(let task)? = object { tasks?.insert(task) } else if object != nil { tasks = nil }
+            }
             switch (change.before, change.after) {
             case (.task(let before), .task(let after)): add(before, after)
             case (.task(let task), nil), (nil, .task(let task)): add(task, nil)
@@ -292,7 +297,7 @@ private struct AffectedNodes {
 
     /// Who has a task on one of the service's networks knows it; what it publishes, every node does.
     private mutating func add(_ versions: [Service], _ store: ObjectStore) {
-        isReshaped = true
+        reshaped.formUnion(versions.map(\.id))
         if versions.contains(where: { $0.endpoint.ports?.isEmpty == false }) { all = true }
         guard !all else { return }
         for network in Set(versions.flatMap(\.spec.attachments).compactMap(\.target)) {
@@ -303,7 +308,7 @@ private struct AffectedNodes {
     private mutating func add(_ task: SwarmTask, _ later: SwarmTask?) {
         nodes.formUnion([task.nodeID, later?.nodeID].compactMap(\.self))
         // A standalone container is to be found by everybody on its network.
-        if task.isAttachment { (isReshaped, all) = (true, true) }
+        if task.isAttachment { all = true }
         guard let service = task.serviceID else { return }
         let endpoints = [task, later].map { task in task.flatMap { TaskEndpoint(seenFromAfar: $0, on: nil) } }
         if endpoints[0] != endpoints[1] { services.insert(service) }

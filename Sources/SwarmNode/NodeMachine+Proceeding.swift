@@ -241,7 +241,11 @@ extension NodeMachine {
             write.respond = nil
         }
         batch.append(Proposal(payload: payload, ticket: nextTicket))
-        if let commit = manager?.pipeline.add(write), commit.concernsPlanner { manager?.needsPlan = true }
+        if let commit = manager?.pipeline.add(write), let store = manager?.pipeline.store,
+            commit.concernsPlanner(of: store)
+        {
+            manager?.needsPlan = true
+        }
         return early
     }
 
@@ -264,11 +268,11 @@ extension NodeMachine {
 
 extension Commit {
     /// Whether any of it may lead to another plan; secrets and configs never do.
-    fileprivate var concernsPlanner: Bool {
+    fileprivate func concernsPlanner(of store: ObjectStore) -> Bool {
         changes.contains { change in
             switch change.after?.kind ?? change.before?.kind {
             case .secret, .config, nil: false
-            case .task: !change.isProgress
+            case .task: !change.isProgress(in: store)
             case .cluster, .node, .service, .network: true
             }
         }
@@ -276,10 +280,24 @@ extension Commit {
 }
 
 extension StoreChange {
-    /// A task on its way up, between having its node and running, is of no interest to the planner.
-    fileprivate var isProgress: Bool {
+    /// The planner ignores an assigned task that is starting, unless an update waits for that task to run.
+    fileprivate func isProgress(in store: ObjectStore) -> Bool {
         guard case .task(let old)? = before, case .task(let new)? = after else { return false }
-        return old.desiredState == new.desiredState && old.nodeID == new.nodeID
-            && old.status.state >= .assigned && new.status.state < .running
+        guard old.desiredState == new.desiredState, old.nodeID == new.nodeID, old.status.state >= .assigned else {
+            return false
+        }
+        if new.status.state < .running { return true }
+        guard old.status.state < .running, new.status.state == .running, let service = new.serviceID else {
+            return false
+        }
+        var isAwaited = false
+        store.services.visit(service) { isAwaited = ["updating", "rollback_started"].contains($0.updateStatus?.state) }
+        guard !isAwaited else { return false }
+        // With start-first, the task's predecessor stops now, even if the update has been paused.
+        store.forEachTask(ofService: service) { other in
+            guard other.slot == new.slot, other.id != new.id, other.desiredState <= .complete else { return }
+            if new.slot != nil || other.nodeID == new.nodeID { isAwaited = true }
+        }
+        return !isAwaited
     }
 }

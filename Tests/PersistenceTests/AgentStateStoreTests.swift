@@ -48,7 +48,7 @@ import Testing
                 addresses: ["net": IPv4Address(0x0A00_0009)], isServing: false, nodeAddress: IPv4Address(0xC612_000B))
         ]
         assignment.services = [service]
-        assignment.tasks = tasks.map { number in
+        assignment.tasks += tasks.map { number in
             var task = SwarmTask(id: "t\(number)", version: ObjectVersion(index: UInt64(10 + number)))
             task.createdAt = Timestamp(nanoseconds: 1_800_000_000_123_456_789)
             (task.serviceID, task.slot, task.nodeID) = ("web", number, "n1")

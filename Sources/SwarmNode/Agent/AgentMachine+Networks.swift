@@ -23,7 +23,7 @@ extension AgentMachine {
         let half = Int(facts.localSubnet.broadcast.value - facts.localSubnet.network.value) / 2
         let last = facts.localSubnet.network.advanced(by: half - 1)
         let start = taken.max().map { $0.advanced(by: 1) } ?? first
-        let candidates = [start...last, first...last].lazy.filter { $0.lowerBound <= $0.upperBound }
+        let candidates = [start, first].filter { $0 <= last }.map { $0...last }
         for range in candidates {
             var candidate = range.lowerBound
             while candidate <= range.upperBound {
@@ -52,14 +52,7 @@ extension AgentMachine {
 
     /// Tasks of this node that may take traffic, by service.
     private func localEndpoints() -> [ObjectID: [TaskEndpoint]] {
-        var endpoints: [ObjectID: [TaskEndpoint]] = [:]
-        for id in machines.keys.sorted() {
-            guard let machine = machines[id], machine.isServing, let task = tasks[id],
-                let service = task.serviceID
-            else { continue }
-            endpoints[service, default: []].append(
-                TaskEndpoint(task, containerID: machine.containerID, node: facts.hostname))
-        }
+        var endpoints = index.endpoints
         // Standalone containers of this node, each under its own attachment's identifier.
         for id in attached.sorted() {
             guard let task = attachments[id] else { continue }
@@ -98,10 +91,12 @@ extension AgentMachine {
     }
 
     func desiredNetworking() -> DesiredNetworking {
-        guard let assignment else {
+        guard var assignment else {
             return DesiredNetworking(networks: [:], sandboxes: [:], publishedPorts: [])
         }
+        assignment.services = remoteServices
         let local = localEndpoints()
+        let virtualServices = virtualServices(local)
         let remotes = remotes(assignment)
         let lost = lostEndpoints(assignment)
         var networks: [String: DesiredNetwork] = [:]
@@ -117,15 +112,11 @@ extension AgentMachine {
                 mtu: mtu(of: network),
                 vni: network.vni, isInternal: network.spec.isInternal == true, isIngress: isIngress,
                 nodeAddress: isIngress ? subnet.broadcast.advanced(by: -1) : nil,
-                services: isIngress ? [] : virtualServices(on: network.id, assignment, local),
+                services: isIngress ? [] : virtualServices[network.id] ?? [],
                 remotes: remotes[network.id] ?? [:])
             networks[network.id]?.lost = Set(lost.compactMap { $0.addresses[network.id] })
         }
-        var sandboxes: [String: DesiredSandbox] = [:]
-        for (id, machine) in machines where machine.needsNetwork {
-            guard let task = tasks[id], networkMode(task) == nil else { continue }
-            sandboxes[machine.containerID] = sandbox(for: task, machine.containerID)
-        }
+        let sandboxes = index.sandboxes
         if sandboxes.values.contains(where: { $0.defaultNetwork == Self.localNetworkID }) {
             networks[Self.localNetworkID] = DesiredNetwork(
                 id: Self.localNetworkID, name: Self.localNetworkID, subnet: facts.localSubnet,
@@ -198,16 +189,37 @@ extension AgentMachine {
         return asked ?? 65_535 - DesiredTunnel.overhead
     }
 
-    private func virtualServices(
-        on network: ObjectID, _ assignment: Assignment, _ local: [ObjectID: [TaskEndpoint]]
-    ) -> [VirtualService] {
-        assignment.services.compactMap { service in
-            guard let address = service.virtualIPs[network] else { return nil }
-            let backends = ((local[service.id] ?? []) + serving(service)).compactMap {
-                $0.addresses[network]
+    /// By network.
+    private func virtualServices(_ local: [ObjectID: [TaskEndpoint]]) -> [ObjectID: [VirtualService]] {
+        var services: [ObjectID: [VirtualService]] = [:]
+        for service in remoteServices {
+            let endpoints = (local[service.id] ?? []) + serving(service)
+            for (network, address) in service.virtualIPs {
+                let backends = endpoints.compactMap { $0.addresses[network] }
+                services[network, default: []].append(
+                    VirtualService(id: service.id, virtualIP: address, backends: backends.sorted()))
             }
-            return VirtualService(id: service.id, virtualIP: address, backends: backends.sorted())
         }
+        return services
+    }
+
+    /// The task's part of the node's networking; nil when it has none.
+    func indexEntry(of id: ObjectID) -> TaskNetworkIndex.Entry? {
+        guard let machine = machines[id], machine.needsNetwork, let task = tasks[id] else { return nil }
+        var entry = TaskNetworkIndex.Entry(containerID: machine.containerID, serviceID: task.serviceID)
+        entry.hasHostModePorts = !machine.hostModePorts.isEmpty
+        if machine.isServing {
+            entry.endpoint = TaskEndpoint(task, containerID: machine.containerID, node: facts.hostname)
+        }
+        guard networkMode(task) == nil else { return entry }
+        entry.sandbox = sandbox(for: task, machine.containerID)
+        let attached = overlayAttachments(task).map(\.network).filter { $0.spec.ingress != true }
+        let hasWayOut = attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
+        entry.scope = ResolverScope(networks: attached.map(\.id), forwardsUpstream: hasWayOut)
+        if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
+            entry.upstreams = servers
+        }
+        return entry
     }
 
     private func sandbox(for task: SwarmTask, _ containerID: String) -> DesiredSandbox {
@@ -264,7 +276,7 @@ extension AgentMachine {
     /// One entry for each port: while a task replaces another one, both ask for it, and it is the serving one's.
     private func hostModePorts() -> [PublishedPort] {
         var published: [PublishedPort.Key: PublishedPort] = [:]
-        for id in machines.keys.sorted() {
+        for id in index.tasksWithHostModePorts.sorted() {
             guard let machine = machines[id], machine.needsNetwork, let task = tasks[id] else { continue }
             let sandbox = sandbox(for: task, machine.containerID)
             let address = sandbox.interfaces.first { $0.networkID == sandbox.defaultNetwork }?.address
@@ -304,36 +316,37 @@ extension AgentMachine {
     func nameSpaceView() -> NameSpaceView {
         guard let assignment else { return NameSpaceView() }
         let local = localEndpoints()
+        var members: [ObjectID: [ServiceEndpoints]] = [:]
+        for service in remoteServices {
+            for network in Set(service.networks) { members[network, default: []].append(service) }
+        }
         var zones: [String: NetworkZone] = [:]
         for network in assignment.networks where network.spec.ingress != true {
-            let services = assignment.services.filter { $0.networks.contains(network.id) }.map { service in
-                let others = network.spec.leadsToOtherNodes ? serving(service) : []
+            let services = (members[network.id] ?? []).map { service in
+                let attachment = attached.contains(service.id) ? local[service.id] ?? [] : []
+                let others = (attachment + (network.spec.leadsToOtherNodes ? serving(service) : [])).compactMap {
+                    $0.record(on: network.id, isAttachment: $0.taskID == service.id)
+                }
+                let own = index.records[service.id]?[network.id] ?? []
                 return ServiceRecord(
                     name: service.name, aliases: service.aliases[network.id] ?? [],
                     virtualIP: service.isRoundRobin ? nil : service.virtualIPs[network.id],
-                    endpoints: ((local[service.id] ?? []) + others).compactMap {
-                        $0.record(on: network.id, isAttachment: $0.taskID == service.id)
-                    })
+                    endpoints: others.isEmpty ? own : own + others)
             }
             zones[network.id] = NetworkZone(
                 id: network.id, name: network.spec.name, isInternal: network.spec.isInternal == true,
                 services: services, containers: [])
         }
-        var scopes: [String: ResolverScope] = [:]
-        var upstreams: [String: [String]] = [:]
-        for (id, machine) in machines where machine.needsNetwork {
-            guard let task = tasks[id], networkMode(task) == nil else { continue }
-            let attached = overlayAttachments(task).map(\.network).filter { $0.spec.ingress != true }
-            let hasWayOut =
-                attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
-            scopes[machine.containerID] = ResolverScope(
-                networks: attached.map(\.id), forwardsUpstream: hasWayOut)
-            if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
-                upstreams[machine.containerID] = servers
-            }
-        }
         return NameSpaceView(
-            directory: ServiceDirectory(networks: zones), scopes: scopes, upstreams: upstreams)
+            directory: ServiceDirectory(networks: zones), scopes: index.scopes, upstreams: index.upstreams)
+    }
+}
+
+extension ServiceEndpoints {
+    func withoutEndpoints(on node: ObjectID) -> ServiceEndpoints {
+        var service = self
+        service.endpoints = endpoints.filter { $0.nodeID != node }
+        return service
     }
 }
 

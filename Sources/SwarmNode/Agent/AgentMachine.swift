@@ -87,6 +87,17 @@ package struct AgentMachine: Sendable {
     private var isNetworkStale = true
     private var lastNetworking: DesiredNetworking?
     private var lastView: NameSpaceView?
+    private(set) var index = TaskNetworkIndex()
+    /// The assignment's services without the endpoints on this node, which `index` has in a newer state.
+    private(set) var remoteServices: [ServiceEndpoints] = []
+    /// The tasks as they were last reconciled; nil when the next assignment must be reconciled in full.
+    private var reconciled: TaskList?
+    /// Tasks that are being removed because the assignment no longer lists them.
+    private var unlisted: Set<ObjectID> = []
+    /// Tasks whose machine has run since the last `settle()`.
+    private var touched: Set<ObjectID> = []
+    /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
+    private var hasUncheckedAddresses = false
 
     package init(facts: AgentFacts, seed: UInt64) {
         (self.facts, peers) = (facts, facts.formerDataPaths)
@@ -101,6 +112,7 @@ package struct AgentMachine: Sendable {
             if let assignment { noteAttachments(assignment) }
         case .found(let all):
             recallAddresses(of: all)
+            (reconciled, hasUncheckedAddresses) = (nil, true)
             let containers = all.filter { $0.request?.standalone == nil }
             let sorted = Self.sort(containers)
             found = sorted.byTask
@@ -122,17 +134,12 @@ package struct AgentMachine: Sendable {
             }
         case .restored(let assignment):
             guard self.assignment == nil, !isLeaving else { return [] }
-            (self.assignment, isProvisional) = (assignment, true)
-            noteAttachments(assignment)
+            hold(assignment)
+            isProvisional = true
             effects += resume(at: time)
         case .assigned(let assignment):
             guard !isLeaving else { return [] }
-            let old = self.assignment
-            if old?.networks != assignment.networks || old?.services != assignment.services {
-                isNetworkStale = true
-            }
-            self.assignment = assignment
-            noteAttachments(assignment)
+            hold(assignment)
             isProvisional = false
             if found != nil { effects += reconcile(at: time) }
         case .task(let id, let taskEvent): effects += step(id, at: time) { $0.receive(taskEvent, at: time) }
@@ -161,11 +168,24 @@ package struct AgentMachine: Sendable {
 
     // MARK: Steps
 
+    private mutating func hold(_ new: Assignment) {
+        if assignment?.services != new.services {
+            let remote = new.services.map { $0.withoutEndpoints(on: new.nodeID) }
+            if remote != remoteServices { (remoteServices, isNetworkStale) = (remote, true) }
+        }
+        if assignment?.networks != new.networks { isNetworkStale = true }
+        assignment = new
+        noteAttachments(new)
+    }
+
     private mutating func reconcile(at time: Timestamp) -> [AgentEffect] {
         guard let assignment else { return [] }
         var effects: [AgentEffect] = []
-        let listed = Dictionary(assignment.tasks.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
-        for task in assignment.tasks where !task.isAttachment {
+        var (changed, removed) = assignment.tasks.changes(since: reconciled ?? TaskList())
+        if reconciled == nil { removed = Set(machines.keys).subtracting(changed.map(\.id)).sorted() }
+        reconciled = assignment.tasks
+        for task in changed where !task.isAttachment {
+            unlisted.remove(task.id)
             let before = tasks.updateValue(addressed(task), forKey: task.id)
             if task.isAbandoned == true, let before, gracePeriod(of: task) < gracePeriod(of: before) {
                 effects += step(task.id, at: time) { $0.shortenGracePeriod() }
@@ -173,7 +193,8 @@ package struct AgentMachine: Sendable {
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
         }
-        for id in machines.keys.sorted() where listed[id] == nil {
+        for id in removed where machines[id] != nil {
+            unlisted.insert(id)
             // Managers forget a task that still runs only when they have given up waiting for its node.
             tasks[id]?.isAbandoned = true
             effects += step(id, at: time) { $0.remove(at: time) }
@@ -188,14 +209,15 @@ package struct AgentMachine: Sendable {
     }
 
     private mutating func noteAttachments(_ assignment: Assignment) {
-        let own = assignment.tasks.filter {
-            $0.isAttachment && !$0.status.state.isTerminal && $0.desiredState <= .running
-        }
+        let own = assignment.tasks.attachments.filter { !$0.status.state.isTerminal && $0.desiredState <= .running }
         if knowsContainers {
             // Who gets none is told so with its attachment.
             for task in own { try? giveAddresses(to: task) }
         }
+        let former = attachments
         attachments = Dictionary(own.map { ($0.id, addressed($0)) }, uniquingKeysWith: { first, _ in first })
+        for id in former.keys where attachments[id] == nil { reported[id] = nil }
+        if attachments != former { isNetworkStale = true }
     }
 
     /// Goes on with what runs, on the word that managers gave before the restart.
@@ -240,10 +262,9 @@ package struct AgentMachine: Sendable {
         _ id: ObjectID, at time: Timestamp, _ body: (inout TaskMachine) -> [TaskOperation]
     ) -> [AgentEffect] {
         guard var machine = machines[id] else { return [] }
-        let before = (machine.needsNetwork, machine.isServing)
         let operations = body(&machine)
         machines[id] = machine
-        if before != (machine.needsNetwork, machine.isServing) { isNetworkStale = true }
+        touched.insert(id)
         var effects: [AgentEffect] = []
         for operation in operations {
             // The others have withdrawn it before this node heard of it, whose own names and balancers may follow.
@@ -372,29 +393,27 @@ package struct AgentMachine: Sendable {
     /// After every event: forget what is gone, tell the manager what changed, and bring the network along.
     private mutating func settle() -> [AgentEffect] {
         var effects: [AgentEffect] = []
-        for (id, machine) in machines where machine.isGone {
-            machines[id] = nil
-            isNetworkStale = true
-            tasks[id] = nil
-            reported[id] = nil
-            taskIDsByContainer[machine.containerID] = nil
-        }
-        for (containerID, _) in localAddresses {
-            let machine = taskIDsByContainer[containerID].flatMap { machines[$0] }
-            if found?.isEmpty != false && assignment != nil && machine?.needsNetwork != true {
-                localAddresses[containerID] = nil
-                isNetworkStale = true
+        var changed: [ObjectID: TaskStatus] = [:]
+        for id in touched {
+            guard let machine = machines[id] else { continue }
+            if !machine.needsNetwork { localAddresses[machine.containerID] = nil }
+            if machine.isGone {
+                (machines[id], tasks[id], reported[id]) = (nil, nil, nil)
+                taskIDsByContainer[machine.containerID] = nil
+                // It was listed again during its removal: the next assignment must adopt it, changed or not.
+                if unlisted.remove(id) == nil { reconciled = nil }
+            } else if reported[id] != machine.status {
+                (changed[id], reported[id]) = (machine.status, machine.status)
             }
+            if index.update(id, to: indexEntry(of: id)) { isNetworkStale = true }
         }
+        touched = []
         if assignment != nil, found?.isEmpty == true {
+            if hasUncheckedAddresses { localAddresses = localAddresses.filter { taskIDsByContainer[$0.key] != nil } }
+            hasUncheckedAddresses = false
             givenAddresses = givenAddresses.filter { id, _ in
                 machines[id]?.needsNetwork == true || attachments[id] != nil
             }
-        }
-        var changed: [ObjectID: TaskStatus] = [:]
-        for (id, machine) in machines where reported[id] != machine.status {
-            changed[id] = machine.status
-            reported[id] = machine.status
         }
         for id in attached.sorted() {
             guard let task = attachments[id], task.status.state < .running, reported[id] == nil else {
@@ -407,7 +426,6 @@ package struct AgentMachine: Sendable {
             changed[id] = status
             reported[id] = status
         }
-        for id in reported.keys where machines[id] == nil && attachments[id] == nil { reported[id] = nil }
         if !changed.isEmpty { effects.append(.report(changed)) }
         guard assignment != nil, found != nil else { return effects }
         let mustApply = waiting.contains { $0.version > networkVersion }
@@ -462,27 +480,4 @@ package struct AgentFacts: Sendable {
         }
         return kind != "NONE"
     }
-}
-
-/// Labels on containers, Docker's and ours.
-package enum Label {
-    package static let task = "com.docker.swarm.task"
-    package static let taskID = "com.docker.swarm.task.id"
-    package static let taskName = "com.docker.swarm.task.name"
-    package static let nodeID = "com.docker.swarm.node.id"
-    package static let serviceID = "com.docker.swarm.service.id"
-    package static let serviceName = "com.docker.swarm.service.name"
-    /// The container's address on the node-local network, so that a restarted agent keeps it.
-    package static let localAddress = "com.swarmd.local-address"
-    /// The same on networks that this node configures.
-    package static let givenAddresses = "com.swarmd.given-addresses"
-}
-
-extension ContainerInfo {
-    /// Its labels without what swarmd keeps for itself.
-    package var shownLabels: [String: String] {
-        labels.filter { $0.key != Label.localAddress && $0.key != Label.givenAddresses }
-    }
-    /// Its address on the node-local network, if it has one as a task.
-    package var localAddress: IPv4Address? { labels[Label.localAddress].flatMap { IPv4Address($0) } }
 }

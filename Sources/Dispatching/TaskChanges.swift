@@ -1,0 +1,24 @@
+package import SwarmModel
+
+/// The tasks that were created, changed or removed since the dispatcher last looked at the store.
+package struct TaskChanges: Sendable {
+    private(set) var byNode: [ObjectID: Set<ObjectID>] = [:]
+    private(set) var byService: [ObjectID: Set<ObjectID>] = [:]
+
+    package init() {}
+
+    /// Records a task, in its state either before or after the change.
+    package mutating func insert(_ task: SwarmTask) {
+        if let node = task.nodeID { byNode[node, default: []].insert(task.id) }
+        if let service = task.serviceID { byService[service, default: []].insert(task.id) }
+    }
+}
+
+extension SwarmTask {
+    /// The networks, secrets and configs that a node must hold to run the task.
+    var dependencies: [AssignmentKey] {
+        let networks = (networksAttachments ?? []).map { AssignmentKey.network($0.network.id) }
+        let secrets = (spec.containerSpec?.secrets ?? []).map { AssignmentKey.secret($0.secretID) }
+        return networks + secrets + (spec.containerSpec?.configs ?? []).map { .config($0.configID) }
+    }
+}
