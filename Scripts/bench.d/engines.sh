@@ -14,7 +14,8 @@ install_packages() {
   local wanted=(jq busybox-static iproute2 procps util-linux curl containerd runc) missing=() package policy=/usr/sbin/policy-rc.d made=0
   local metric
   for metric in "${metrics[@]}"; do
-    case $metric in dns) wanted+=(dnsperf unbound) ;; vip) wanted+=(wrk nginx-light) ;; esac
+    case $metric in dns) wanted+=(dnsperf unbound) ;; vip) wanted+=(wrk nginx-light) ;;
+      scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac
   done
   [ $with_docker = 0 ] || wanted+=(docker.io)
   for package in "${wanted[@]}"; do
@@ -101,7 +102,13 @@ start_engine() {
       echo \$\$ >'$d/holder'; exec sleep infinity" ) </dev/null >/dev/null 2>&1 9>&- &
   disown
   wait_for 5 "the namespaces of $engine" test -s "$d/holder"
-  local command
+  start_daemon "$engine"
+  load_image "$engine"
+  demand "$engine" /swarm/init '{"ListenAddr":"198.18.9.1:2377","AdvertiseAddr":"198.18.9.1"}'
+  demand "$engine" /networks/create '{"Name":"bench","Driver":"overlay","Attachable":true}'
+}
+start_daemon() {
+  local engine=$1 d=$dir/$1 command
   case $engine in
     ours) command="$(swarmd_binary) --data-dir $d/data --run-dir /run/swarmd --host unix://$(sock ours)
       --cgroup-parent /bench-ours-tasks" ;;
@@ -111,12 +118,9 @@ start_engine() {
   esac
   ( join_cgroup "$engine"
     exec setsid nsenter -t "$(cat "$d/holder")" -m -u -n -- bash -c "echo \$\$ >'$d/pid'; exec $(echo $command)" \
-  ) </dev/null >"$d/log" 2>&1 9>&- &
+  ) </dev/null >>"$d/log" 2>&1 9>&- &
   disown
   wait_for 60 "$engine to answer" answers "$engine"
-  load_image "$engine"
-  demand "$engine" /swarm/init '{"ListenAddr":"198.18.9.1:2377","AdvertiseAddr":"198.18.9.1"}'
-  demand "$engine" /networks/create '{"Name":"bench","Driver":"overlay","Attachable":true}'
 }
 
 # busybox from Debian, every applet linked.

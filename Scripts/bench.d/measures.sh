@@ -129,8 +129,7 @@ measure_cpu() {
   row "containerd's, shims' and runc's" "ms" "$(median cpu-rest ours)" "$(median cpu-rest docker)" - less 0
 }
 
-rss_mib() { awk '$1 == "VmRSS:" { printf "%.1f\n", $2 / 1024 }' "/proc/$1/status"; }
-pss_mib() { awk '$1 == "Pss:" { printf "%.1f\n", $2 / 1024 }' "/proc/$1/smaps_rollup"; }
+memory_mib() { awk -v field="$2:" '$1 == field { printf "%.1f\n", $2 / 1024 }' "/proc/$1/status"; }
 measure_rest() {
   local engine pid before=() i=0
   for engine in "${engines[@]}"; do create "$engine" rest 10 >/dev/null; await "$engine" rest 10 90 0.1; done
@@ -140,13 +139,13 @@ measure_rest() {
   for engine in "${engines[@]}"; do
     pid=$(pid_of "$engine")
     sample rest-cpu "$engine" "$(awk -v a="${before[i]}" -v b="$(process_cpu "$pid")" 'BEGIN { printf "%.3f\n", (b - a) / 300000 }')"
-    sample rest-rss "$engine" "$(rss_mib "$pid")"
-    sample rest-pss "$engine" "$(pss_mib "$pid")"
+    sample rest-anon "$engine" "$(memory_mib "$pid" RssAnon)"
+    sample rest-file "$engine" "$(memory_mib "$pid" RssFile)"
     i=$((i + 1))
     remove "$engine" rest
   done
-  row "daemon at rest, 10 tasks: RSS" "MiB" "$(median rest-rss ours)" "$(median rest-rss docker)" - at-most 60
-  row "  its proportional share (PSS)" "MiB" "$(median rest-pss ours)" "$(median rest-pss docker)" - less 0
+  row "daemon at rest, 10 tasks: anonymous memory" "MiB" "$(median rest-anon ours)" "$(median rest-anon docker)" - at-most 25
+  row "  file-backed memory" "MiB" "$(median rest-file ours)" "$(median rest-file docker)" - less 0
   row "daemon at rest, 10 tasks: CPU" "% of a core" "$(median rest-cpu ours)" "$(median rest-cpu docker)" - at-most 1
 }
 
