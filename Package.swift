@@ -56,6 +56,7 @@ let modules: [Module] = [
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
     Module("NameService", .pure, ["SwarmCore"]),
+    Module("Diagnosis", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
         [
@@ -91,6 +92,7 @@ let modules: [Module] = [
         ["SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux"],
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux"], nio + [logging]),
+    Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
     Module("EngineHTTP", .adapter, [], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
@@ -112,11 +114,14 @@ let modules: [Module] = [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
-            "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire",
+            "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
         ],
         nio + [nioHTTP, nioSSL, httpClient, logging]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
-    Module("SwarmCLI", .adapter, ["SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose"], nio + [nioHTTP]),
+    Module(
+        "SwarmCLI", .adapter,
+        ["SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection"],
+        nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
     Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon"], [logging]),

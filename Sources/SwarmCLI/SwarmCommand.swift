@@ -13,7 +13,7 @@ package enum SwarmCommand {
             "swarmctl", "Manage a swarm of container hosts",
             children: [
                 ServiceVerbs.command, StackVerbs.command, NodeVerbs.command, SwarmVerbs.command, NetworkVerbs.command,
-                ImageVerbs.command, VolumeVerbs.command,
+                ImageVerbs.command, VolumeVerbs.command, Doctor.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,

@@ -18,6 +18,7 @@ import SwarmNode
 package enum Daemon {
     package static func run(_ configuration: DaemonConfiguration, logger: Logger) async throws {
         clinux_limit_heap()
+        DaemonProcess.raiseDescriptorLimit()
         // Whoever serves and dials shares these threads. What they pass on goes to a thread of its own; where there are
         // fewer of them, more of it goes together.
         NIOSingletons.groupLoopCountSuggestion = max(1, System.coreCount / 2)
@@ -60,7 +61,8 @@ package enum Daemon {
             ("Api-Version", EngineRoutes.maximumVersion.description), ("Ostype", "linux"),
             ("Server", "Docker/\(MachineFacts.version) (linux)"), ("Docker-Experimental", "false"),
         ]
-        let router = EngineRoutes.router(driver)
+        var router = EngineRoutes.router(driver)
+        DoctorRoute.add(to: &router, driver)
         let asked = APIListeners(configuration)
         let metrics = try asked.metrics(MetricsRoutes.router(driver), logger)
         let listeners = try asked.make(router, headers, logger) + [metrics].compactMap(\.self)

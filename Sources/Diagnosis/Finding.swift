@@ -1,0 +1,73 @@
+/// One result of `swarmctl doctor`.
+package struct Finding: Sendable, Equatable, Codable {
+    package enum Check: String, Sendable, Codable, CaseIterable {
+        case daemon, kernel, modules, cgroups, runtime, descriptors, firewall, ports, routes, clock, disk
+    }
+    package enum Status: String, Sendable, Codable {
+        case ok
+        /// Worth knowing, but the node works.
+        case note
+        case problem
+    }
+
+    package var check: Check
+    package var status: Status
+    package var message: String
+    /// Nil only for the status `ok`.
+    package var remedy: String?
+
+    static func ok(_ check: Check, _ message: String) -> Finding {
+        Finding(check: check, status: .ok, message: message)
+    }
+
+    static func note(_ check: Check, _ message: String, remedy: String) -> Finding {
+        Finding(check: check, status: .note, message: message, remedy: remedy)
+    }
+
+    static func problem(_ check: Check, _ message: String, remedy: String) -> Finding {
+        Finding(check: check, status: .problem, message: message, remedy: remedy)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case check = "Check"
+        case status = "Status"
+        case message = "Message"
+        case remedy = "Remedy"
+    }
+}
+
+/// The response of `GET /swarmd/doctor`.
+package struct DoctorReport: Sendable, Equatable, Codable {
+    package var hostname: String
+    package var findings: [Finding]
+
+    /// Runs every check. Without a daemon, the checks that need one are left out.
+    package init(_ host: HostFacts, _ daemon: DaemonState) {
+        hostname = host.hostname
+        let all = SystemChecks(host: host, daemon: daemon).findings + NetworkChecks(host: host, daemon: daemon).findings
+        findings = Finding.Check.allCases.flatMap { check in all.filter { $0.check == check } }
+    }
+
+    package var problems: [Finding] { findings.filter { $0.status == .problem } }
+
+    /// The report as `swarmctl doctor` prints it.
+    package var text: String {
+        func padded(_ word: String, _ width: Int) -> String {
+            word + String(repeating: " ", count: max(1, width - word.count))
+        }
+        var lines: [String] = []
+        for finding in findings {
+            let status = finding.status == .problem ? "PROBLEM" : finding.status.rawValue
+            lines.append(padded(status, 9) + padded(finding.check.rawValue, 13) + finding.message)
+            if let remedy = finding.remedy { lines.append(padded("", 22) + "Remedy: " + remedy) }
+        }
+        let count = problems.count
+        let summary = count == 0 ? "No problems" : count == 1 ? "1 problem" : "\(count) problems"
+        return lines.joined(separator: "\n") + "\n\n\(summary) found on \(hostname).\n"
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case hostname = "Hostname"
+        case findings = "Findings"
+    }
+}

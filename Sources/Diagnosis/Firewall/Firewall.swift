@@ -1,0 +1,160 @@
+import SwarmCore
+
+/// The first packet of an IPv4 connection.
+struct Packet {
+    var port: HostPort
+    /// Nil for an unknown sender.
+    var source: IPv4Address?
+    var input: String
+    var output = ""
+    /// Whether destination NAT has been applied to it.
+    var isTranslated = false
+}
+
+/// One table of iptables or nftables, reduced to what decides about new IPv4 connections.
+package struct Firewall: Sendable {
+    enum Tool: Sendable, Equatable {
+        case iptables(command: String)
+        case nftables(family: String, table: String)
+    }
+    enum Hook: String, Sendable { case input, forward }
+    enum Verdict: Sendable {
+        case accept, drop, `return`
+        case jump(String)
+        case goto(String)
+    }
+    enum Match: Sendable {
+        case transport(Set<String>)
+        case port([ClosedRange<UInt16>])
+        case source([IPv4Subnet])
+        /// Names of interfaces, in which a final `*` stands for any suffix.
+        case input([String])
+        case output([String])
+        /// Connection tracking states and statuses, in lower case.
+        case state(Set<String>)
+        case constant(Bool)
+        /// A condition that is not evaluated, such as a rate limit.
+        case unknown
+        indirect case not(Match)
+
+        /// Nil if the packet may or may not match.
+        func matches(_ packet: Packet) -> Bool? {
+            switch self {
+            case .transport(let names): names.contains(packet.port.transport)
+            case .port(let ranges): ranges.contains { $0.contains(packet.port.number) }
+            case .source(let subnets): packet.source.map { source in subnets.contains { $0.contains(source) } }
+            case .input(let patterns): patterns.contains { Self.isInterface(packet.input, $0) }
+            case .output(let patterns): patterns.contains { Self.isInterface(packet.output, $0) }
+            case .state(let states): states.contains("new") || packet.isTranslated && states.contains("dnat")
+            case .constant(let value): value
+            case .unknown: nil
+            case .not(let match): match.matches(packet).map { !$0 }
+            }
+        }
+
+        private static func isInterface(_ name: String, _ pattern: String) -> Bool {
+            pattern.hasSuffix("*") ? name.hasPrefix(pattern.dropLast()) : name == pattern
+        }
+    }
+    struct Rule: Sendable {
+        var matches: [Match]
+        var verdict: Verdict
+    }
+    struct Chain: Sendable {
+        /// Nil for a chain that only other chains jump to.
+        var hook: Hook?
+        var dropsByDefault = false
+        var rules: [Rule] = []
+    }
+    private struct Outcome {
+        var mayAccept = false
+        var mayReturn = false
+    }
+    /// The kernel's own limit for nested jumps.
+    private static let maximumDepth = 16
+
+    var tool: Tool
+    var chains: [String: Chain] = [:]
+
+    /// The table without the base chains that another listing of it already has.
+    package func withoutBaseChains(of other: Firewall?) -> Firewall {
+        Firewall(tool: tool, chains: chains.filter { other?.chains[$0.key]?.hook == nil })
+    }
+
+    /// A base chain that is certain to drop the packet. A rule that cannot be evaluated counts in the packet's favour.
+    func chainThatDrops(_ packet: Packet, at hook: Hook) -> String? {
+        var outcomes: [String: Outcome] = [:]
+        return chains.filter { $0.value.hook == hook }.sorted { $0.key < $1.key }.first { name, chain in
+            let outcome = run(name, packet, depth: 0, &outcomes)
+            return !outcome.mayAccept && (chain.dropsByDefault || !outcome.mayReturn)
+        }?.key
+    }
+
+    private func run(_ name: String, _ packet: Packet, depth: Int, _ outcomes: inout [String: Outcome]) -> Outcome {
+        if let known = outcomes[name] { return known }
+        guard depth <= Self.maximumDepth else { return Outcome(mayAccept: true, mayReturn: true) }
+        var outcome = Outcome()
+        var mayContinue = true
+        for rule in chains[name]?.rules ?? [] where mayContinue {
+            let results = rule.matches.map { $0.matches(packet) }
+            guard !results.contains(false) else { continue }
+            var continuesAfterMatch = false
+            switch rule.verdict {
+            case .accept: outcome.mayAccept = true
+            case .drop: break
+            case .return: outcome.mayReturn = true
+            case .jump(let target), .goto(let target):
+                let inner = run(target, packet, depth: depth + 1, &outcomes)
+                if inner.mayAccept { outcome.mayAccept = true }
+                guard inner.mayReturn else { break }
+                if case .jump = rule.verdict { continuesAfterMatch = true } else { outcome.mayReturn = true }
+            }
+            mayContinue = continuesAfterMatch || results.contains(nil)
+        }
+        if mayContinue { outcome.mayReturn = true }
+        outcomes[name] = outcome
+        return outcome
+    }
+}
+
+/// The commands that change the table, by the tool that manages it.
+extension Firewall {
+    private var isUFW: Bool { chains["ufw-user-input"] != nil }
+    private var isFirewalld: Bool { chains["filter_INPUT_ZONES"] != nil || chains["INPUT_ZONES"] != nil }
+
+    var name: String {
+        if isUFW { return "ufw" }
+        if isFirewalld { return "firewalld" }
+        switch tool {
+        case .iptables(let command): return command
+        case .nftables(let family, let table): return "the nftables table \(family) \(table)"
+        }
+    }
+
+    func commandToOpen(_ ports: [HostPort], in chain: String) -> String {
+        if isUFW { return ports.map { "ufw allow \($0)" }.joined(separator: " && ") }
+        if isFirewalld {
+            let options = ports.map { "--add-port=\($0)" }.joined(separator: " ")
+            return "firewall-cmd --permanent \(options) && firewall-cmd --reload"
+        }
+        return ports.map { port in
+            switch tool {
+            case .iptables(let command): "\(command) -I \(chain) -p \(port.transport) --dport \(port.number) -j ACCEPT"
+            case .nftables(let family, let table):
+                "nft insert rule \(family) \(table) \(chain) \(port.transport) dport \(port.number) accept"
+            }
+        }.joined(separator: " && ")
+    }
+
+    func commandToForward(_ link: String, in chain: String) -> String {
+        if isFirewalld { return "firewall-cmd --zone=trusted --change-interface=\(link)" }
+        let prefix = NetworkChecks.linkPrefix
+        return ["i", "o"].map { side in
+            switch tool {
+            case .iptables(let command): "\(command) -I \(chain) -\(side) \(prefix)+ -j ACCEPT"
+            case .nftables(let family, let table):
+                "nft insert rule \(family) \(table) \(chain) \(side)ifname '\"\(prefix)*\"' accept"
+            }
+        }.joined(separator: " && ")
+    }
+}

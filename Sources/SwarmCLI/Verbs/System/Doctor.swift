@@ -1,0 +1,65 @@
+import Diagnosis
+import HostInspection
+import SwarmClient
+import SwarmCore
+
+/// `swarmctl doctor`.
+enum Doctor {
+    /// A daemon that takes longer counts as not running.
+    private static let timeout: Duration = .seconds(30)
+
+    static let command = Command(
+        "doctor", "Check this node and print a remedy for each problem", flags: [Inspection.formatFlag]
+    ) { invocation in
+        let report = try await report(invocation)
+        switch invocation.flag("format")?.trimmed ?? "" {
+        case "": invocation.console.write(report.text)
+        case "json": invocation.console.print(try JSONValue(encoding: report).compact)
+        case let format: invocation.console.print(try OutputTemplate(format).render(try JSONValue(encoding: report)))
+        }
+        guard report.problems.isEmpty else { throw CommandFailure("") }
+    }
+
+    private static func report(_ invocation: Invocation) async throws -> DoctorReport {
+        let client = invocation.client
+        var failure = "swarmd did not answer at \(client.host) within \(timeout.components.seconds) s"
+        do {
+            if let report = try await ask(client) { return report }
+        } catch let error as SwarmError where error.isUnreachable {
+            failure = "swarmd is not running at \(client.host)"
+        } catch let error as SwarmError where error.code == .notFound {
+            throw CommandFailure(
+                "the daemon at \(client.host) cannot check its node: upgrade it to this version of swarmd")
+        }
+        guard case .unix = client.host.transport else {
+            throw CommandFailure(failure + ": run `swarmctl doctor` on that machine")
+        }
+        return localReport(failure, invocation.environment)
+    }
+
+    /// Returns nil after the timeout.
+    private static func ask(_ client: EngineClient) async throws -> DoctorReport? {
+        try await withThrowingTaskGroup(of: DoctorReport?.self) { group in
+            group.addTask { try await client.get("/swarmd/doctor", as: DoctorReport.self) }
+            group.addTask {
+                try await Task.sleep(for: timeout)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return try await group.next() ?? nil
+        }
+    }
+
+    /// Checks this machine with the settings that a daemon would start with.
+    private static func localReport(_ failure: String, _ environment: [String: String]) -> DoctorReport {
+        let settings = HostInspector.daemonSettings().merging(environment) { _, override in override }
+        var daemon = DaemonState()
+        daemon.connectionError = failure
+        daemon.startsContainerd = settings["SWARMD_CONTAINERD", default: ""].isEmpty
+        daemon.gossipPort = settings["SWARMD_GOSSIP_PORT"].flatMap { UInt16($0) } ?? daemon.gossipPort
+        let host = HostInspector.inspect(
+            dataDirectory: settings["SWARMD_DATA_DIR"] ?? "/var/lib/swarmd",
+            runDirectory: settings["SWARMD_RUN_DIR"] ?? "/run/swarmd", ports: Set(daemon.swarmPorts))
+        return DoctorReport(host, daemon)
+    }
+}

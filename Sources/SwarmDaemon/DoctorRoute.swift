@@ -1,0 +1,97 @@
+import Diagnosis
+import Dispatching
+import EngineHTTP
+import FoundationEssentials
+import HostInspection
+import NIOHTTP1
+import NIOPosix
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// `GET /swarmd/doctor`: checks the node from inside the daemon's namespaces.
+enum DoctorRoute {
+    /// The firewall is evaluated for packets from at most this many other nodes.
+    private static let maximumPeers = 16
+    private static let runtimeTimeout: Duration = .seconds(5)
+
+    static func add(to router: inout Router, _ driver: NodeDriver) {
+        router.on(.GET, "/swarmd/doctor") { _ in
+            let daemon = await state(of: driver)
+            let configuration = driver.configuration
+            let host = try await NIOThreadPool.singleton.runIfActive {
+                HostInspector.inspect(
+                    dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
+                    ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
+            }
+            return .json(bytes: Array(try JSONEncoder().encode(DoctorReport(host, daemon))))
+        }
+    }
+
+    private static func state(of driver: isolated NodeDriver) async -> DaemonState {
+        var state = DaemonState()
+        let local = driver.localState()
+        state.isLocked = driver.isLocked
+        state.isInSwarm = local.state != .inactive
+        if local.state == .error { state.swarmError = local.error }
+        if driver.interrupted != nil { state.swarmError = "the daemon failed to restore its swarm state" }
+        state.diskError = driver.diskTrouble?.message
+        state.startsContainerd = driver.configuration.containerdSocket == nil
+        state.gossipPort = driver.configuration.gossipPort
+        if let record = driver.swarm?.record {
+            state.advertiseAddress = IPv4Address(HostAndPort.host(of: record.advertiseAddress))
+            let port = record.listenAddress.split(separator: ":").last.flatMap { UInt16($0) }
+            (state.managerPort, state.dataPathPort) = (port ?? state.managerPort, record.dataPathPort)
+            state.peers = record.peers.prefix(maximumPeers).compactMap {
+                IPv4Address(HostAndPort.host(of: $0.gossipAddress))
+            }
+        }
+        if let machine = driver.machine { addObjects(of: machine, to: &state) }
+        for network in driver.localNetworks() where network.driver ?? "bridge" == "bridge" {
+            state.networks.append(DaemonState.Network(name: network.name, subnet: network.subnet, isOverlay: false))
+        }
+        state.runtimeError = await runtimeError(driver.images)
+        return state
+    }
+
+    private static func addObjects(of machine: NodeMachine, to state: inout DaemonState) {
+        let assignment = machine.agent.assignment ?? Assignment(nodeID: machine.nodeID)
+        let networks = machine.isManager ? machine.store.networks.sorted : assignment.networks
+        for network in networks where network.spec.isOverlay {
+            guard let subnet = network.subnet else { continue }
+            state.networks.append(
+                DaemonState.Network(name: network.spec.name, subnet: subnet, isIngress: network.spec.ingress == true))
+        }
+        let ingressPorts = assignment.services.map { ($0.name, $0.ports.filter { !$0.isHostMode }) }
+        // On the host network a task's own process holds its ports.
+        let tasks = assignment.tasks.filter { task in
+            task.desiredState <= .complete && task.spec.networks?.contains { $0.target == "host" } != true
+        }
+        for (service, ports) in ingressPorts + tasks.map({ ($0.serviceName ?? "", $0.hostModePorts) }) {
+            for port in ports {
+                guard let number = port.publishedPort.flatMap({ UInt16(exactly: $0) }), number != 0 else { continue }
+                state.publishedPorts[HostPort(number, port.effectiveProtocol)] = service
+            }
+        }
+        let changes = assignment.tasks.lazy.map(\.updatedAt) + machine.store.nodes.sorted.map(\.updatedAt)
+        state.latestChange = changes.max()
+    }
+
+    /// Lists the images, because containerd itself has to answer that.
+    private static func runtimeError(_ store: any ImageStore) async -> String? {
+        await withTaskGroup(of: String?.self) { group in
+            group.addTask {
+                do { _ = try await store.images() } catch { return "\(error)" }
+                return nil
+            }
+            group.addTask {
+                try? await Task.sleep(for: runtimeTimeout)
+                return "no response within \(runtimeTimeout.components.seconds) s"
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+    }
+}

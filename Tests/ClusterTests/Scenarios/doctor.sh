@@ -1,0 +1,100 @@
+#!/usr/bin/env bash
+# swarmctl doctor on a healthy and on a broken node, extreme numbers in requests, and a daemon without descriptors.
+# shellcheck source=Tests/ClusterTests/Scenarios/common.sh
+source "$(dirname "$0")/common.sh"
+DAEMON_WRAP="prlimit --nofile=1024:" cluster up 1 >/dev/null
+socket=$CLUSTER_DIR/n1/swarmd.sock
+pid=$(cat "$CLUSTER_DIR/n1/swarmd.pid")
+in_node() { cluster run 1 "$@"; }
+is_healthy() { ctl doctor >"$CLUSTER_DIR/report" || { cat "$CLUSTER_DIR/report"; return 1; }; }
+# reports WORDS...: the doctor exits with status 1 and prints all the words.
+reports() {
+  local report words status=0
+  report=$(ctl doctor) || status=$?
+  is "the status for '$1'" 1 $status
+  for words in "$@"; do grep -qF -e "$words" <<<"$report" || fail "'$words' is missing from: $report"; done
+}
+
+is "the soft descriptor limit" "$(ulimit -Hn)" "$(awk '/open files/ { print $4 }' "/proc/$pid/limits")"
+ctl service create -d --name web --stop-signal KILL -p 8080:80 -p 5300:53/udp busybox:latest sleep 1000 >/dev/null
+eventually 20 "the task" runs web 1
+is_healthy || fail "a healthy node has problems"
+
+# The remedy for blocked ports is a command that works.
+follow_remedy() {
+  local remedy
+  remedy=$(ctl doctor --format '{{range .Findings}}{{if eq .Status "problem"}}{{.Remedy}}{{end}}{{end}}' || true)
+  in_node sh -c "$(cut -d'`' -f2 <<<"$remedy")"
+  is_healthy || fail "the remedy did not help: $remedy"
+}
+in_node nft -f - <<'RULES'
+table inet guard {
+  chain input {
+    type filter hook input priority 0; policy drop;
+    ct state vmap { established : accept, invalid : drop }
+    iif lo accept
+    tcp dport { 22, 7000-8000 } accept
+  }
+}
+RULES
+reports "table inet guard blocks 2377/tcp, 7946/udp, 4789/udp"
+follow_remedy
+in_node iptables-nft -A INPUT -p udp -m multiport --dports 4789,4790 -j DROP
+reports "iptables-nft blocks 4789/udp"
+follow_remedy
+
+in_node ip route add 10.0.0.0/15 via 198.18.0.200
+reports "network ingress" "10.0.0.0/15 on eth0"
+in_node ip route del 10.0.0.0/15
+
+nsenter --net="/run/netns/$CLUSTER_NAME-node1" busybox httpd -f -p 8081 &
+holder=$!
+eventually 5 "the other server" in_node busybox nc 127.0.0.1 8081 </dev/null
+ctl service create -d --name clash --replicas 0 -p 8081:80 busybox:latest true >/dev/null
+is_unhealthy() { ! is_healthy; }
+eventually 5 "the port conflict" is_unhealthy
+reports "(pid $holder) holds 8081/tcp, which service clash publishes"
+ctl service rm clash >/dev/null
+kill $holder
+
+# Times, sizes and counts at the ends of their ranges.
+ctl run -d --name extreme --log-opt max-file=9223372036854775807 busybox:latest sh -c \
+  'touch -d "2400-01-01 00:00:00" /tmp/late; echo ready; exec sleep 1000' >/dev/null
+is_ready() { [ "$(timeout 5 "$root/Scripts/cluster" ctl 1 logs extreme)" = ready ]; }
+eventually 10 "the log of a container with a huge max-file" is_ready
+ctl cp extreme:/tmp/late - >/dev/null || fail "a file from the year 2400 cannot be copied"
+ctl rm -f extreme >/dev/null
+
+# Without descriptors the daemon waits instead of spinning, and recovers.
+open=$(find "/proc/$pid/fd" -mindepth 1 | wc -l)
+prlimit --pid "$pid" --nofile=$((open + 10)):
+python3 - "$socket" "$pid" <<'PYTHON' || fail "the daemon spins when it cannot accept clients"
+import select, socket, sys, time
+clock = ~int(sys.argv[2]) << 3 | 2
+clients = [socket.socket(socket.AF_UNIX) for _ in range(100)]
+for client in clients:
+    client.connect(sys.argv[1])
+clients[-1].sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
+before = time.clock_gettime(clock)
+assert not select.select(clients[-1:], [], [], 2)[0], "the descriptors did not run out"
+assert time.clock_gettime(clock) - before < 1
+PYTHON
+prlimit --pid "$pid" --nofile="$(ulimit -Hn):"
+eventually 20 "the daemon to accept clients again" ctl version
+
+# Without a daemon, the machine that swarmctl runs on is checked.
+cluster stop 1 TERM
+reports "swarmd is not running" "systemctl start swarmd" "Linux $(uname -r)"
+
+# A client beyond the limit is told so.
+DAEMON_WRAP="prlimit --nofile=400" cluster start 1
+python3 - "$socket" <<'PYTHON' || fail "a client beyond the limit gets no error"
+import socket, sys
+clients = []
+for _ in range(201):
+    clients.append(socket.socket(socket.AF_UNIX))
+    clients[-1].connect(sys.argv[1])
+    clients[-1].sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
+    response = clients[-1].recv(4096)
+assert response.startswith(b"HTTP/1.1 503") and b"at most 200 API clients" in response, response
+PYTHON
