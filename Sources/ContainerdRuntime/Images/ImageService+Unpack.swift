@@ -61,13 +61,14 @@ extension ImageService {
                     .unknown,
                     "filesystem layer verification failed: \(layer.digest) unpacks to \(applied), not to \(diffID)")
             }
+            // The commit measures every file of the layer, so it can take as long as the unpacking.
             try await containerdOnce("Snapshots.Commit") {
                 _ = try await client.snapshots.commit(
                     .with {
                         $0.snapshotter = Self.snapshotter
                         $0.name = chainID
                         $0.key = key
-                    }, metadata: metadata, options: ContainerdClient.quick)
+                    }, metadata: metadata, options: ContainerdClient.within(Self.applyTimeout))
             }
             // Spares whoever reads the blob again the unpacking.
             try await ContentWriter(client: client, lease: lease).relabel(
