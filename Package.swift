@@ -51,7 +51,7 @@ let modules: [Module] = [
     Module("Store", .pure, ["SwarmCore", "SwarmModel"], collections),
     Module("Allocation", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store"]),
+    Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store", "Allocation"]),
     Module("Dispatching", .pure, ["SwarmCore", "SwarmModel", "Store", "GoTemplate"]),
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
@@ -178,7 +178,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "SwarmDaemonTests",
             [
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
-                "LibCrypto", "LogGathering", "Ports",
+                "LibCrypto", "LogGathering", "Ports", "NameService",
             ],
             nio + [logging]
         ),

@@ -2,10 +2,12 @@ import NameService
 
 /// Answers by the exact bytes of the query behind its identifier: what was asked before costs a look, not a parse.
 ///
-/// Direct-mapped and of fixed size; valid for one state of the names, then emptied. One thread uses it.
+/// Direct-mapped; valid for one state of the names, then emptied. One thread uses it. The table starts empty and grows
+/// on collisions, because most containers query only a few names.
 struct AnswerMemo {
-    /// Slots; a query that falls on another's takes its place.
+    /// The largest table. There, a query that falls on another's slot takes its place.
     static let slots = 512
+    private static let initialSlots = 8
     /// Longer queries are rare and are answered the slow way.
     static let queryBytesMax = 320
     /// One address record whose owner is a pointer to the question: 2 + 2 + 2 + 4 + 2 + 4 bytes.
@@ -19,27 +21,29 @@ struct AnswerMemo {
         var recordCount = 0
         var turn = 0
     }
-    private var entries = [Entry](repeating: Entry(), count: Self.slots)
+    private var entries: [Entry] = []
     private(set) var version: UInt64 = .max
 
     /// Forgets everything when the names have changed since.
     mutating func use(version: UInt64) {
         guard version != self.version else { return }
         self.version = version
-        for index in entries.indices where !entries[index].query.isEmpty { entries[index] = Entry() }
+        entries = []
     }
 
-    private static func slot(_ query: UnsafeRawBufferPointer) -> Int {
+    private func slot(_ query: UnsafeRawBufferPointer) -> Int {
         // FNV-1a, 64 bits: short keys, no adversary (a collision only costs the slow way).
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         for index in 2..<query.count { hash = unsafe (hash ^ UInt64(query[index])) &* 0x0100_0000_01b3 }
-        return Int(truncatingIfNeeded: (hash ^ hash >> 32) & UInt64(slots - 1))
+        return Int(truncatingIfNeeded: (hash ^ hash >> 32) & UInt64(entries.count - 1))
     }
 
     /// Writes the known answer to `query` into `reply` and gives its length; nil when it is not known.
     mutating func answer(_ query: UnsafeRawBufferPointer, into reply: UnsafeMutableRawBufferPointer) -> Int? {
-        guard query.count > Message.headerLength, query.count <= Self.queryBytesMax else { return nil }
-        let slot = unsafe Self.slot(query)
+        guard query.count > Message.headerLength, query.count <= Self.queryBytesMax, !entries.isEmpty else {
+            return nil
+        }
+        let slot = unsafe self.slot(query)
         let isHit = unsafe entries[slot].query.withUnsafeBytes { known in
             unsafe known.count == query.count && known[2...].elementsEqual(query[2...])
         }
@@ -71,7 +75,7 @@ struct AnswerMemo {
         // A truncated answer shows only some of the records: the next asker should see others.
         let isTruncated = reply.count > 2 && reply[2] & 2 != 0
         guard query.count > Message.headerLength, query.count <= Self.queryBytesMax, !isTruncated else { return }
-        let slot = unsafe query.withUnsafeBytes { unsafe Self.slot($0) }
+        if entries.isEmpty || entries.count < Self.slots && !entries[slot(of: query)].query.isEmpty { grow() }
         var entry = Entry(query: query, reply: reply)
         var reader = MessageReader(reply)
         if let (_, records) = try? reader.message() {
@@ -79,6 +83,14 @@ struct AnswerMemo {
             entry.recordCount = addresses.count
             entry.recordsOffset = (addresses.first?.dataOffset ?? 0) - 12
         }
-        entries[slot] = entry
+        entries[slot(of: query)] = entry
+    }
+
+    private func slot(of query: [UInt8]) -> Int { unsafe query.withUnsafeBytes { unsafe slot($0) } }
+
+    private mutating func grow() {
+        let kept = entries.filter { !$0.query.isEmpty }
+        entries = [Entry](repeating: Entry(), count: max(Self.initialSlots, entries.count * 2))
+        for entry in kept { entries[slot(of: entry.query)] = entry }
     }
 }

@@ -15,6 +15,7 @@ final class DatagramLoop: @unchecked Sendable {
     private let shared: SharedNames
     private let epoll: Int32
     private let sockets = Mutex<[Int32: ResolverSocket]>([:])
+    private let upstreams = Mutex<[Int32: UpstreamDatagramSocket]>([:])
 
     /// - Throws: `.resourceExhausted` when the kernel gives no epoll instance or no thread.
     init(_ shared: SharedNames) throws(SwarmError) {
@@ -45,6 +46,16 @@ final class DatagramLoop: @unchecked Sendable {
         sockets.withLock { $0[socket.descriptor] = nil }
     }
 
+    func add(upstream socket: UpstreamDatagramSocket) {
+        upstreams.withLock { $0[socket.descriptor] = socket }
+        clinux_epoll_add(epoll, socket.descriptor)
+    }
+
+    func remove(upstream socket: UpstreamDatagramSocket) {
+        clinux_epoll_remove(epoll, socket.descriptor)
+        upstreams.withLock { $0[socket.descriptor] = nil }
+    }
+
     private func run() {
         guard let batch = unsafe clinux_batch_create() else {
             preconditionFailure("no memory for the name server's datagrams")
@@ -56,6 +67,9 @@ final class DatagramLoop: @unchecked Sendable {
             let list = ready.prefix(Int(count))
             let known = sockets.withLock { sockets in list.compactMap { sockets[$0] } }
             for socket in known { unsafe serve(socket, batch) }
+            guard known.count < list.count else { continue }
+            let responding = upstreams.withLock { upstreams in list.compactMap { upstreams[$0] } }
+            for socket in responding where !socket.readDatagram() { remove(upstream: socket) }
         }
     }
 
@@ -108,7 +122,7 @@ final class ResolverSocket: @unchecked Sendable {
 
     /// The answer to a query that was not asked before; nil when it comes later or never.
     fileprivate func resolve(
-        _ bytes: [UInt8], _ directory: ServiceDirectory, _ view: ScopeBox.View, _ shared: SharedNames,
+        _ bytes: [UInt8], _ directory: DirectoryIndex, _ view: ScopeBox.View, _ shared: SharedNames,
         _ peer: clinux_peer
     ) -> [UInt8]? {
         var generator = shared.random()
@@ -126,7 +140,7 @@ final class ResolverSocket: @unchecked Sendable {
             return nil
         case .forward(let query):
             shared.counters.add(forwarded: 1)
-            forwarder.forward(bytes, query, to: view.upstreams, isStream: false) { [weak self] reply in
+            forwarder.forward(bytes, query, for: view, isStream: false) { [weak self] reply in
                 guard let self else { return }
                 _ = unsafe clinux_datagram_send(self.descriptor, peer, reply, reply.count)
             }

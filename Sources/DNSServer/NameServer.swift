@@ -18,37 +18,40 @@ package actor NameServer {
 
     private let shared = SharedNames()
     private let logger: Logger
-    private let hostUpstreams: [String]
     private let namespacePath: @Sendable (String) -> String
     private let forwarder: Forwarder
     private let loop: DatagramLoop
     private var attached: [String: Attached] = [:]
 
+    package nonisolated let host: HostResolverFile
     package nonisolated var counters: NameCounters { shared.counters }
 
     /// - Parameters:
-    ///   - upstreams: the host's name servers, asked in parallel for what is not ours.
+    ///   - host: names the servers for containers that have none of their own.
     ///   - upstreamPort: their port, 53 but in tests.
     package init(
-        upstreams: [String], upstreamPort: Int = 53,
+        host: HostResolverFile, upstreamPort: UInt16 = 53,
         namespacePath: @escaping @Sendable (String) -> String, logger: Logger
     ) throws(SwarmError) {
-        hostUpstreams = upstreams
+        self.host = host
         self.namespacePath = namespacePath
         self.logger = logger
-        forwarder = Forwarder(counters: shared.counters, port: upstreamPort)
-        loop = try DatagramLoop(shared)
+        let datagrams = try DatagramLoop(shared)
+        let connector = UpstreamConnector(port: upstreamPort, datagrams: datagrams)
+        loop = datagrams
+        forwarder = Forwarder(counters: shared.counters, host: host, connector: connector)
     }
 
     /// Names that are gone are gone before the balancer lets their containers go.
     package func replaceDirectory(_ directory: ServiceDirectory) { shared.replace(directory) }
 
     /// Closes the resolvers of containers that are no longer listed, so that their namespaces can go.
-    package func detach(except kept: Set<String>) {
-        for (id, resolver) in attached where !kept.contains(id) {
+    package func detach(except kept: [String: ResolverScope]) {
+        for id in attached.keys.filter({ kept[$0] == nil }) {
+            guard let resolver = attached.removeValue(forKey: id) else { continue }
             loop.remove(resolver.datagram)
             resolver.stream.close(promise: nil)
-            attached[id] = nil
+            forwarder.removeContainer(id)
         }
     }
 
@@ -58,11 +61,12 @@ package actor NameServer {
         _ scopes: [String: ResolverScope], upstreams: [String: [String]]
     ) async -> [String: String] {
         var failures: [String: String] = [:]
-        for (id, scope) in scopes.sorted(by: { $0.key < $1.key }) {
-            let servers = upstreams[id] ?? hostUpstreams
+        for (id, scope) in scopes {
+            let servers = upstreams[id] ?? []
             if let present = attached[id] {
                 guard present.scope != scope || present.upstreams != servers else { continue }
-                present.view.set(scope, servers)
+                let (effective, own) = settings(of: id, scope, servers)
+                present.view.set(effective, own)
                 attached[id]?.scope = scope
                 attached[id]?.upstreams = servers
                 continue
@@ -78,11 +82,23 @@ package actor NameServer {
         return failures
     }
 
-    package func shutdown() { detach(except: []) }
+    package func shutdown() { detach(except: [:]) }
+
+    /// A container on internal networks may still query its own servers: those queries cannot leave its networks.
+    private func settings(
+        of id: String, _ scope: ResolverScope, _ addresses: [String]
+    ) -> (ResolverScope, ContainerUpstreams?) {
+        let own = ContainerUpstreams(
+            containerID: id, addresses: addresses, namespace: namespacePath(id), hasEgress: scope.forwardsUpstream)
+        var scope = scope
+        if own != nil { scope.forwardsUpstream = true }
+        return (scope, own)
+    }
 
     private func open(_ id: String, _ scope: ResolverScope, _ upstreams: [String]) async throws -> Attached {
         let sockets = try ResolverSockets.open(inNamespace: namespacePath(id))
-        let view = ScopeBox(scope, upstreams)
+        let (effective, own) = settings(of: id, scope, upstreams)
+        let view = ScopeBox(effective, own)
         let (shared, forwarder) = (self.shared, self.forwarder)
         let datagram = ResolverSocket(sockets.datagram, view, forwarder)
         let stream = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
@@ -142,7 +158,7 @@ final class StreamHandler: ChannelInboundHandler {
             context.close(promise: nil)
         case .forward(let query):
             shared.counters.add(forwarded: 1)
-            forwarder.forward(bytes, query, to: view.upstreams, isStream: true) { reply in
+            forwarder.forward(bytes, query, for: view, isStream: true) { reply in
                 channel.writeAndFlush(Self.framed(reply), promise: nil)
             }
         }

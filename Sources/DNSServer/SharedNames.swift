@@ -4,17 +4,16 @@ import Synchronization
 
 /// What all resolvers of this node share; read by many threads, swapped whole by the agent.
 final class SharedNames: Sendable {
-    private let state = Mutex<(directory: ServiceDirectory, version: UInt64)>((ServiceDirectory(), 0))
+    private let state = Mutex<(directory: DirectoryIndex, version: UInt64)>((DirectoryIndex(), 0))
     private let seed = Mutex(SystemRandomNumberGenerator())
     let counters = NameCounters()
 
     /// The names, and a number that changes when they do.
-    var current: (directory: ServiceDirectory, version: UInt64) { state.withLock { $0 } }
+    var current: (directory: DirectoryIndex, version: UInt64) { state.withLock { $0 } }
 
     func replace(_ new: ServiceDirectory) {
         state.withLock { state in
-            guard state.directory != new else { return }
-            state = (new, state.version + 1)
+            if state.directory.update(to: new) { state.version += 1 }
         }
     }
 
@@ -25,17 +24,18 @@ final class SharedNames: Sendable {
 final class ScopeBox: Sendable {
     struct View: Sendable {
         var scope: ResolverScope
-        var upstreams: [String]
+        /// Nil if the container uses the host's servers.
+        var upstreams: ContainerUpstreams?
         /// Changes when anything of it does.
         var version: UInt64 = 0
     }
     private let state: Mutex<View>
 
-    init(_ scope: ResolverScope, _ upstreams: [String]) {
+    init(_ scope: ResolverScope, _ upstreams: ContainerUpstreams?) {
         state = Mutex(View(scope: scope, upstreams: upstreams))
     }
 
-    func set(_ scope: ResolverScope, _ upstreams: [String]) {
+    func set(_ scope: ResolverScope, _ upstreams: ContainerUpstreams?) {
         state.withLock { $0 = View(scope: scope, upstreams: upstreams, version: $0.version + 1) }
     }
     var current: View { state.withLock { $0 } }

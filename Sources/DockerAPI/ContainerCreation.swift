@@ -139,7 +139,6 @@ struct ContainerCreation {
     /// Of this node.
     var hostname: String
     var namespaceDirectory: String
-    var searchDomains: [String]
     var links: [ContainerLink] = []
     /// What `--volumes-from` lends, in the order of its places.
     var inherited: [Mount] = []
@@ -185,7 +184,7 @@ struct ContainerCreation {
             // On the predefined bridge there are no names to know: who is given servers there asks only those.
             let others = (body.NetworkingConfig?.EndpointsConfig ?? [:]).keys
             let hasNames = mode.hasPrefix("container:") || ([mode] + others).contains { Self.isUserDefined($0) }
-            request.resolvConf = spec.dnsConfig?.resolverFile(isOnOverlay: hasNames, searchDomains: searchDomains)
+            request.resolvConf = spec.dnsConfig?.resolverFile(isOnOverlay: hasNames)
         }
         request.standalone = try standalone(host, mode)
         return request

@@ -79,8 +79,7 @@ extension EngineRoutes {
         }
         var creation = ContainerCreation(
             body: body, id: Identifier.randomHex(using: &generator), name: name, image: image,
-            hostname: node.facts.hostname, namespaceDirectory: node.facts.namespaceDirectory,
-            searchDomains: node.facts.searchDomains)
+            hostname: node.facts.hostname, namespaceDirectory: node.facts.namespaceDirectory)
         try await findPartners(of: &creation)
         var asked = try creation.request()
         // The beginning of an identifier is no name: it is read now, when all names are at hand.

@@ -8,13 +8,17 @@ package struct ResolverScope: Sendable, Equatable {
     package var forwardsUpstream: Bool
     /// The container's own `ndots`; above 0, unknown single-label names are not forwarded.
     package var ndots: Int
+    /// The container's own `--dns-option` values. If there are none, the host's options apply.
+    package var options: [String]
     /// Names that only this container uses, with those that they stand for.
     private(set) var links: [Name: Name] = [:]
 
     /// - Parameter links: names of others by those that only this container uses; what is no domain name is left out.
     package init(
-        networks: [String], forwardsUpstream: Bool = true, ndots: Int = 0, links: [String: String] = [:]
+        networks: [String], forwardsUpstream: Bool = true, ndots: Int = 0, links: [String: String] = [:],
+        options: [String] = []
     ) {
+        self.options = options
         (self.networks, self.forwardsUpstream, self.ndots) = (networks, forwardsUpstream, ndots)
         for (alias, target) in links.sorted(by: { $0.key < $1.key }) {
             guard let alias = Name(alias)?.lowercased, let target = Name(target)?.lowercased else { continue }
@@ -48,7 +52,7 @@ package enum ServiceResolver {
     }
 
     package static func resolve(
-        _ bytes: [UInt8], isStream: Bool, in directory: ServiceDirectory, scope: ResolverScope,
+        _ bytes: [UInt8], isStream: Bool, in directory: DirectoryIndex, scope: ResolverScope,
         using generator: inout some RandomNumberGenerator
     ) -> Resolution {
         guard bytes.count >= Message.headerLength, bytes[2] & 0x80 == 0 else { return .drop }
@@ -62,7 +66,7 @@ package enum ServiceResolver {
         if query.question.type == Question.ptr, let octets = name.reverseAddress {
             let address = IPv4Address(octets.reduce(0) { $0 << 8 | UInt32($1) })
             for network in scope.networks {
-                guard let target = directory.networks[network]?.reverse[address] else { continue }
+                guard let target = directory.networks[network]?.name(of: address) else { continue }
                 var writer = MessageWriter(responseTo: query, code: .noError, limit: limit)
                 _ = writer.answer(type: Question.ptr, timeToLive: timeToLive, data: target.wire + [0])
                 writer.finish()
@@ -96,20 +100,20 @@ package enum ServiceResolver {
     }
 
     /// A link first, which hides who bears that name once there is somebody behind it.
-    static func lookUp(_ name: Name, in directory: ServiceDirectory, scope: ResolverScope) -> [IPv4Address]? {
+    static func lookUp(_ name: Name, in directory: DirectoryIndex, scope: ResolverScope) -> [IPv4Address]? {
         if let target = scope.links[name], let found = find(target, in: directory, scope: scope) { return found }
         return find(name, in: directory, scope: scope)
     }
 
     /// The whole name in each network, then name and network name; nil when unknown.
-    private static func find(_ name: Name, in directory: ServiceDirectory, scope: ResolverScope) -> [IPv4Address]? {
+    private static func find(_ name: Name, in directory: DirectoryIndex, scope: ResolverScope) -> [IPv4Address]? {
         for network in scope.networks {
-            if let entry = directory.networks[network]?.entries[name] { return entry.addresses }
+            if let addresses = directory.networks[network]?.addresses(of: name) { return addresses }
         }
         for network in scope.networks {
             guard let zone = directory.networks[network], let rest = name.dropping(suffix: zone.suffix)
             else { continue }
-            if let entry = zone.entries[rest] { return entry.addresses }
+            if let addresses = zone.addresses(of: rest) { return addresses }
         }
         return nil
     }

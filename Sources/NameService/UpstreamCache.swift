@@ -5,6 +5,8 @@ package import SwarmCore
 /// Time comes in; the oldest entry goes when there is no room.
 package struct UpstreamCache: Sendable {
     package static let entriesMax = 4096
+    /// Larger responses are not cached.
+    package static let replyBytesMax = 4096
     /// Longest time an answer is kept, in seconds, whatever its records say.
     package static let timeToLiveMax: UInt32 = 3600
     /// The same for "there is no such name" (RFC 2308 §5 recommends hours; names come and go faster here).
@@ -14,15 +16,17 @@ package struct UpstreamCache: Sendable {
     package struct Key: Sendable, Hashable {
         let question: Question
         let servers: [String]
+        /// Separates servers that have the same address in different network namespaces.
+        let scope: String
         let hasEDNS: Bool
         let wantsSignatures: Bool
         /// Recursion desired and checking disabled.
         let flags: UInt16
 
-        package init(_ query: Message, servers: [String]) {
+        package init(_ query: Message, servers: [String], scope: String = "") {
             var question = query.question
             question.name = question.name.lowercased
-            (self.question, self.servers) = (question, servers)
+            (self.question, self.servers, self.scope) = (question, servers, scope)
             hasEDNS = query.payloadSize != nil
             wantsSignatures = query.wantsSignatures
             flags = query.flags & 0x0110
@@ -58,14 +62,17 @@ package struct UpstreamCache: Sendable {
     }
 
     /// Keeps a reply, if anything in it says for how long.
-    package mutating func store(_ reply: [UInt8], key: Key, at now: Instant) {
+    package mutating func store(
+        _ reply: [UInt8], key: Key, at now: Instant, maximumLifetime: UInt32 = UpstreamCache.timeToLiveMax
+    ) {
         var reader = MessageReader(reply)
-        guard let (message, records) = try? reader.message(), !message.isTruncated,
+        guard reply.count <= Self.replyBytesMax, let (message, records) = try? reader.message(), !message.isTruncated,
             let lifetime = Self.lifetime(message, records, reply), lifetime > 0
         else { return }
         let aged = records.filter { $0.type != Question.opt }
         let entry = Entry(
-            reply: reply, timeToLiveOffsets: aged.map(\.timeToLiveOffset), storedAt: now, lifetime: lifetime)
+            reply: reply, timeToLiveOffsets: aged.map(\.timeToLiveOffset), storedAt: now,
+            lifetime: min(lifetime, maximumLifetime))
         let isNew = entries.updateValue(entry, forKey: key) == nil
         guard isNew else { return }
         if ring.count < Self.entriesMax {

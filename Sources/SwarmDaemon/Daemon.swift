@@ -49,9 +49,8 @@ package enum Daemon {
             await network.shutdown(removeEverything: true)
             return
         }
-        let hostFile = (try? String(contentsOf: URL(filePath: "/etc/resolv.conf"), encoding: .utf8)) ?? ""
         let names = try NameServer(
-            upstreams: ResolverConfiguration(parsing: hostFile).nameservers,
+            host: HostResolverFile(),
             namespacePath: { network.namespacePath(of: $0) }, logger: logger)
         let driver = NodeDriver(
             configuration: configuration, facts: MachineFacts.read(configuration), service: service,
@@ -95,13 +94,13 @@ extension NameServer {
     /// Before the kernel changes: forget what goes.
     func prepare(_ view: NameSpaceView) {
         replaceDirectory(view.directory)
-        detach(except: Set(view.scopes.keys))
+        detach(except: view.scopes)
     }
 
     /// After the kernel changed: serve what came.
     func apply(_ view: NameSpaceView) async -> [String: String] {
         replaceDirectory(view.directory)
-        detach(except: Set(view.scopes.keys))
+        detach(except: view.scopes)
         return await attach(view.scopes, upstreams: view.upstreams)
     }
 }

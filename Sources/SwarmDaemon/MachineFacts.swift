@@ -1,7 +1,6 @@
 import CLinux
 import FoundationEssentials
 import Glibc
-import NameService
 import SwarmCore
 import SwarmNode
 
@@ -24,7 +23,6 @@ enum MachineFacts {
         facts.memoryBytes = Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE)))
         facts.dataDirectory = configuration.dataDirectory
         facts.namespaceDirectory = configuration.runDirectory + "/network/netns"
-        facts.searchDomains = ResolverConfiguration(parsing: text("/etc/resolv.conf")).search
         let isUnified = FileManager.default.fileExists(atPath: "/sys/fs/cgroup/cgroup.controllers")
         facts.cgroupVersion = isUnified ? "2" : "1"
         facts.defaultAddress = defaultAddress()

@@ -24,7 +24,7 @@ extension NodeDriver {
                 try await service.ensureImage(image, registryAuth: auth)
             }
         case .createContainer(let task, let asked):
-            let request = HostGateway.resolve(asked, to: facts.defaultAddress)
+            let request = HostGateway.resolve(asked, to: facts.defaultAddress).inheriting(names.host.read())
             run(task, .createContainer, .created, in: .create) { () throws(SwarmError) in
                 try await service.create(request)
                 guard let info = try? await service.inspect(request.id) else { return }

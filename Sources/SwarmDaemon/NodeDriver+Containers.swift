@@ -1,5 +1,6 @@
 import ClusterSecurity
 import ContainerdRuntime
+import DNSServer
 import Dispatching
 import FoundationEssentials
 import LinuxNetwork
@@ -205,7 +206,7 @@ extension NodeDriver {
     package func createContainer(_ request: ContainerRequest) async throws(SwarmError) {
         try await reserve(request.name)
         defer { reservedNames.remove(request.name) }
-        try await service.create(request)
+        try await service.create(request.inheriting(names.host.read()))
         let info = try await service.inspect(request.id)
         stepContainers(.created(info))
         publish("create", info)

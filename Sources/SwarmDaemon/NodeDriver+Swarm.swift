@@ -135,7 +135,6 @@ extension NodeDriver {
         var agentFacts = AgentFacts(
             hostname: facts.hostname, namespaceDirectory: configuration.runDirectory + "/network/netns",
             dataPathAddress: IPv4Address(record.dataPathAddress), dataPathPort: record.dataPathPort)
-        agentFacts.searchDomains = facts.searchDomains
         agentFacts.formerDataPaths = record.peerDataPaths
         var setup = ClusterSetup()
         // Without its log a founder would begin another swarm.

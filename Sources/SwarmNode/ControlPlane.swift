@@ -193,8 +193,6 @@ package struct NodeFacts: Sendable, Equatable {
     package var dataDirectory = ""
     /// Where containers' network namespaces are, each under its container's identifier.
     package var namespaceDirectory = ""
-    /// Where this machine looks for names without dots; its containers do, too.
-    package var searchDomains: [String] = []
     package var cgroupVersion = "1"
     package var containerdVersion = ""
     package var runcVersion = ""

@@ -9,6 +9,14 @@ import Testing
 
 /// The resolver at 127.0.0.11 in a real network namespace, asked by `dig`.
 @Suite(.enabled(if: getuid() == 0), .serialized) struct NameServerTests {
+    private let loopback: TemporaryResolverFile
+    private let unusable: TemporaryResolverFile
+
+    init() throws {
+        loopback = try TemporaryResolverFile("nameserver 127.0.0.1\n")
+        unusable = try TemporaryResolverFile("nameserver none\n")
+    }
+
     /// A namespace with nothing but loopback, as a container's; removed at the end.
     private func withNamespace(_ body: (String) async throws -> Void) async throws {
         let name = "dns\(getpid())\(UInt32.random(in: 0 ... .max))"
@@ -40,7 +48,8 @@ import Testing
         _ namespace: String, upstream: Upstream?, forwards: Bool = true, replicas: Int = 100
     ) async throws -> NameServer {
         let server = try NameServer(
-            upstreams: upstream == nil ? [] : ["127.0.0.1"], upstreamPort: upstream?.port ?? 53,
+            host: HostResolverFile(path: (upstream == nil ? unusable : loopback).path),
+            upstreamPort: UInt16(upstream?.port ?? 53),
             namespacePath: { _ in "/run/netns/\(namespace)" }, logger: Logger(label: "test"))
         await server.replaceDirectory(directory(replicas: replicas))
         let failures = await server.attach(

@@ -12,7 +12,7 @@ struct NotAnsweredHere: Error { var resolution: Resolution }
     ) -> Resolution {
         var generator = SeededGenerator(seed: seed)
         return ServiceResolver.resolve(
-            bytes, isStream: isStream, in: directory(replicas: replicas),
+            bytes, isStream: isStream, in: DirectoryIndex(directory(replicas: replicas)),
             scope: ResolverScope(networks: networks, forwardsUpstream: forwards, ndots: ndots), using: &generator)
     }
 
@@ -49,7 +49,7 @@ struct NotAnsweredHere: Error { var resolution: Resolution }
         for (name, expected) in [("store", ["10.0.1.2"]), ("web", ["10.0.1.2"]), ("api", ["10.0.1.200", "10.0.1.201"])] {
             var generator = SeededGenerator(seed: 1)
             let found = ServiceResolver.resolve(
-                query(name), isStream: false, in: directory(), scope: scope, using: &generator)
+                query(name), isStream: false, in: DirectoryIndex(directory()), scope: scope, using: &generator)
             #expect(try reply(found).addresses.sorted() == expected)
         }
     }

@@ -37,7 +37,7 @@ extension AgentMachine {
         request.hosts = hosts(of: task, containerID, spec)
         if mode != .host {
             request.resolvConf = (spec.dnsConfig ?? DNSConfig()).resolverFile(
-                isOnOverlay: !overlayAttachments(task).isEmpty, searchDomains: facts.searchDomains)
+                isOnOverlay: !overlayAttachments(task).isEmpty)
         }
         request.files = try secretFiles(spec, template) + configFiles(spec, template)
         let logDriver = task.spec.logDriver ?? task.defaultLogDriver
@@ -135,7 +135,7 @@ extension DNSConfig {
     /// - Parameters:
     ///   - isOnOverlay: elsewhere there are no names to know, and who was given servers asks only those, as Docker's.
     ///   - searchDomains: the machine's, for who has none of its own; a dot stands for none at all.
-    package func resolverFile(isOnOverlay: Bool, searchDomains: [String]) -> String {
+    package func resolverFile(isOnOverlay: Bool, searchDomains: [String] = []) -> String {
         let servers = isOnOverlay ? [] : nameservers ?? []
         let asked = (options ?? []).filter { !$0.isEmpty }
         let mustSetDots = servers.isEmpty && !asked.contains { $0.hasPrefix("ndots:") }

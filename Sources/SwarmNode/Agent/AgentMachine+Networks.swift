@@ -215,7 +215,9 @@ extension AgentMachine {
         entry.sandbox = sandbox(for: task, machine.containerID)
         let attached = overlayAttachments(task).map(\.network).filter { $0.spec.ingress != true }
         let hasWayOut = attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
-        entry.scope = ResolverScope(networks: attached.map(\.id), forwardsUpstream: hasWayOut)
+        entry.scope = ResolverScope(
+            networks: attached.map(\.id), forwardsUpstream: hasWayOut,
+            options: task.spec.containerSpec?.dnsConfig?.options ?? [])
         if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
             entry.upstreams = servers
         }

@@ -450,8 +450,6 @@ package struct AgentFacts: Sendable {
     package var ingressAddress: IPv4Address?
     package var localSubnet: IPv4Subnet
     package var namespaceDirectory: String
-    /// The machine's own, for containers that are given none.
-    package var searchDomains: [String] = []
     /// Of networks that end on this node; others take what the underlay carries.
     package var mtu: Int
     /// Where tunnels to this node end; nil leaves its overlay networks without any.

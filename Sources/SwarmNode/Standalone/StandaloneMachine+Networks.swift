@@ -449,7 +449,7 @@ extension StandaloneMachine {
         result.sandboxes[member.id] = DesiredSandbox(
             id: member.id, interfaces: interfaces, defaultNetwork: defaultNetwork)
         result.scopes[member.id] = ResolverScope(
-            networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links)
+            networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links, options: member.dnsOptions)
         if !member.nameservers.isEmpty { result.upstreams[member.id] = member.nameservers }
         for port in member.wishes.ports {
             guard let key = port.key, let address = defaultAddress else { continue }

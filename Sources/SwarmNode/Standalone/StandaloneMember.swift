@@ -28,6 +28,8 @@ package struct StandaloneMember: Sendable, Equatable {
     let extraHosts: [String]
     /// `--dns`.
     let nameservers: [String]
+    /// `--dns-option`.
+    let dnsOptions: [String]
     /// An older swarmd made it without a network: only its process knows its namespace, and nothing can be added to it.
     let isSealed: Bool
     /// Who waits for its start.
@@ -67,6 +69,7 @@ package struct StandaloneMember: Sendable, Equatable {
         hostname = spec?.hostname ?? String(info.id.prefix(12))
         extraHosts = spec?.hosts ?? []
         nameservers = spec?.dnsConfig?.nameservers ?? []
+        dnsOptions = spec?.dnsConfig?.options ?? []
         isSealed = wishes.networkMode == "none" && info.request?.network == ContainerRequest.NetworkMode.none
         lastExit = info.finishedAt
     }

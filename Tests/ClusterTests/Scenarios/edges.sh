@@ -87,6 +87,9 @@ is "answers while the resolvers are dead" 40 "$(grep -c . <<<"$times")"
 slowest=$(sort -n <<<"$times" | tail -1)
 [ "$slowest" -le 200 ] || fail "a name of the swarm took $slowest ms while the resolvers were dead"
 wait "${lookups[@]}" || true
+printf 'nameserver 198.18.0.98\nsearch vpn.example\noptions edns0\n' >"$node/resolv.conf"
+is "a new container's resolv.conf after the host's changed" "nameserver 127.0.0.11 search vpn.example options ndots:0 edns0" \
+  "$(docker run --rm busybox:latest cat /etc/resolv.conf | xargs)"
 
 # swarmd and containerd die together: the containers do not notice.
 before=$(pids); [ "$(wc -l <<<"$before")" = 4 ] || fail "four containers expected: $before"
