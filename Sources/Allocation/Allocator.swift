@@ -12,11 +12,8 @@ package struct AllocationFacts: Sendable, Equatable {
 
 /// Gives networks their subnets, services their addresses and ports, tasks their addresses.
 package struct Allocator {
-    /// Published ports are drawn from here when none is asked for (Docker's dynamic range).
-    static let dynamicPorts: ClosedRange<UInt32> = 30_000...32_767
     /// The first VXLAN network identifier, as Docker numbers them.
     static let firstVNI: UInt32 = 4097
-    static let defaultPool = IPv4Subnet(IPv4Address(10 << 24), prefixLength: 8)
 
     var draft: StoreDraft
     let now: Timestamp
@@ -25,6 +22,13 @@ package struct Allocator {
     private var books: [ObjectID: AddressBook] = [:]
     /// Services that this pass has looked at.
     private var seen: Set<ObjectID> = []
+    /// By service: the endpoint as its tasks store it.
+    private var taskEndpoints: [ObjectID: Endpoint] = [:]
+    private let replacements: [Replacement]
+    /// By the ID of the replacement.
+    private let predecessorIDs: [ObjectID: ObjectID]
+    /// Read only after the networks are allocated.
+    private lazy var ingress = draft.store.ingressNetwork
 
     /// Allocates everything that is still missing; what cannot be had is said in the tasks' status.
     package static func allocate(_ draft: inout StoreDraft, at now: Timestamp, facts: AllocationFacts) {
@@ -53,6 +57,8 @@ package struct Allocator {
 
     private init(draft: StoreDraft, now: Timestamp, facts: AllocationFacts) {
         (self.draft, self.now, self.facts) = (draft, now, facts)
+        replacements = Replacement.all(in: draft.store)
+        predecessorIDs = Dictionary(uniqueKeysWithValues: replacements.map { ($0.taskID, $0.predecessorID) })
     }
 
     // MARK: Networks
@@ -60,7 +66,7 @@ package struct Allocator {
     private mutating func allocate(_ network: Network) {
         var network = network
         let asked = network.spec.ipamOptions?.configs?.first
-        guard let subnet = asked?.subnet.flatMap({ IPv4Subnet($0) })?.canonical ?? freeSubnet() else {
+        guard let subnet = asked?.subnet.flatMap({ IPv4Subnet($0) })?.canonical ?? freeSubnet(for: network) else {
             return
         }
         let gateway = asked?.gateway.flatMap { IPv4Address($0) } ?? subnet.network.advanced(by: 1)
@@ -81,28 +87,9 @@ package struct Allocator {
         draft.put(.network(network))
     }
 
-    /// The first free subnet of the swarm's pools: one that no network, pool user or route of this node overlaps, and
-    /// in which no node has its address.
-    private func freeSubnet() -> IPv4Subnet? {
-        let pools = (draft.store.cluster?.defaultAddrPool ?? []).compactMap { IPv4Subnet($0) }
-        let length = Int(draft.store.cluster?.subnetSize ?? 24)
-        let taken =
-            draft.store.networks.sorted.compactMap(\.subnet) + facts.hostRoutes.filter { $0.prefixLength > 0 }
-            + draft.store.nodes.sorted.compactMap { $0.status.addr.flatMap { IPv4Address($0) } }
-            .map { IPv4Subnet($0, prefixLength: 32) }
-        for pool in pools.isEmpty ? [Self.defaultPool] : pools
-        where pool.prefixLength <= length && length <= 30 {
-            var candidate = IPv4Subnet(pool.network, prefixLength: length)
-            while pool.contains(candidate.address) {
-                guard let obstacle = taken.first(where: { $0.overlaps(candidate) }) else { return candidate }
-                // Jump over the obstacle: a host's own 10.0.0.0/9 must not cost 32,768 steps for each network.
-                let last = max(obstacle.broadcast, candidate.broadcast)
-                guard last < pool.broadcast else { break }
-                candidate = IPv4Subnet(
-                    IPv4Subnet(last.advanced(by: 1), prefixLength: length).network, prefixLength: length)
-            }
-        }
-        return nil
+    private func freeSubnet(for network: Network) -> IPv4Subnet? {
+        let pools = SubnetPools(draft.store, hostRoutes: facts.hostRoutes)
+        return network.spec.ingress == true ? pools.ingressSubnet() : pools.ordinarySubnet()
     }
 
     // MARK: Services
@@ -112,15 +99,13 @@ package struct Allocator {
         var service = service
         let spec = service.spec.endpointSpec ?? EndpointSpec()
         var endpoint = service.endpoint
-        let ports = allocatedPorts(of: service, spec)
+        let ports = PortAllocation.ports(of: service, in: draft.store)
         if endpoint.ports ?? [] != ports { endpoint.ports = ports.isEmpty ? nil : ports }
         endpoint.spec = spec
         var wanted = service.spec.isVirtualIP ? service.spec.attachments.compactMap(\.target) : []
         // Nobody balances where each node has a network of its own: the service's name stands for its tasks.
         wanted.removeAll { draft.store.networks[$0]?.spec.isOverlay == false }
-        if ports.contains(where: { !$0.isHostMode }), service.spec.isVirtualIP,
-            let ingress = draft.store.ingressNetwork
-        {
+        if service.hasIngressPorts, service.spec.isVirtualIP, let ingress = ingress {
             wanted.insert(ingress.id, at: 0)
         }
         var addresses = (endpoint.virtualIPs ?? []).filter { wanted.contains($0.networkID ?? "") }
@@ -128,7 +113,7 @@ package struct Allocator {
             guard let network = draft.store.networks[id], let subnet = network.subnet,
                 let address = freeAddress(on: network)
             else { continue }
-            books[id]?.taken.insert(address)
+            books[id]?.take(address)
             addresses.append(
                 EndpointVirtualIP(networkID: id, addr: IPv4Subnet(address, prefixLength: subnet.prefixLength))
             )
@@ -139,36 +124,6 @@ package struct Allocator {
         guard endpoint != service.endpoint else { return }
         service.endpoint = endpoint
         draft.put(.service(service))
-    }
-
-    /// The ports as asked for, those without a number given one; a number once given is kept.
-    private func allocatedPorts(of service: Service, _ spec: EndpointSpec) -> [PortConfig] {
-        var taken: Set<UInt32> = []
-        if (spec.ports ?? []).contains(where: { ($0.publishedPort ?? 0) == 0 && !$0.isHostMode }) {
-            draft.store.services.forEach { other in
-                guard other.id != service.id else { return }
-                for port in other.endpoint.ports ?? [] { taken.insert(port.publishedPort ?? 0) }
-            }
-        }
-        for port in spec.ports ?? [] { taken.insert(port.publishedPort ?? 0) }
-        var kept = service.endpoint.ports ?? []
-        return (spec.ports ?? []).map { asked in
-            var port = asked
-            port.proto = asked.effectiveProtocol
-            port.publishMode = asked.isHostMode ? "host" : "ingress"
-            guard (asked.publishedPort ?? 0) == 0, !asked.isHostMode else { return port }
-            let before = kept.firstIndex { old in
-                old.targetPort == asked.targetPort && old.effectiveProtocol == asked.effectiveProtocol
-                    && Self.dynamicPorts.contains(old.publishedPort ?? 0)
-                    && !taken.contains(old.publishedPort ?? 0)
-            }
-            let number =
-                before.map { kept.remove(at: $0).publishedPort }
-                ?? Self.dynamicPorts.first { !taken.contains($0) }
-            port.publishedPort = number
-            taken.insert(number ?? 0)
-            return port
-        }
     }
 
     // MARK: Tasks
@@ -184,13 +139,10 @@ package struct Allocator {
             service = draft.store.services[service.id] ?? service
         }
         var task = task
-        task.endpoint = service.endpoint
+        let endpoint = taskEndpoints[service.id] ?? service.endpoint.taskCopy
+        (task.endpoint, taskEndpoints[service.id]) = (endpoint, endpoint)
         var targets: [(Network, [String]?)] = []
-        if (service.endpoint.ports ?? []).contains(where: { !$0.isHostMode }),
-            let ingress = draft.store.ingressNetwork
-        {
-            targets.append((ingress, nil))
-        }
+        if service.hasIngressPorts, let ingress = ingress { targets.append((ingress, nil)) }
         for attachment in task.spec.networks ?? service.spec.networks ?? [] {
             guard let network = attachment.target.flatMap({ draft.store.networks[$0] }) else { continue }
             targets.append((network, attachment.aliases))
@@ -205,9 +157,10 @@ package struct Allocator {
                 return fail(
                     task, "no free subnet for network \(network.spec.name) in the swarm's address pools")
             }
-            let needsVirtualIP = service.spec.isVirtualIP && network.spec.isOverlay
-            let virtualIP = service.endpoint.virtualIPs?.first { $0.networkID == network.id }
-            guard virtualIP != nil || !needsVirtualIP, let address = freeAddress(on: network) else {
+            guard service.hasVirtualIP(on: network) || !service.needsVirtualIP(on: network),
+                let address = freeAddress(on: network, for: task.id)
+            else {
+                reclaimAddress(for: task, on: network)
                 return fail(
                     task, "could not find an available IP on network \(network.spec.name) (\(subnet))")
             }
@@ -216,7 +169,7 @@ package struct Allocator {
         }
         for attachment in attachments {
             if let address = attachment.addresses?.first?.address {
-                books[attachment.network.id]?.give(address)
+                books[attachment.network.id]?.assign(address, to: task.id)
             }
         }
         task.networksAttachments = attachments.isEmpty ? nil : attachments
@@ -254,14 +207,12 @@ package struct Allocator {
             }
             var address = free
             if let wanted = asked?.wantedAddress {
-                guard books[network.id]?.taken.contains(wanted) != true else {
+                guard books[network.id]?.isTaken(wanted) != true else {
                     return fail(task, "Address already in use")
                 }
                 address = wanted
-                books[network.id]?.taken.insert(wanted)
-            } else {
-                books[network.id]?.give(address)
             }
+            books[network.id]?.take(address)
             given = IPv4Subnet(address, prefixLength: subnet.prefixLength)
         }
         task.networksAttachments = [Self.attachment(to: network, at: given, asked?.aliases)]
@@ -278,67 +229,25 @@ package struct Allocator {
         draft.put(.task(task))
     }
 
-    /// The next address after the highest one known, wrapping around: an address just freed rests for a while.
-    private mutating func freeAddress(on network: Network) -> IPv4Address? {
-        guard var book = books[network.id] ?? AddressBook(of: network, in: draft) else { return nil }
-        let address = book.next()
-        books[network.id] = book
-        return address
+    /// Gives up the predecessor on a node that is down, if it holds the address that the task is waiting for.
+    /// Otherwise the slot would stay empty until the node returns.
+    private mutating func reclaimAddress(for task: SwarmTask, on network: Network) {
+        guard let id = predecessorIDs[task.id], var lost = draft.store.tasks[id], lost.isAbandoned == true,
+            !lost.status.state.isTerminal, lost.address(on: network.id) != nil,
+            draft.store.nodes[lost.nodeID ?? ""]?.status.state == "down", draft.accepts(.task, id)
+        else { return }
+        (lost.status.state, lost.status.timestamp) = (.orphaned, now)
+        lost.status.message = "node is down and the replacement task needs the IP address"
+        draft.put(.task(lost))
     }
-}
 
-/// What is taken on one network.
-private struct AddressBook {
-    var taken: Set<IPv4Address>
-    private let first: IPv4Address
-    private let count: Int
-    /// How far from the first address the search goes on; what was passed is taken.
-    private var position: Int
-
-    /// - Returns: nil when the network has no room at all.
-    init?(of network: Network, in draft: StoreDraft) {
-        guard let subnet = network.subnet, let gateway = network.gateway else { return nil }
-        let range = network.ipam?.configs?.first?.range.flatMap { IPv4Subnet($0) } ?? subnet
-        taken = [gateway]
-        var (known, highest) = (taken, range.network)
-        // The node's own address on the routing mesh.
-        if network.spec.ingress == true { known.insert(subnet.broadcast.advanced(by: -1)) }
-        // What this very plan gives up is not given away yet: parts of a plan may come too late.
-        for store in [draft.store, draft.base] {
-            for service in store.services(onNetwork: network.id) {
-                for virtualIP in service.endpoint.virtualIPs ?? [] where virtualIP.networkID == network.id {
-                    if let address = virtualIP.addr?.address { known.insert(address) }
-                }
-            }
-            store.forEachTask(onNetwork: network.id) { task in
-                for attachment in task.networksAttachments ?? [] where attachment.network.id == network.id {
-                    guard let address = attachment.addresses?.first?.address else { continue }
-                    highest = max(highest, address)
-                    if !task.status.state.isTerminal { known.insert(address) }
-                }
-            }
+    /// - Parameter taskID: nil for a virtual IP.
+    private mutating func freeAddress(on network: Network, for taskID: ObjectID? = nil) -> IPv4Address? {
+        if books[network.id] == nil {
+            let book = AddressBook(of: network, in: draft, replacements: replacements)
+            books[network.id] = book
         }
-        taken = known
-        first = range.network.advanced(by: range.network == subnet.network ? 1 : 0)
-        let last = range.broadcast.advanced(by: range.broadcast == subnet.broadcast ? -1 : 0)
-        guard first <= last else { return nil }
-        count = Int(last.value - first.value) + 1
-        position = highest < last && highest >= first ? Int(highest.value - first.value) + 1 : 0
-    }
-
-    /// The next free address; it stays free until it is given.
-    mutating func next() -> IPv4Address? {
-        for step in 0..<count {
-            let candidate = first.advanced(by: (position + step) % count)
-            guard !taken.contains(candidate) else { continue }
-            position = (position + step) % count
-            return candidate
-        }
-        return nil
-    }
-
-    mutating func give(_ address: IPv4Address) {
-        taken.insert(address)
-        position = (position + 1) % count
+        guard let taskID else { return books[network.id]?.nextFree() }
+        return books[network.id]?.offer(to: taskID)
     }
 }

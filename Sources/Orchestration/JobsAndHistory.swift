@@ -1,3 +1,4 @@
+import Allocation
 import Store
 import SwarmCore
 import SwarmModel
@@ -25,8 +26,7 @@ extension Workspace {
         let nodes = !isGlobal ? [] : store.nodes.sorted.filter { node in
             node.mayKeepTasks && node.spec.availability == "active" && node.satisfies(placement)
         }
-        // Of billions that somebody may ask for no list is made.
-        let wanted = isGlobal ? nodes.count : Int(clamping: service.spec.totalCompletions)
+        let wanted = isGlobal ? nodes.count : slotCount(of: service, requested: service.spec.totalCompletions)
         var room = isGlobal ? wanted : Int(clamping: service.spec.maxConcurrent) - active
         for index in 0..<wanted {
             guard room > 0 else { break }
@@ -114,7 +114,10 @@ extension Workspace {
         for (_, slot) in slots(of: service) where Int64(slot.tasks.count) > limit {
             // Where nothing more is to run, the last task is what says so; of a job it is still current.
             let last = slot.current.isEmpty && !service.spec.isJob ? slot.newest?.id : nil
-            let old = slot.tasks.filter { $0.isStopped && $0.desiredState >= .shutdown && $0.id != last }
+            // The predecessor of a waiting task records which addresses are reserved for that task.
+            let isWaiting = slot.current.contains { $0.status.state == .new }
+            let kept = isWaiting ? slot.tasks.last(where: \.wasAllocated)?.id : last
+            let old = slot.tasks.filter { $0.isStopped && $0.desiredState >= .shutdown && $0.id != kept }
             for task in old.prefix(slot.tasks.count - Int(limit)) {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 draft.remove(.task, task.id)

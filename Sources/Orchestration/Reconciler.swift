@@ -44,12 +44,13 @@ extension Workspace {
     /// Reconciles one service, and remembers when there was nothing to do.
     mutating func consider(_ service: Service) {
         let before = draft.changes
+        begin(service)
         let revisit = collectingRevisit { work in
             guard let dated = work.redated(service) else { return work.revisit(at: work.now) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
         }
-        if draft.changes == before, !draft.isFull {
+        if draft.changes == before, !draft.isFull, !awaitsAddress {
             draft.settle(service.id, until: revisit)
         } else {
             draft.unsettle(service.id)
@@ -139,9 +140,10 @@ extension Workspace {
             !$0.current.isEmpty || RestartDecision.isRetired($0, spec: service.spec)
         }
         let wanted = Int(clamping: service.spec.replicas)
-        if filled.count < wanted {
+        let allowed = slotCount(of: service, requested: service.spec.replicas)
+        if filled.count < allowed {
             let taken = Set(filled.map(\.key))
-            var (number, missing) = (1, wanted - filled.count)
+            var (number, missing) = (1, allowed - filled.count)
             while missing > 0 {
                 guard !draft.isFull else { return revisit(at: now) }
                 if !taken.contains(.number(number)) {

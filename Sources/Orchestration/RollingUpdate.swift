@@ -1,3 +1,4 @@
+import Allocation
 import Store
 import SwarmCore
 import SwarmModel
@@ -46,14 +47,34 @@ extension Workspace {
         }
         let room =
             config.parallelism == 0 ? outdated.count : max(0, Int(clamping: config.parallelism) - busy.count)
-        for slot in outdated.prefix(room) {
+        replace(outdated.prefix(room), of: service, startFirst: config.isStartFirst, isRollback: isRollback)
+    }
+
+    /// A running task is not stopped for a replacement that would get no address. The update waits and reports why.
+    private mutating func replace(_ slots: ArraySlice<Slot>, of service: Service, startFirst: Bool, isRollback: Bool) {
+        guard !slots.isEmpty else { return }
+        var forecast = AddressForecast(for: service, in: draft)
+        var verdict = AddressForecast.Verdict.available
+        for slot in slots {
             guard !draft.isFull else { return revisit(at: now) }
-            replace(slot, of: service, startFirst: config.isStartFirst)
+            if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
+            guard verdict == .available else { break }
+            replace(slot, of: service, startFirst: startFirst)
         }
+        awaitsAddress = verdict != .available
+        let operation = isRollback ? "rollback" : "update"
+        let waiting = "\(operation) is waiting for a free IP address on network "
+        var service = service
+        if case .full(let network) = verdict {
+            service.updateStatus?.message = waiting + network
+        } else if service.updateStatus?.message?.hasPrefix(waiting) == true {
+            service.updateStatus?.message = "\(operation) in progress"
+        }
+        draft.put(.service(service))
     }
 
     private func isCurrentVersion(_ task: SwarmTask, of service: Service) -> Bool {
-        task.isUpToDate(with: service, on: store.nodes[task.nodeID ?? ""])
+        task.isUpToDate(with: service, taskCopy: taskEndpoint(of: service), on: store.nodes[task.nodeID ?? ""])
     }
 
     /// The last task of a slot in which nothing more is to run: an update runs it once more, in its turn.

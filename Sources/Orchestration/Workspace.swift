@@ -12,6 +12,10 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private(set) var unfit: Set<ObjectID> = []
     /// The slots that were asked for last.
     private var known: (service: ObjectID, changes: Int, slots: [SlotKey: Slot])?
+    /// The current service's endpoint and its task copy, which takes long to compute for thousands of ports.
+    private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
+    /// The current service's update waits for an address, which any other service may free.
+    var awaitsAddress = false
 
     init(draft: StoreDraft, now: Timestamp, generator: Generator) {
         (self.draft, self.now, self.generator) = (draft, now, generator)
@@ -29,6 +33,24 @@ struct Workspace<Generator: RandomNumberGenerator> {
         let own = revisitAt
         if let before { revisit(at: before) }
         return own
+    }
+
+    /// Resets the state that belongs to one service.
+    mutating func begin(_ service: Service) {
+        endpoint = (service.spec.endpointSpec ?? EndpointSpec(), taskEndpoint(of: service))
+        awaitsAddress = false
+    }
+
+    func taskEndpoint(of service: Service) -> EndpointSpec {
+        let spec = service.spec.endpointSpec ?? EndpointSpec()
+        return spec == endpoint.spec ? endpoint.taskCopy : spec.taskCopy
+    }
+
+    /// How many of the requested slots to fill. Only services stored before the limits existed get fewer.
+    func slotCount(of service: Service, requested: UInt64) -> Int {
+        let limit = store.usage.slotLimit(of: service.id)
+        guard requested > limit else { return Int(requested) }
+        return store.tasks.count < SwarmLimit.tasks.maximum ? limit : 0
     }
 
     /// Makes a task of a service as its spec is now.
@@ -51,7 +73,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.specVersion = service.specVersion
         task.serviceName = service.spec.name
         task.serviceLabels = service.spec.labels
-        task.endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
+        task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = service.registryAuth
         if service.spec.taskTemplate.logDriver == nil {
             task.defaultLogDriver = store.cluster?.spec.taskDefaults?.logDriver

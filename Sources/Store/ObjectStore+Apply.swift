@@ -103,6 +103,13 @@ extension ObjectStore {
             for network in old.subtracting(new) { servicesByNetwork.remove(service.id, under: network) }
             for network in new.subtracting(old) { servicesByNetwork.insert(service.id, under: network) }
             changedAt[service.id] = after == nil ? nil : index
+            if case .service(let former)? = before, after != nil, former.spec == service.spec,
+                former.registryAuth == service.registryAuth
+            {
+                return
+            }
+            let serviceUsage = after == nil ? nil : ServiceUsage(service, in: self)
+            usage.set(serviceUsage, of: service.id)
         case .node(let node):
             if case .node(let new)? = after, new.status.state == "down" {
                 downNodes.insert(node.id)
@@ -116,7 +123,8 @@ extension ObjectStore {
                 return
             }
         case .network, .cluster: surroundingsChangedAt = index
-        case .secret, .config, nil: break
+        case .secret, .config: usage.replaceFile(before, with: after)
+        case nil: break
         }
     }
 

@@ -27,6 +27,7 @@ package struct ObjectStore: Sendable {
     var tasksByNode = MultiIndex()
     var tasksByNetwork = MultiIndex()
     var servicesByNetwork = MultiIndex()
+    package internal(set) var usage = SwarmUsage()
 
     package init() {}
 
@@ -60,6 +61,10 @@ package struct ObjectStore: Sendable {
     /// Calls back with every task that was given to a node, in no order.
     package func forEachTask(onNode id: ObjectID, _ body: (SwarmTask) -> Void) {
         for task in tasksByNode.unordered(id) { tasks.visit(task, body) }
+    }
+    /// The number of services and tasks on a network, including tasks that have ended.
+    package func memberCount(ofNetwork id: ObjectID) -> Int {
+        servicesByNetwork.unordered(id).count + tasksByNetwork.unordered(id).count
     }
     /// The services that are attached to a network by their spec or still hold an address on it.
     package func services(onNetwork id: ObjectID) -> [Service] {

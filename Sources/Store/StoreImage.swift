@@ -31,8 +31,9 @@ package struct StoreImage: Sendable, Equatable, Codable {
         store.index = index
         if let cluster { store.put(.cluster(cluster), replacing: nil) }
         for node in nodes { store.put(.node(node), replacing: nil) }
-        for service in services { store.put(.service(service), replacing: nil) }
+        // A service's usage includes the size of its networks.
         for network in networks { store.put(.network(network), replacing: nil) }
+        for service in services { store.put(.service(service), replacing: nil) }
         for secret in secrets { store.put(.secret(secret), replacing: nil) }
         for config in configs { store.put(.config(config), replacing: nil) }
         for task in tasks { store.put(.task(task), replacing: nil) }

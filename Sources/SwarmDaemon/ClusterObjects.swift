@@ -20,6 +20,7 @@ enum ClusterObjects {
         var spec = asked.spec
         spec.name = "default"
         try spec.validate()
+        try spec.checkLimits()
         var cluster = Cluster(id: clusterID)
         cluster.spec = spec.withDefaults()
         cluster.defaultAddrPool = asked.defaultAddressPool.isEmpty ? nil : asked.defaultAddressPool

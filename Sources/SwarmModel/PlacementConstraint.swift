@@ -106,9 +106,13 @@ extension Node {
 extension SwarmTask {
     /// Whether the task was made from the service's template and endpoint as they are now. Where only its placement has
     /// changed, it stays as long as its node will do.
-    package func isUpToDate(with service: Service, on node: @autoclosure () -> Node?) -> Bool {
+    /// - Parameter taskCopy: the service's ``EndpointSpec/taskCopy``, if the caller has it already.
+    package func isUpToDate(
+        with service: Service, taskCopy: EndpointSpec? = nil, on node: @autoclosure () -> Node?
+    ) -> Bool {
         let template = service.spec.taskTemplate
-        guard (endpoint?.spec ?? EndpointSpec()) == (service.spec.endpointSpec ?? EndpointSpec()) else { return false }
+        let (own, wanted) = (endpoint?.spec ?? EndpointSpec(), service.spec.endpointSpec ?? EndpointSpec())
+        guard own == wanted || own.isSummary && own == (taskCopy ?? wanted.taskCopy) else { return false }
         if spec == template { return true }
         guard differsOnlyInPlacement(from: template), let node = node() else { return false }
         return node.satisfies(template.placement)

@@ -41,7 +41,10 @@ extension Translation {
 
     mutating func checkByEngine(_ spec: NetworkSpec, _ value: Value?, _ path: String) {
         guard !isDocker else { return }
-        do throws(SwarmError) { try spec.validate() } catch {
+        do throws(SwarmError) {
+            try spec.validate()
+            try spec.checkLimits()
+        } catch {
             findings.error(at: value?.position, path: path, "\(spec.name): \(Self.words(error))")
         }
     }
@@ -49,7 +52,10 @@ extension Translation {
     /// Of a secret or a config.
     mutating func checkFileName(_ name: String, _ entry: Value.Entry, _ path: String) {
         guard !isDocker else { return }
-        do throws(SwarmError) { try NameRule.checkFile(name) } catch {
+        do throws(SwarmError) {
+            try NameRule.checkFile(name)
+            try SwarmLimit.checkLabels(labels(entry.value["labels"]), was: nil, for: "the object")
+        } catch {
             findings.error(at: entry.keyPosition, path: path, "\(name): \(Self.words(error))")
         }
     }
@@ -60,7 +66,10 @@ extension Translation {
         if spec.taskTemplate.containerSpec?.image == nil { spec.taskTemplate.containerSpec?.image = "image" }
         // These have been looked at one by one.
         spec.taskTemplate.placement?.constraints = nil
-        do throws(SwarmError) { try spec.validate() } catch {
+        do throws(SwarmError) {
+            try spec.validate()
+            try spec.checkLimits()
+        } catch {
             let reason = Self.words(error)
             let known = Self.places.first { reason.contains($0.words) }?.path
             let keys = (known ?? "").split(separator: ".").map(String.init)
@@ -74,6 +83,20 @@ extension Translation {
             let path = (["services", entry.key] + keys).joined(separator: ".")
             findings.error(
                 at: position, path: path, reason.hasPrefix("name must") ? "\(spec.name): \(reason)" : reason)
+        }
+    }
+
+    /// Services that are within the limits one by one may exceed the swarm's limits together.
+    mutating func checkTotals(of services: [ServiceSpec]) {
+        let tasks = services.reduce(0) { sum, spec in
+            sum + min(Int(clamping: spec.isJob ? spec.totalCompletions : spec.replicas), SwarmLimit.replicas.maximum)
+        }
+        let ports = services.reduce(0) { $0 + min($1.endpointSpec?.ports?.count ?? 0, SwarmLimit.servicePorts.maximum) }
+        do throws(SwarmError) {
+            try SwarmLimit.tasks.check(tasks, was: nil, for: "the stack")
+            try SwarmLimit.ports.check(ports, was: nil, for: "the stack")
+        } catch {
+            findings.error(at: nil, path: "services", Self.words(error))
         }
     }
 

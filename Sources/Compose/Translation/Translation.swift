@@ -35,6 +35,7 @@ struct Translation {
             }
             specs.services.append(service)
         }
+        if !isDocker { checkTotals(of: specs.services.map(\.spec)) }
         if !isDocker { checkPorts() }
         specs.services.sort { $0.spec.name < $1.spec.name }
         specs.warnings = findings.warnings

@@ -53,25 +53,24 @@ package struct ServiceChange: Sendable {
         if let mode = flags.text("endpoint-mode") { endpoint.mode = mode.lowercased() }
         if flags.isAnySet(["publish-add", "publish-rm"]) {
             var ports = endpoint.ports ?? []
-            for text in flags.list("publish-rm") {
-                // The published port, if it is written, does not count.
-                for removed in try PublishOption.parse(text) {
-                    ports.removeAll {
-                        $0.targetPort == removed.targetPort && $0.effectiveProtocol == removed.effectiveProtocol
-                            && $0.isHostMode == removed.isHostMode
-                    }
-                }
-            }
+            // The published port, if it is written, does not count.
+            var removed: Set<[String]> = []
+            for text in flags.list("publish-rm") { removed.formUnion(try PublishOption.parse(text).map(Self.target)) }
+            ports.removeAll { removed.contains(Self.target($0)) }
+            var added: [[String]: PortConfig] = [:]
             for text in flags.list("publish-add") {
-                for port in try PublishOption.parse(text) {
-                    ports.removeAll { Self.slot($0) == Self.slot(port) }
-                    ports.append(port)
-                }
+                for port in try PublishOption.parse(text) { added[Self.slot(port)] = port }
             }
+            ports = ports.filter { added[Self.slot($0)] == nil } + added.values
             ports.sort { Self.order($0) < Self.order($1) }
             endpoint.ports = ports.isEmpty ? nil : ports
         }
         spec.endpointSpec = endpoint
+    }
+
+    /// What `--publish-rm` matches.
+    private static func target(_ port: PortConfig) -> [String] {
+        [String(port.targetPort ?? 0), port.effectiveProtocol, String(port.isHostMode)]
     }
 
     /// What two ports of one service must not share.

@@ -380,7 +380,11 @@ package struct AgentMachine: Sendable {
     /// Why one of the ports that the task publishes could not be opened on this node.
     private func portFailure(of id: ObjectID, in failures: [PublishedPort.Key: String]) -> String? {
         guard !failures.isEmpty else { return nil }
-        for port in (tasks[id]?.endpoint?.ports ?? []) + (machines[id]?.hostModePorts ?? []) {
+        var published = tasks[id]?.endpoint?.ports
+        if let task = tasks[id], task.endpoint?.spec.isSummary == true {
+            published = assignment?.services.first { $0.id == task.serviceID }?.ports
+        }
+        for port in (published ?? []) + (machines[id]?.hostModePorts ?? []) {
             guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
                 let reason = failures[PublishedPort.Key(transport: transport, port: number)]

@@ -1,3 +1,4 @@
+import Allocation
 import Dispatching
 import Store
 import SwarmCore
@@ -23,7 +24,9 @@ extension RequestHandler {
         if spec.mode.replicatedJob != nil || spec.mode.globalJob != nil {
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 0), lastExecution: time)
         }
-        return Outcome(actions: [.create(.service(service))], response: .created(service.id))
+        var forecast = AddressForecast(for: service, in: StoreDraft(store, maximumActions: 0))
+        let response = ControlResponse.created(service.id, warnings: forecast.creationWarnings())
+        return Outcome(actions: [.create(.service(service))], response: response)
     }
 
     func updateService(
@@ -167,26 +170,8 @@ extension RequestHandler {
             throw Self.rpc(
                 .failedPrecondition, "service needs ingress network, but no ingress network is present")
         }
-        for port in ports where (port.publishedPort ?? 0) != 0 {
-            try checkPort(port, excluding: id)
-        }
-    }
-
-    private func checkPort(_ port: PortConfig, excluding id: ObjectID?) throws(SwarmError) {
-        let isIngress = (port.publishMode ?? "ingress") == "ingress"
-        for service in store.services.sorted where service.id != id {
-            let taken = (service.spec.endpointSpec?.ports ?? []) + (service.endpoint.ports ?? [])
-            for other in taken where other.publishedPort == port.publishedPort {
-                guard (other.proto ?? "tcp") == (port.proto ?? "tcp") else { continue }
-                let otherIsIngress = (other.publishMode ?? "ingress") == "ingress"
-                guard isIngress || otherIsIngress else { continue }
-                let kind = otherIsIngress ? "an ingress port" : "a host-published port"
-                let number = port.publishedPort ?? 0
-                throw Self.rpc(
-                    .invalidArgument,
-                    "port '\(number)' is already in use by service '\(service.spec.name)' (\(service.id)) as \(kind)"
-                )
-            }
+        if let conflict = PortConflict.first(among: ports, in: store, excluding: id) {
+            throw Self.rpc(.invalidArgument, conflict.message)
         }
     }
 }

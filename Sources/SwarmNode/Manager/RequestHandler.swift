@@ -28,6 +28,14 @@ package struct RequestHandler {
     package func handle(
         _ request: ControlRequest, using generator: inout some RandomNumberGenerator
     ) throws(SwarmError) -> Outcome {
+        let outcome = try self.outcome(of: request, using: &generator)
+        for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        return outcome
+    }
+
+    private func outcome(
+        of request: ControlRequest, using generator: inout some RandomNumberGenerator
+    ) throws(SwarmError) -> Outcome {
         switch request {
         case .initializeSwarm, .leaveSwarm:
             throw SwarmError(.internal, "swarm init and leave are carried out by the node itself")

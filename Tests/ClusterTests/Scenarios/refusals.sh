@@ -59,6 +59,7 @@ eventually 2 "the exhausted pool" told full 'could not find an available IP on n
 services=$(docker service ls -q | sort)
 # refused WORDS ARGS...: docker says the words and exits with a failure.
 refused() { local words=$1 output; shift; if output=$(docker "$@" 2>&1); then fail "accepted: $*"; fi; grep -qF "$words" <<<"$output" || fail "$*: '$output' lacks '$words'"; }
+refused 'exceeds the limit of 30000 replicas per service' service create -d --name a --replicas 1000000000 busybox
 refused 'name must be valid as a DNS name component' service create -d --name 'a_' busybox
 refused 'is not a valid repository/tag' service create -d --name a 'A:B:C'
 refused 'Must be at least 4MiB' service create -d --name a --limit-memory 100 busybox

@@ -1,0 +1,105 @@
+package import SwarmCore
+
+/// A stated limit on the size of a request or of the swarm. `Sources/Documentation/limits.md` lists them.
+package struct SwarmLimit: Sendable {
+    package let maximum: Int
+    /// What is counted, as the error names it.
+    let unit: String
+    let remedy: String
+
+    private init(_ maximum: Int, _ unit: String, _ remedy: String) {
+        (self.maximum, self.unit, self.remedy) = (maximum, unit, remedy)
+    }
+
+    package static let replicas = Self(30_000, "replicas per service", "Use fewer replicas")
+    package static let jobCompletions = Self(30_000, "completions per job", "Split the job")
+    package static let jobConcurrency = Self(30_000, "concurrent tasks per job", "Lower --max-concurrent")
+    package static let servicePorts = Self(16_384, "published ports per service", "Use the host network instead")
+    package static let serviceNetworks = Self(256, "networks per service", "Attach fewer networks")
+    package static let labels = Self(1024, "labels per object", "Remove some labels")
+    package static let labelBytes = Self(256 << 10, "bytes of labels per object", "Move large values to a config")
+    package static let specBytes = Self(1 << 20, "bytes per specification", "Move large values to a config")
+    package static let networkSpecBytes = Self(64 << 10, "bytes per network", "Shorten its labels and options")
+    package static let taskDefaultBytes = Self(4 << 10, "bytes of task defaults", "Shorten the log options")
+    package static let attachmentBytes = Self(64 << 10, "bytes of names per container", "Use fewer aliases")
+
+    package static let services = Self(10_000, "services per swarm", "Remove unused services")
+    package static let networks = Self(4096, "networks per swarm", "Remove unused networks")
+    package static let tasks = Self(100_000, "tasks per swarm", "Scale down or remove other services")
+    package static let ports = Self(20_000, "published ports per swarm", "Remove unused ports")
+    package static let dynamicPorts = Self(
+        PortConfig.dynamicRange.count, "automatically numbered ports per swarm", "Specify the published port numbers")
+    package static let taskBytes = Self(
+        128 << 20, "bytes of task specifications per swarm",
+        "Each task holds a copy of its service's specification: shorten it or run fewer tasks")
+    package static let fileBytes = Self(
+        512 << 20, "bytes of secrets and configs per swarm", "Remove unused secrets and configs")
+
+    /// Rejects a value above the limit, unless it is no larger than before.
+    ///
+    /// Objects that were stored before a limit existed can therefore be updated and can shrink in steps.
+    package func check<Count: BinaryInteger>(
+        _ value: Count, was old: @autoclosure () -> Count?, for subject: String
+    ) throws(SwarmError) {
+        guard value > maximum, value > old() ?? 0 else { return }
+        throw Rejection.invalid("\(subject) exceeds the limit of \(maximum) \(unit): it needs \(value). \(remedy)")
+    }
+
+    package static func checkLabels(
+        _ new: [String: String]?, was old: [String: String]?, for subject: String
+    ) throws(SwarmError) {
+        try labels.check(new?.count ?? 0, was: old?.count, for: subject)
+        try labelBytes.check(size(ofLabels: new), was: size(ofLabels: old), for: subject)
+    }
+
+    /// The size of the keys and values.
+    package static func size(ofLabels labels: [String: String]?) -> Int {
+        labels?.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count } ?? 0
+    }
+
+    /// The size of a value in the Raft log.
+    package static func size(of value: some Encodable) -> Int { (try? Packed.encode(value).count) ?? 0 }
+}
+
+extension ServiceSpec {
+    /// Checks the limits that concern this service alone. In an update, `old` is the stored specification.
+    package func checkLimits(replacing old: ServiceSpec? = nil) throws(SwarmError) {
+        let subject = "service \(name)"
+        try SwarmLimit.replicas.check(replicas, was: old?.replicas, for: subject)
+        try SwarmLimit.jobCompletions.check(totalCompletions, was: old?.totalCompletions, for: subject)
+        try SwarmLimit.jobConcurrency.check(maxConcurrent, was: old?.maxConcurrent, for: subject)
+        try SwarmLimit.servicePorts.check(
+            endpointSpec?.ports?.count ?? 0, was: old?.endpointSpec?.ports?.count, for: subject)
+        try SwarmLimit.serviceNetworks.check(attachments.count, was: old?.attachments.count, for: subject)
+        try SwarmLimit.checkLabels(labels, was: old?.labels, for: subject)
+        try SwarmLimit.checkLabels(
+            taskTemplate.containerSpec?.labels, was: old?.taskTemplate.containerSpec?.labels,
+            for: "the container of \(subject)")
+        try SwarmLimit.specBytes.check(sizeWithoutPorts, was: old?.sizeWithoutPorts, for: subject)
+    }
+
+    /// Ports have a limit of their own, so only their names count here.
+    package var sizeWithoutPorts: Int {
+        var rest = self
+        rest.endpointSpec = nil
+        return (endpointSpec?.ports ?? []).reduce(SwarmLimit.size(of: rest)) { $0 + ($1.name?.utf8.count ?? 0) }
+    }
+}
+
+extension NetworkSpec {
+    /// Every task on a network holds a copy of its specification, so the limit is lower than for other objects.
+    package func checkLimits() throws(SwarmError) {
+        try SwarmLimit.checkLabels(labels, was: nil, for: "network \(name)")
+        try SwarmLimit.networkSpecBytes.check(SwarmLimit.size(of: self), was: nil, for: "network \(name)")
+    }
+}
+
+extension ClusterSpec {
+    package func checkLimits(replacing old: ClusterSpec? = nil) throws(SwarmError) {
+        let subject = "the swarm"
+        try SwarmLimit.checkLabels(labels, was: old?.labels, for: subject)
+        try SwarmLimit.taskDefaultBytes.check(
+            SwarmLimit.size(of: taskDefaults), was: SwarmLimit.size(of: old?.taskDefaults), for: subject)
+        try SwarmLimit.specBytes.check(SwarmLimit.size(of: self), was: SwarmLimit.size(of: old), for: subject)
+    }
+}

@@ -1,0 +1,52 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// A requested published port that another service already has.
+struct PortConflict {
+    private struct Key: Hashable {
+        var number: UInt32
+        var transport: String
+
+        init?(_ port: PortConfig) {
+            guard let number = port.publishedPort, number != 0 else { return nil }
+            (self.number, transport) = (number, port.effectiveProtocol)
+        }
+    }
+
+    /// The position of the port in the request.
+    private let position: Int
+    private let port: PortConfig
+    private let serviceID: ObjectID
+    private let serviceName: String
+
+    /// Finds the first conflict, in time linear in the number of ports in the swarm.
+    static func first(among requested: [PortConfig], in store: ObjectStore, excluding id: ObjectID?) -> PortConflict? {
+        var positions: [Key: Int] = [:]
+        for (position, port) in requested.enumerated() {
+            if let key = Key(port) { positions[key] = position }
+        }
+        guard !positions.isEmpty else { return nil }
+        var first: PortConflict?
+        store.services.forEach { service in
+            guard service.id != id else { return }
+            for port in [service.spec.endpointSpec?.ports ?? [], service.endpoint.ports ?? []].joined() {
+                // Two host-mode ports conflict only on one node, which the scheduler avoids.
+                guard let position = Key(port).flatMap({ positions[$0] }),
+                    !port.isHostMode || !requested[position].isHostMode
+                else { continue }
+                if let known = first, (known.position, known.serviceID) <= (position, service.id) { continue }
+                first = PortConflict(
+                    position: position, port: port, serviceID: service.id, serviceName: service.spec.name)
+            }
+        }
+        return first
+    }
+
+    /// Docker's message.
+    var message: String {
+        let kind = port.isHostMode ? "a host-published port" : "an ingress port"
+        return "port '\(port.publishedPort ?? 0)' is already in use by service '\(serviceName)' (\(serviceID)) as "
+            + kind
+    }
+}
