@@ -193,25 +193,26 @@ package struct EngineRoutes: Sendable {
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
             body: .stream { writer in
-                try await withThrowingTaskGroup(of: Void.self) { group in
-                    group.addTask {
-                        for await news in stream {
-                            // In one piece what is known in one.
-                            var text = ByteBuffer()
-                            for event in news where EventFilter.matches(event, filters) && event.time <= last {
-                                text.writeImmutableBuffer(try lines.line(event))
-                            }
-                            if text.readableBytes > 0 { try await writer.write(text) }
-                            if let latest = news.last?.time, latest > last { return }
+                @Sendable func follow() async throws {
+                    for await news in stream {
+                        // In one piece what is known in one.
+                        var text = ByteBuffer()
+                        for event in news where EventFilter.matches(event, filters) && event.time <= last {
+                            text.writeImmutableBuffer(try lines.line(event))
                         }
+                        if text.readableBytes > 0 { try await writer.write(text) }
+                        if let latest = news.last?.time, latest > last { return }
                     }
+                }
+                // Thousands of clients may follow, and every further task costs each of them kilobytes.
+                guard let until else { return try await follow() }
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    group.addTask { try await follow() }
                     // The stream ends with the time asked for, whether or not anything happens after it; what was
                     // kept from before is written first, as it waits in the stream already.
-                    if let until {
-                        group.addTask {
-                            let rest = until - node.now()
-                            try await Task.sleep(for: min(max(rest, .milliseconds(50)), Self.longestWait))
-                        }
+                    group.addTask {
+                        let rest = until - node.now()
+                        try await Task.sleep(for: min(max(rest, .milliseconds(50)), Self.longestWait))
                     }
                     try await group.next()
                     group.cancelAll()

@@ -147,6 +147,9 @@ package struct Listener: Sendable {
             .serverChannelOption(.backlog, value: Self.backlog)
             // A half-closed client still wants its answer (exec: its output).
             .childChannelOption(.allowRemoteHalfClosure, value: true)
+            // Most clients send one short request and then wait. The buffer grows for those that send more.
+            .childChannelOption(
+                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 65536))
         switch address {
         case .unix(let path, let mode, let group):
             let fd = try UnixSocket.bind(path: path, mode: mode, group: group)
