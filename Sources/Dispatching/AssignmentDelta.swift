@@ -52,10 +52,7 @@ extension ServiceEndpoints {
         var hash = Fingerprint()
         hash.mix(name)
         hash.mix(isRoundRobin ? 1 : 0)
-        for (network, address) in virtualIPs.sorted(by: { $0.key < $1.key }) {
-            hash.mix(network)
-            hash.mix(UInt64(address.value))
-        }
+        hash.mix(virtualIPs)
         for network in networks {
             hash.mix(network)
             for alias in aliases[network] ?? [] { hash.mix(alias) }
@@ -67,10 +64,7 @@ extension ServiceEndpoints {
         for endpoint in endpoints {
             for text in [endpoint.taskID, endpoint.nodeID, endpoint.containerID, endpoint.hostname] { hash.mix(text) }
             hash.mix(UInt64(endpoint.nodeAddress?.value ?? 0) << 1 | (endpoint.isServing ? 1 : 0))
-            for (network, address) in endpoint.addresses.sorted(by: { $0.key < $1.key }) {
-                hash.mix(network)
-                hash.mix(UInt64(address.value))
-            }
+            hash.mix(endpoint.addresses)
         }
         return hash.value
     }
@@ -88,6 +82,14 @@ struct Fingerprint {
     mutating func mix(_ text: String) {
         for byte in text.utf8 { value = (value ^ UInt64(byte)) &* 0x100_0000_01b3 }
         mix(UInt64(text.utf8.count))
+    }
+    mutating func mix(_ addresses: [ObjectID: IPv4Address]) {
+        func add(_ entry: (key: ObjectID, value: IPv4Address)) {
+            mix(entry.key)
+            mix(UInt64(entry.value.value))
+        }
+        // Sorting allocates, and most tasks have one address.
+        if addresses.count == 1 { addresses.forEach(add) } else { addresses.sorted { $0.key < $1.key }.forEach(add) }
     }
 }
 

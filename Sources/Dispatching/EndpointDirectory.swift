@@ -40,18 +40,22 @@ struct EndpointDirectory: Sendable {
 
     /// Only these tasks of the service have changed: its other endpoints are kept.
     mutating func update(_ id: ObjectID, tasks: [ObjectID], in store: ObjectStore) {
-        guard var service = entries.removeValue(forKey: id)?.whole.service else { return }
+        guard let entry = entries[id] else { return }
+        var service = entry.whole.service
+        var keepsNetworks = true
         for taskID in tasks {
             let endpoint = store.tasks[taskID].flatMap { task in
                 TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
             }
             if let endpoint {
                 service.endpoints.place(endpoint, by: \.taskID)
+                if !endpoint.addresses.keys.allSatisfy(entry.networks.contains) { keepsNetworks = false }
             } else {
+                keepsNetworks = false
                 service.endpoints.removeAll { $0.taskID == taskID }
             }
         }
-        entries[id] = Entry(whole: View(service), networks: service.allNetworks)
+        entries[id] = Entry(whole: View(service), networks: keepsNetworks ? entry.networks : service.allNetworks)
     }
 
     mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {

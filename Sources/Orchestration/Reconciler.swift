@@ -68,8 +68,16 @@ extension Workspace {
 
     /// Replaces tasks whose node is lost, draining or no longer fits; a global service's are only stopped.
     mutating func evict(_ service: Service) {
+        // A node that suits the service suits all of its tasks, so it is checked once.
+        var isSuitable: [ObjectID: Bool] = [:]
         for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
             for task in slot.current where !task.isStopped {
+                if let id = task.nodeID, !unfit.contains(task.id) {
+                    let placement = service.spec.taskTemplate.placement
+                    let suits = isSuitable[id] ?? store.nodes[id].map { $0.mayKeepTasks && $0.satisfies(placement) }
+                    isSuitable[id] = suits
+                    if suits == true { continue }
+                }
                 let isUnfit = violatesPlacement(task, service) || unfit.contains(task.id)
                 guard mustLeaveNode(task) || isUnfit else { continue }
                 guard !draft.isFull else { return revisit(at: now) }
