@@ -93,17 +93,17 @@ import Testing
     /// protocol has changed; `simulate --mutant NAME --all --faults 12 --settle 40 --count 80` finds better ones.
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
         (.appliesStepsBlindly, 4, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
-        (.acceptsForeignStatuses, 9, 12, "does not run it"), (.obeysStaleSessions, 158, 12, "was deposed"),
-        (.acknowledgesStatusesEarly, 11, 12, "come to rest"), (.reusesAddresses, 3, 12, "belongs to"),
-        (.ignoresConstraints, 7, 12, "against its constraint"), (.liesAboutSyncing, 130, 12, "both led"),
-        (.sendsBeforePersisting, 210, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
-        (.keepsEndpointsOfTheDead, 7, 12, "holds for dead"),
+        (.acceptsForeignStatuses, 7, 12, "does not run it"), (.obeysStaleSessions, 56, 12, "was deposed"),
+        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 7, 12, "belongs to"),
+        (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 2, 12, "both led"),
+        (.sendsBeforePersisting, 77, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.keepsEndpointsOfTheDead, 1, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
-        (.readsWithoutAsking, 1, 12, "a read saw"),
-        (.appliesPlansInPart, 54, 12, "slot"), (.keepsLostWrites, 17, 12, "belongs to"),
-        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 260, 25, "both led"),
-        (.servesReadsUnconfirmed, 107, 12, "a read saw"), (.appliesBeforeCommit, 10, 12, "another state"),
-        (.losesRefutations, 2, 12, "for dead"),
+        (.readsWithoutAsking, 5, 12, "a read saw"),
+        (.appliesPlansInPart, 6, 12, "slot"), (.keepsLostWrites, 29, 12, "belongs to"),
+        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 150, 25, "both led"),
+        (.servesReadsUnconfirmed, 35, 12, "a read saw"), (.appliesBeforeCommit, 62, 12, "another state"),
+        (.losesRefutations, 7, 12, "for dead"),
     ]
     static let otherSeedsMax: UInt64 = 80
 
@@ -128,7 +128,7 @@ import Testing
         (plan.faultSeconds, plan.settleSeconds) = (12, 40)
         Mutant.reusesAddresses.plant(in: &plan, isPlanted: true)
         let ends = (0..<2).map { _ -> [String] in
-            var world = World(seed: 3, plan: plan)
+            var world = World(seed: 7, plan: plan)
             do throws(Violation) { try world.run() } catch { return [error.text] + world.lastLines }
             return []
         }
