@@ -21,3 +21,6 @@
 #include <netlink/errno.h>
 #include <linux/veth.h>
 #include <linux/if_bridge.h>
+#include <linux/netconf.h>
+#include <linux/filter.h>
+#include <linux/netfilter/nf_tables_compat.h>

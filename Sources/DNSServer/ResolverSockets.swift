@@ -53,7 +53,7 @@ struct ResolverSockets: Sendable {
             }
 
             """
-        _ = try NFTablesContext().run(rules)
+        try NFTablesContext().run(rules)
     }
 
     private static func socket(of kind: Int32) throws(SwarmError) -> Int32 {

@@ -72,7 +72,7 @@ final class BlockingThread: SerialExecutor {
 /// A POSIX semaphore at a stable address.
 ///
 /// `@unchecked Sendable`: `sem_post` and `sem_wait` are made for being called from several threads.
-@safe private final class WakeUp: @unchecked Sendable {
+@safe final class WakeUp: @unchecked Sendable {
     private let semaphore: UnsafeMutablePointer<sem_t>
 
     init() {

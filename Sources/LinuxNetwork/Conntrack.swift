@@ -4,31 +4,56 @@ import Logging
 import Overlay
 import SwarmCore
 
-/// Which flows must choose again.
-enum StaleFlows: Hashable {
-    /// Those that a balancer led to this task.
-    case to(IPv4Address)
-    /// Those that were sent to this virtual address while nobody was behind it.
-    case unanswered(IPv4Address)
-    /// Those that were sent to this published port while nobody was behind it.
-    case unansweredPort(UInt16)
-}
-
 extension KernelNetwork {
     /// Makes UDP flows of one network choose again: those of tasks that left, and those that found nobody. A datagram
     /// socket that keeps sending would stay with a task that is gone, or with nobody, for ever.
     func forget(_ networkID: String, _ departed: [IPv4Address], _ awakened: [IPv4Address]) {
-        forget(.udp, departed.map { .to($0) } + awakened.map { .unanswered($0) }, in: networkPath(networkID))
+        guard !departed.isEmpty || !awakened.isEmpty else { return }
+        let (departed, awakened) = (Set(departed), Set(awakened))
+        forget(.udp, in: networkPath(networkID)) { flow in
+            awakened.contains(flow.target) || (flow.isRedirected && departed.contains(flow.answerer))
+        }
     }
 
-    /// As for a network, for the node's published ports.
-    func forgetPublished(_ old: HostRuleset, _ new: HostRuleset) {
-        let backends = Set(new.udpBackends)
-        let departed = Set(old.udpBackends).subtracting(backends).sorted()
-        let idle = Set(old.ports.filter { $0.transport == .udp && $0.backends.isEmpty }.map(\.key))
-        let awakened = new.ports.filter { idle.contains($0.key) && !$0.backends.isEmpty }.map(\.publishedPort)
-        forget(
-            .udp, departed.map { .to($0) } + awakened.map { .unansweredPort($0) }, in: configuration.hostNamespace)
+    /// Deletes the UDP flows to published ports that lead to no current task of their port.
+    /// - Parameter old: nil if the rules that the flows followed are unknown.
+    func forgetPublished(_ networkID: String, _ old: GatewayTable?, _ new: GatewayTable) {
+        let isChanged =
+            old.map { old in
+                old.pools.contains { $0.key.transport == .udp && !new.pools[$0.key, covers: $0.value] }
+                    || new.ports.keys.contains { $0.transport == .udp && old.ports[$0] == nil }
+                    || old.ports.keys.contains { $0.transport == .udp && new.ports[$0] == nil }
+            } ?? true
+        guard isChanged else { return }
+        forget(.udp, in: networkPath(networkID)) { flow in
+            let pool = new.ports[.init(transport: .udp, port: flow.targetPort)].flatMap { new.pools[$0] }
+            let isCurrent = pool.map { $0.backends.contains(flow.answerer) } ?? !flow.isRedirected
+            return flow.target == new.uplink.networkAddress && !isCurrent
+        }
+    }
+
+    /// Deletes the host's UDP flows that its rules would now send elsewhere, so that a sender that started before a
+    /// port was published reaches it.
+    /// - Parameter old: nil if the rules were missing, and containers' flows may have left without masquerade.
+    func forgetPublished(_ old: HostRuleset?, _ new: HostRuleset) {
+        let (local, uplinks) = (Set(observed.linkMTUs.keys), Set(new.uplinks))
+        let isUnmasqueraded: @Sendable (Flow) -> Bool = { flow in
+            uplinks.contains(flow.source) && flow.source == flow.replyTarget && !local.contains(flow.target)
+        }
+        if old == nil, !uplinks.isEmpty { forget(.tcp, in: configuration.hostNamespace, where: isUnmasqueraded) }
+        let before = old?.ports.filter { $0.key.transport == .udp }
+        let after = new.ports.filter { $0.key.transport == .udp }
+        guard before != after else { return }
+        let former = Set((before ?? [:]).values)
+        forget(.udp, in: configuration.hostNamespace) { flow in
+            let key = PublishedPort.Key(transport: .udp, port: flow.targetPort, address: flow.target)
+            let actual = HostRuleset.Target(address: flow.answerer, port: flow.answererPort)
+            let isLocal = local.contains(flow.target) || flow.target.value >> 24 == 127
+            guard isLocal, let wanted = after[key] ?? after[key.onAllAddresses] else {
+                return former.contains(actual) || isUnmasqueraded(flow)
+            }
+            return wanted != actual
+        }
     }
 
     /// TCP ends by itself, unless its task was lost with its node. Then the kernel remembers it for minutes or days,
@@ -37,15 +62,23 @@ extension KernelNetwork {
     func forgetLost(_ old: DesiredNetworking?, _ new: DesiredNetworking) {
         for (id, network) in new.networks {
             let lost = network.lost.subtracting(old?.networks[id]?.lost ?? [])
-            // Published ports are balanced by the host.
-            forget(.tcp, lost.map { .to($0) }, in: network.isIngress ? configuration.hostNamespace : networkPath(id))
+            guard !lost.isEmpty else { continue }
+            forget(.tcp, in: networkPath(id)) { $0.isRedirected && lost.contains($0.answerer) }
         }
     }
 
-    private func forget(_ transport: TransportProtocol, _ flows: [StaleFlows], in namespace: String?) {
-        guard !flows.isEmpty else { return }
+    func forget(
+        _ transport: TransportProtocol, in namespace: String?, where isStale: @escaping @Sendable (Flow) -> Bool
+    ) {
         let sweeper = self.sweeper
-        Task { await sweeper.forget(transport, flows, in: namespace) }
+        Task { await sweeper.forget(transport, in: namespace, where: isStale) }
+    }
+}
+
+extension [PublishedPort.Key: GatewayTable.Pool] {
+    /// Whether the pool with that key still has all tasks of the former one.
+    fileprivate subscript(key: PublishedPort.Key, covers former: GatewayTable.Pool) -> Bool {
+        self[key].map { $0 == former || Set($0.backends).isSuperset(of: former.backends) } ?? false
     }
 }
 
@@ -58,22 +91,18 @@ actor FlowSweeper {
 
     init(logger: Logger) { self.logger = logger }
 
-    func forget(_ transport: TransportProtocol, _ flows: [StaleFlows], in namespace: String?) {
+    func forget(_ transport: TransportProtocol, in namespace: String?, where isStale: @escaping (Flow) -> Bool) {
         // A network that is gone by now has taken its flows along.
         if let namespace, !isNetworkNamespace(namespace) { return }
         do throws(SwarmError) {
             let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
                 try NetlinkSocket(NETLINK_NETFILTER)
             }
-            try socket.forget(transport, Set(flows))
+            try socket.forget(transport, where: isStale)
         } catch {
             logger.warning("old flows are still remembered", metadata: ["error": "\(error)"])
         }
     }
-}
-
-extension HostRuleset {
-    fileprivate var udpBackends: [IPv4Address] { ports.filter { $0.transport == .udp }.flatMap(\.backends) }
 }
 
 extension NetlinkSocket {
@@ -83,25 +112,41 @@ extension NetlinkSocket {
 
     /// conntrack -D --proto …, with one walk through the kernel's table for all of them: a service of a hundred
     /// tasks that ended would cost every node four seconds otherwise.
-    fileprivate func forget(_ transport: TransportProtocol, _ stale: Set<StaleFlows>) throws(SwarmError) {
-        let messages = try dump(Self.message(IPCTNL_MSG_CT_GET), .flows(of: transport), "list flows") {
-            Flow($0)?.kinds.contains(where: stale.contains) == true
-        }
-        for flow in messages.compactMap(Flow.init) {
+    fileprivate func forget(
+        _ transport: TransportProtocol, where isStale: @escaping (Flow) -> Bool
+    ) throws(SwarmError) {
+        for flow in try flows(transport, where: isStale) {
             var payload = NetlinkPayload.netfilter()
             payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "forget a flow", ignoring: [NLE_OBJ_NOTFOUND])
         }
     }
+
+    func flows(_ transport: TransportProtocol, where isWanted: @escaping (Flow) -> Bool) throws(SwarmError) -> [Flow] {
+        try dump(Self.message(IPCTNL_MSG_CT_GET), .flows(of: transport), "list flows") {
+            Flow($0).map(isWanted) == true
+        }.compactMap(Flow.init)
+    }
 }
 
 /// One that the kernel remembers.
-private struct Flow {
+struct Flow {
     /// The answers that are expected (`CTA_TUPLE_REPLY`), which name the flow. The sender's packets would also name
     /// its successor, which may have been led to a task that lives since this one was listed.
     var tuple: ArraySlice<UInt8>
-    var kinds: [StaleFlows]
+    /// Of the sender's packets.
+    var source, target: IPv4Address
+    var targetPort: UInt16
+    /// Of the replies, before NAT is undone.
+    var answerer, replyTarget: IPv4Address
+    var answererPort: UInt16
+    /// TCP only: both sides have finished, or one has reset it.
+    var isClosed: Bool
+
+    var isRedirected: Bool { answerer != target }
+    /// On the host: the inner address of a flow that is forwarded to it or masqueraded from it.
+    var directAddress: IPv4Address? { isRedirected ? answerer : source != replyTarget ? source : nil }
 
     init?(_ message: [UInt8]) {
         let parts = message.dropFirst(NetlinkPayload.netfilter().bytes.count)
@@ -109,11 +154,21 @@ private struct Flow {
             let reply = Self.part(CTA_TUPLE_REPLY.rawValue, of: parts),
             let target = Self.address(CTA_IP_V4_DST, in: original),
             let answerer = Self.address(CTA_IP_V4_SRC, in: reply),
-            let port = Self.part(CTA_PROTO_DST_PORT.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: original))
+            let source = Self.address(CTA_IP_V4_SRC, in: original),
+            let replyTarget = Self.address(CTA_IP_V4_DST, in: reply)
         else { return nil }
         tuple = reply
-        kinds = [.unanswered(target), .unansweredPort(port.reduce(0) { $0 << 8 | UInt16($1) })]
-        if answerer != target { kinds.append(.to(answerer)) }
+        (self.source, self.target, self.answerer, self.replyTarget) = (source, target, answerer, replyTarget)
+        targetPort = Self.port(CTA_PROTO_DST_PORT, in: original)
+        answererPort = Self.port(CTA_PROTO_SRC_PORT, in: reply)
+        let tcp = Self.part(CTA_PROTOINFO_TCP.rawValue, of: Self.part(CTA_PROTOINFO.rawValue, of: parts))
+        // TCP_CONNTRACK_TIME_WAIT and TCP_CONNTRACK_CLOSE.
+        isClosed = [7, 8].contains(Self.part(CTA_PROTOINFO_TCP_STATE.rawValue, of: tcp)?.first ?? 0)
+    }
+
+    private static func port(_ type: ctattr_l4proto, in tuple: ArraySlice<UInt8>) -> UInt16 {
+        let bytes = part(type.rawValue, of: part(CTA_TUPLE_PROTO.rawValue, of: tuple))
+        return UInt16(truncatingIfNeeded: bytes?.bigEndianInteger ?? 0)
     }
 
     private static func part(_ type: UInt32, of bytes: ArraySlice<UInt8>?) -> ArraySlice<UInt8>? {
@@ -133,12 +188,7 @@ extension NetlinkPayload {
 
     /// Asks for IPv4's flows of one protocol alone.
     fileprivate static func flows(of transport: TransportProtocol) -> NetlinkPayload {
-        let number =
-            switch transport {
-            case .tcp: UInt8(IPPROTO_TCP)
-            case .udp: UInt8(IPPROTO_UDP)
-            case .sctp: UInt8(IPPROTO_SCTP)
-            }
+        let number = transport.number
         var payload = netfilter()
         payload.nest(Int(CTA_TUPLE_ORIG.rawValue) | nested) { tuple in
             tuple.nest(Int(CTA_TUPLE_PROTO.rawValue) | nested) { $0.put(Int(CTA_PROTO_NUM.rawValue), number) }

@@ -5,112 +5,80 @@ import Overlay
 import SwarmCore
 
 extension KernelNetwork {
-    // MARK: - Doors
+    // MARK: - Uplinks
 
-    /// Small addresses for the links between host and networks: 8192 pairs that no site routes (RFC 3927).
-    private static let linkLocalBase: UInt32 = 169 << 24 | 254 << 16 | 64 << 8
-    private static let doorsMax = 8192
-
-    func openDoor(_ network: DesiredNetwork, _ mac: MACAddress?) throws(SwarmError) {
-        for _ in 0..<Self.doorsMax {
-            let number = nextDoor % Self.doorsMax
-            nextDoor += 1
-            do throws(SwarmError) {
-                if network.isIngress {
-                    try openIngressDoor(network, mac, number)
-                } else {
-                    try openUplink(network, number)
-                }
-                return
-            } catch where error.code == .conflict {
-                continue
-            } catch {
-                throw error
-            }
-        }
-        throw SwarmError(.resourceExhausted, "all \(Self.doorsMax) links between networks and this host are in use")
+    func uplinkDevice() throws(SwarmError) -> UplinkDevice {
+        UplinkDevice(
+            host: try startedHost().netlink, hostNamespace: configuration.hostNamespace,
+            prefix: configuration.namePrefix)
     }
 
-    /// A routed link: the host reaches the subnet through it, and the network's default route leaves by it.
-    private func openUplink(_ network: DesiredNetwork, _ number: Int) throws(SwarmError) {
-        let name = "\(configuration.namePrefix)u\(number)"
-        let outer = IPv4Address(Self.linkLocalBase + UInt32(number) * 2)
-        let inner = outer.advanced(by: 1)
-        let (host, sandbox) = (try startedHost().netlink, try handles(network.id).netlink)
-        try host.createPair(
-            name, mtu: network.mtu,
-            peer: .init(name: Names.uplink, mtu: network.mtu, namespace: networkPath(network.id)))
-        do throws(SwarmError) {
-            let outerIndex = try host.index(of: name)
-            try host.configureLink(outerIndex, alias: network.id, isHairpin: nil)
-            try host.setAddress(IPv4Subnet(outer, prefixLength: 31), outerIndex, isPresent: true)
-            try allowLoopback(name)
-            let innerIndex = try sandbox.index(of: Names.uplink)
-            try sandbox.setUp(innerIndex, "raise the uplink of network \(network.name)")
-            try sandbox.setAddress(IPv4Subnet(inner, prefixLength: 31), innerIndex, isPresent: true)
-            try sandbox.setRoute(.defaultRoute(outer, innerIndex), isPresent: true)
-            let route = NetlinkSocket.Route(
-                destination: network.subnet.canonical, table: 254, type: RouteType.unicast, gateway: inner,
-                index: outerIndex)
-            // Ours would come before one with a metric, which the kernel lets stand beside it.
-            if network.vni != nil,
-                try host.routes().contains(where: { $0.table == route.table && $0.destination == route.destination })
-            {
-                throw SwarmError(
-                    .conflict,
-                    "network \(network.name): this node has a route to \(route.destination) already; "
-                        + "create the network with another --subnet")
-            }
-            try host.setRoute(route, isPresent: true)
-        } catch {
-            try? host.deleteLink(name)
-            throw SwarmError(.unavailable, error.message, cause: error.cause)
+    func openUplink(_ network: DesiredNetwork, _ uplink: Uplink, mac: MACAddress?) throws(SwarmError) {
+        let (device, former) = (try uplinkDevice(), observed.networks[network.id]?.uplink)
+        let mac = mac ?? MACAddress(derivedFrom: uplink.hostAddress)
+        observed.nextUplink = max(observed.nextUplink, uplink.number + 1)
+        try device.create(
+            uplink, for: network, mac: mac, inner: try handles(network.id).netlink, namespace: networkPath(network.id))
+        var created = ObservedUplink(
+            name: uplink.name(prefix: device.prefix), uplink: uplink, mac: mac, isWorking: true)
+        if let former, former.uplink == nil {
+            // The bridged link of release 0.1.0. Its connections continue over the new one.
+            for route in former.routes { try device.setRoute(route, through: uplink, isPresent: true, replaces: true) }
+            created.routes = former.routes
+            try device.host.deleteLink(former.name)
         }
-        observed.networks[network.id]?.door = ObservedDoor(name: name, nodeAddress: nil, isRouted: true)
+        observed.networks[network.id]?.uplink = created
+        networkHandles[network.id]?.uplinkAddress = uplink.networkAddress
     }
 
-    /// A bridged link: the host is a member of the ingress network, so that replies can be bridged to it by
-    /// address.
-    private func openIngressDoor(
-        _ network: DesiredNetwork, _ mac: MACAddress?, _ number: Int
-    ) throws(SwarmError) {
-        guard let address = network.nodeAddress else {
-            throw SwarmError(.failedPrecondition, "network \(network.name): this node has no ingress address yet")
-        }
-        let name = "\(configuration.namePrefix)i\(number)"
-        let (host, sandbox) = (try startedHost().netlink, try handles(network.id).netlink)
-        let inner = "gw\(number)"
-        try host.createPair(
-            name, mtu: network.mtu, mac: mac ?? MACAddress(doorOf: address),
-            peer: .init(name: inner, mtu: network.mtu, namespace: networkPath(network.id)))
-        do throws(SwarmError) {
-            let outerIndex = try host.index(of: name)
-            try host.configureLink(outerIndex, alias: network.id, isHairpin: nil)
-            let bridge = try sandbox.index(of: Names.bridge)
-            let innerIndex = try sandbox.index(of: inner)
-            try sandbox.setMaster(innerIndex, bridge)
-            try sandbox.setUp(innerIndex, "raise the door of network \(network.name)")
-            try host.setAddress(
-                IPv4Subnet(address, prefixLength: network.subnet.prefixLength), outerIndex, isPresent: true)
-            try allowLoopback(name)
-            try sandbox.setRoute(.defaultRoute(address, bridge), isPresent: true)
-        } catch {
-            try? host.deleteLink(name)
-            throw SwarmError(.unavailable, error.message, cause: error.cause)
-        }
-        observed.networks[network.id]?.door = ObservedDoor(
-            name: name, nodeAddress: address, mac: mac ?? MACAddress(doorOf: address), isRouted: true)
+    func closeUplink(_ id: String) throws(SwarmError) {
+        guard let uplink = observed.networks[id]?.uplink else { return }
+        try startedHost().netlink.deleteLink(uplink.name)
+        observed.networks[id]?.uplink = nil
     }
 
-    /// Replies to a client on this node's loopback come in by the door; a guard rule keeps forged ones out.
-    private func allowLoopback(_ name: String) throws(SwarmError) {
-        try inHost { () throws(SwarmError) in try Sysctl.writePath("net/ipv4/conf/\(name)/route_localnet", "1") }
+    /// Makes these the host's routes into the network. New ones come first, and never replace another program's.
+    func setHostRoutes(_ id: String, _ routes: Set<IPv4Subnet>) throws(SwarmError) {
+        guard let found = observed.networks[id]?.uplink, let uplink = found.uplink else {
+            throw SwarmError(.notFound, "network \(id) has no link to the host")
+        }
+        for route in routes.subtracting(found.routes) {
+            try uplinkDevice().setRoute(route, through: uplink, isPresent: true)
+            observed.networks[id]?.uplink?.routes.insert(route)
+        }
+        for route in found.routes.subtracting(routes) {
+            try uplinkDevice().setRoute(route, through: uplink, isPresent: false)
+            observed.networks[id]?.uplink?.routes.remove(route)
+        }
     }
 
-    func closeDoor(_ id: String) throws(SwarmError) {
-        guard let door = observed.networks[id]?.door else { return }
-        try startedHost().netlink.deleteLink(door.name)
-        observed.networks[id]?.door = nil
+    /// Release 0.1.0 routed every subnet on the host. A task with TCP connections from that time keeps a route to its
+    /// own address until they end. UDP flows start again through NAT.
+    func removeHostRoute(_ network: DesiredNetwork) throws(SwarmError) {
+        let (subnet, isSwarmNetwork) = (network.subnet.canonical, network.vni != nil || network.isIngress)
+        let kept = isSwarmNetwork ? (try? addressesWithDirectConnections(in: subnet)) ?? [] : []
+        try setHostRoutes(network.id, Set(kept.map { IPv4Subnet($0, prefixLength: 32) }))
+        forget(.udp, in: configuration.hostNamespace) { $0.directAddress.map(subnet.contains) == true }
+        forget(.udp, in: networkPath(network.id)) { subnet.contains($0.source) != subnet.contains($0.answerer) }
+    }
+
+    /// Removes the routes that ``removeHostRoute(_:)`` kept, once their connections or their tasks have ended.
+    func removeUnusedHostRoutes() {
+        guard let desired else { return }
+        for (id, network) in desired.networks {
+            guard let routes = observed.networks[id]?.uplink?.routes, routes.contains(where: { $0.prefixLength == 32 }),
+                let used = try? addressesWithDirectConnections(in: network.subnet)
+            else { continue }
+            let tasks = Set(desired.sandboxes.values.flatMap(\.interfaces).map(\.address)).union(network.remotes.keys)
+            let kept = used.intersection(tasks)
+            try? setHostRoutes(id, routes.filter { $0.prefixLength < 32 || kept.contains($0.address) })
+        }
+    }
+
+    private func addressesWithDirectConnections(in subnet: IPv4Subnet) throws(SwarmError) -> Set<IPv4Address> {
+        let socket = try inHost { () throws(SwarmError) in try NetlinkSocket(NETLINK_NETFILTER) }
+        let flows = try socket.flows(.tcp) { !$0.isClosed && $0.directAddress.map(subnet.contains) == true }
+        return Set(flows.compactMap(\.directAddress))
     }
 
     // MARK: - Containers
@@ -145,24 +113,19 @@ extension KernelNetwork {
         for index in observed.sandboxes[id]?.children.keys.sorted() ?? [] {
             try? detachChild(PortID(sandboxID: id, index: index))
         }
+        let ports = portLinks.keys.filter { $0.sandboxID == id }
         removeNetworkNamespace(namespacePath(of: id))
         observed.sandboxes[id] = nil
         departing.insert(id)
         // The bridge ports die with the namespace, and that with its last process and socket: whoever owes some bytes
         // to a client that is gone keeps it for minutes. Nothing of it may be heard where others have its address.
-        for (network, found) in observed.networks {
-            let ports = found.ports.filter { $0.sandboxID == id }
-            guard !ports.isEmpty else { continue }
-            observed.networks[network]?.ports.subtract(ports)
-            do throws(SwarmError) { try close(ports, of: network) } catch {
+        for port in ports {
+            guard let link = portLinks.removeValue(forKey: port) else { continue }
+            observed.networks[link.networkID]?.ports.remove(port)
+            do throws(SwarmError) { try handles(link.networkID).netlink.closePort(link.index) } catch {
                 logger.warning("a removed container may still be heard", metadata: ["error": "\(error)"])
             }
         }
-    }
-
-    private func close(_ ports: Set<PortID>, of network: String) throws(SwarmError) {
-        let (socket, names) = (try handles(network).netlink, ports.map(\.description))
-        for link in try socket.links() where link.alias.map(names.contains) == true { try socket.closePort(link) }
     }
 
     func attach(_ attachment: Attachment) throws(SwarmError) {
@@ -181,12 +144,14 @@ extension KernelNetwork {
             name, mtu: attachment.network.mtu, master: bridge,
             peer: .init(name: ethernet, mtu: attachment.network.mtu, mac: interface.mac, namespace: path))
         do throws(SwarmError) {
-            try sandbox.configureLink(try sandbox.index(of: name), alias: port.description, isHairpin: true)
+            let outer = try sandbox.index(of: name)
+            try sandbox.configureLink(outer, alias: port.description, isHairpin: true)
             let container = try openInNetworkNamespace(path) { () throws(SwarmError) in try NetlinkSocket() }
             let index = try container.index(of: ethernet)
             try container.setUp(index, "raise \(ethernet)")
             try container.setAddress(
                 IPv4Subnet(interface.address, prefixLength: interface.prefixLength), index, isPresent: true)
+            portLinks[port] = (attachment.network.id, outer)
         } catch {
             try? sandbox.deleteLink(name)
             throw error
@@ -203,7 +168,9 @@ extension KernelNetwork {
         if let link = try socket.links().first(where: { $0.alias == port.description }) {
             try socket.deleteLink(link.name)
         }
+        if portLinks[port]?.networkID == networkID { portLinks[port] = nil }
         observed.networks[networkID]?.ports.remove(port)
+        observed.networks[networkID]?.brokenPorts.remove(port)
         observed.sandboxes[port.sandboxID]?.interfaces[port.index] = nil
     }
 

@@ -3,45 +3,91 @@ import Overlay
 import SwarmCore
 
 extension KernelNetwork {
-    /// Reads what the kernel holds. Rules are not read back: `nil` makes the next plan load them anew, in
-    /// one transaction.
+    /// Reads what the kernel holds. Rules are not read back: they count as loaded until a notification says that
+    /// another program changed them.
     func observe() throws(SwarmError) {
-        guard let host else { throw SwarmError(.failedPrecondition, "the network adapter is not started") }
-        var found = ObservedNetworking()
-        found.reservedPorts = Set(reservations.keys)
-        let hostLinks = try host.netlink.links()
-        let hostAddresses = try host.netlink.addresses()
-        let hostRoutes = try host.netlink.routes()
-        found.linkMTUs = linkMTUs(hostLinks, hostAddresses)
-        found.vlans = Set(hostLinks.filter { $0.alias == vlanMark }.map(\.name))
-        for id in entries("\(configuration.runDirectory)/networks") {
-            let path = networkPath(id)
-            guard isNetworkNamespace(path) else {
-                removeNetworkNamespace(path)
-                networkHandles[id] = nil
-                continue
-            }
-            let handles: NamespaceHandles
-            if let known = networkHandles[id] { handles = known } else { handles = try openHandles(path) }
-            networkHandles[id] = handles
-            var network = try observeNetwork(handles)
-            network.door = observeDoor(id, network.door, hostLinks, hostAddresses, hostRoutes)
-            let door = network.door.flatMap { door in hostLinks.first { $0.name == door.name } }
-            if let door, door.mtu != network.mtu { network.mtu = 0 }
-            found.networks[id] = network
-        }
+        let ids = Set(entries("\(configuration.runDirectory)/networks"))
+        for id in ids.union(observed.networks.keys) { try observeNetwork(id) }
+        var sandboxes: [String: ObservedSandbox] = [:]
         for id in entries("\(configuration.runDirectory)/netns") {
             let path = namespacePath(of: id)
             guard isNetworkNamespace(path) else {
                 removeNetworkNamespace(path)
                 continue
             }
-            found.sandboxes[id] = try observeSandbox(path)
+            sandboxes[id] = try observeSandbox(path)
         }
-        for link in hostLinks where isDoor(link.name) {
-            nextDoor = max(nextDoor, (Int(link.name.drop { !$0.isNumber }) ?? 0) + 1)
+        observed.sandboxes = sandboxes
+        try observeHost()
+    }
+
+    /// Reads the host's links and routes, and the host's end of every uplink.
+    func observeHost() throws(SwarmError) {
+        let device = try uplinkDevice()
+        let socket = device.host
+        let (links, addresses, routes) = (try socket.links(), try socket.addresses(), try socket.routes())
+        observed.linkMTUs = linkMTUs(links, addresses)
+        observed.vlans = Set(links.filter { $0.alias == vlanMark }.map(\.name))
+        let uplinks = links.filter { isDoor($0.name) }
+        for id in Array(observed.networks.keys) {
+            guard let link = uplinks.first(where: { $0.alias == id }) else {
+                // It keeps its number for the repair.
+                observed.networks[id]?.uplink?.isWorking = false
+                observed.networks[id]?.uplink?.routes = []
+                continue
+            }
+            observed.networks[id]?.uplink = device.observe(
+                link, addresses: addresses, routes: routes, innerAddress: networkHandles[id]?.uplinkAddress)
+            if link.mtu != observed.networks[id]?.mtu { observed.networks[id]?.mtu = 0 }
         }
-        observed = found
+        for link in uplinks {
+            observed.nextUplink = max(observed.nextUplink, Int(UInt16(link.name.drop { !$0.isNumber }) ?? 0) + 1)
+        }
+        let (ours, others) = (Set(uplinks.map(\.index)), links.filter { !isDoor($0.name) && $0.name != "lo" })
+        var found = try inHost { () throws(SwarmError) in
+            var host = ObservedHost()
+            host.isRouter = Sysctl.read("net/ipv4/ip_forward") == 1
+            host.links = others.compactMap { link in
+                // A link without IPv4 has no such setting.
+                let value = host.isRouter ? 1 : Sysctl.read("net/ipv4/conf/\(link.name)/forwarding")
+                return value.map { .init(name: link.name, isBridge: link.isBridge, isForwarding: $0 == 1) }
+            }
+            return host
+        }
+        let main = routes.filter { $0.table == 254 && !ours.contains($0.index) }
+        found.routes = main.filter { $0.destination.prefixLength > 0 }.map {
+            .init(destination: $0.destination, isOnLink: $0.gateway == nil && $0.type == RouteType.unicast)
+        }
+        // A link that is down has no route, and libnl lists only the first of two routes to one destination.
+        found.routes += addresses.filter { !ours.contains($0.index) }.map {
+            .init(destination: $0.subnet.canonical, isOnLink: true)
+        }
+        let defaultLink = main.first { $0.destination.prefixLength == 0 }?.index
+        found.defaultMTU = others.first { $0.index == defaultLink }?.mtu
+        observed.host = found
+    }
+
+    /// Reads the inside of one network's namespace. ``observeHost()`` must follow.
+    func observeNetwork(_ id: String) throws(SwarmError) {
+        let path = networkPath(id)
+        guard isNetworkNamespace(path) else {
+            try? closeUplink(id)
+            removeNetworkNamespace(path)
+            nftables.close(path)
+            (networkHandles[id], observed.networks[id]) = (nil, nil)
+            return
+        }
+        let known = networkHandles[id]
+        networkHandles[id] = try openInNetworkNamespace(path) { () throws(SwarmError) in
+            try Self.writeNetworkSysctls()
+            if let known { return known }
+            return try NamespaceHandles(networkID: id)
+        }
+        var network = try observeLinks(of: id)
+        let former = observed.networks[id]
+        (network.balancer, network.gatewayTable) = (former?.balancer, former?.gatewayTable)
+        network.uplink = former?.uplink
+        observed.networks[id] = network
     }
 
     private func linkMTUs(
@@ -54,62 +100,41 @@ extension KernelNetwork {
             uniquingKeysWith: { first, _ in first })
     }
 
-    /// Looks at the node's links when it is to use an address that the last look has not seen.
-    func lookForLink(of address: IPv4Address) {
-        guard observed.linkMTUs[address] == nil, let socket = host?.netlink, let links = try? socket.links(),
-            let addresses = try? socket.addresses()
-        else { return }
-        observed.linkMTUs = linkMTUs(links, addresses)
-    }
-
-    func openHandles(_ path: String) throws(SwarmError) -> NamespaceHandles {
-        try openInNetworkNamespace(path) { () throws(SwarmError) in
-            try NamespaceHandles(netlink: NetlinkSocket(), nftables: NFTablesContext())
-        }
-    }
-
-    /// Looks at the inside of a network's namespace; the door that it finds is only the inner half.
-    private func observeNetwork(_ handles: NamespaceHandles) throws(SwarmError) -> ObservedNetwork {
+    private func observeLinks(of id: String) throws(SwarmError) -> ObservedNetwork {
         var network = ObservedNetwork()
-        let links = try handles.netlink.links()
-        let routes = try handles.netlink.routes()
-        guard let bridge = links.first(where: { $0.name == Names.bridge }) else { return network }
-        network.mac = bridge.mac
-        network.mtu = links.allSatisfy { !$0.isOurs(bridge) || $0.mtu == bridge.mtu } ? bridge.mtu : 0
+        let socket = try handles(id).netlink
+        let (links, addresses, routes) = (try socket.links(), try socket.addresses(), try socket.routes())
+        let bridge = links.first { $0.name == Names.bridge }
         if let link = links.first(where: { $0.name == Names.tunnel }), let tunnel = link.tunnel {
             network.tunnel = ObservedTunnel(
                 vni: tunnel.vni, port: tunnel.port, address: tunnel.address,
-                isBridged: link.master == bridge.index && link.isUp)
-            network.forwarding = try handles.netlink.forwarding(link.index)
+                isBridged: link.master == bridge?.index && link.isUp)
+            network.forwarding = try socket.forwarding(link.index)
         }
-        network.gateway = try handles.netlink.addresses().first { $0.index == bridge.index }?.subnet
+        portLinks = portLinks.filter { $0.value.networkID != id }
+        for link in links {
+            nextPort = max(nextPort, (Int(link.name.drop { !$0.isNumber }) ?? 0) + 1)
+            // What is on its way out is no damage; what is still there on the next look is.
+            guard let port = link.alias.flatMap(PortID.init), !departing.contains(port.sandboxID) else { continue }
+            network.ports.insert(port)
+            portLinks[port] = (id, link.index)
+            if !link.isUp || link.master != bridge?.index { network.brokenPorts.insert(port) }
+        }
+        let uplink = links.first { link in
+            link.name == Names.uplink && link.isUp
+                && routes.contains { $0.destination.prefixLength == 0 && $0.table == 254 && $0.index == link.index }
+        }
+        networkHandles[id]?.uplinkAddress = addresses.first { $0.index == uplink?.index }?.subnet.address
+        guard let bridge, bridge.isUp else { return network }
+        network.mac = bridge.mac
+        network.mtu = links.allSatisfy { !$0.isOurs(bridge) || $0.mtu == bridge.mtu } ? bridge.mtu : 0
+        network.gateway = addresses.first { $0.index == bridge.index }?.subnet
         network.virtualIPs = Set(
             routes.filter {
                 $0.type == UInt8(RouteType.local) && $0.table == 255 && $0.index == bridge.index
                     && $0.destination.prefixLength == 32 && $0.destination.address != network.gateway?.address
             }.map(\.destination.address))
-        for link in links where link.master == bridge.index {
-            nextPort = max(nextPort, (Int(link.name.drop { !$0.isNumber }) ?? 0) + 1)
-            if let port = link.alias.flatMap(PortID.init) { network.ports.insert(port) }
-        }
-        let hasWayOut = routes.contains { $0.destination.prefixLength == 0 && $0.table == 254 }
-        if hasWayOut { network.door = ObservedDoor(name: "", nodeAddress: nil, isRouted: true) }
         return network
-    }
-
-    private func observeDoor(
-        _ id: String, _ inner: ObservedDoor?, _ links: [NetlinkSocket.Link],
-        _ addresses: [NetlinkSocket.Address],
-        _ routes: [NetlinkSocket.Route]
-    ) -> ObservedDoor? {
-        guard let link = links.first(where: { isDoor($0.name) && $0.alias == id }) else { return nil }
-        let isIngress = link.name.dropFirst(configuration.namePrefix.count).hasPrefix("i")
-        let address = addresses.first { $0.index == link.index }?.subnet.address
-        let isRouted = routes.contains {
-            $0.index == link.index && $0.table == 254 && $0.destination.prefixLength < 31
-        }
-        return ObservedDoor(
-            name: link.name, nodeAddress: isIngress ? address : nil, mac: link.mac, isRouted: isRouted && inner != nil)
     }
 
     private func observeSandbox(_ path: String) throws(SwarmError) -> ObservedSandbox {
@@ -169,7 +194,7 @@ extension NetlinkSocket.Link {
 
 enum Names {
     static let bridge = "br0"
-    static let uplink = "up0"
+    static let uplink = Uplink.innerName
     static let tunnel = "vx0"
 }
 

@@ -15,8 +15,12 @@ extension KernelNetwork {
         case .openTunnel(let network, let tunnel): try openTunnel(network, tunnel)
         case .setMTU(let network): try setMTU(network)
         case .setForwarding(let id, let changes): try setForwarding(id, changes)
-        case .closeDoor(let id): try closeDoor(id)
-        case .openDoor(let network, let mac): try openDoor(network, mac)
+        case .closeUplink(let id): try closeUplink(id)
+        case .openUplink(let network, let uplink, let mac): try openUplink(network, uplink, mac: mac)
+        case .addHostRoute(let id, let subnet): try setHostRoutes(id, [subnet])
+        case .removeHostRoute(let network): try removeHostRoute(network)
+        case .setGateway(let id, let table): try setGateway(id, table)
+        case .setLinkForwarding(let links, let isOn): try setLinkForwarding(links, isOn: isOn)
         case .createSandbox(let sandbox): try createSandbox(sandbox)
         case .attach(let attachment): try attach(attachment)
         case .setDefaultRoute(let id, let gateway): try setDefaultRoute(id, gateway)
@@ -55,10 +59,11 @@ extension KernelNetwork {
     private func createNetwork(_ network: DesiredNetwork, _ mac: MACAddress) throws(SwarmError) {
         let path = networkPath(network.id)
         if networkHandles[network.id] == nil {
+            nftables.close(path)
             removeNetworkNamespace(path)
             networkHandles[network.id] = try createNetworkNamespace(path) { () throws(SwarmError) in
-                for (name, value) in Self.networkSysctls { try Sysctl.write(name, value, isRequired: false) }
-                return try NamespaceHandles(netlink: NetlinkSocket(), nftables: NFTablesContext())
+                try Self.writeNetworkSysctls()
+                return try NamespaceHandles(networkID: network.id)
             }
         }
         let socket = try handles(network.id).netlink
@@ -75,6 +80,11 @@ extension KernelNetwork {
         // Links that were there before may have another size.
         if observed.networks[network.id] == nil { found.mtu = network.mtu }
         observed.networks[network.id] = found
+    }
+
+    /// In a network's namespace.
+    static func writeNetworkSysctls() throws(SwarmError) {
+        for (name, value) in networkSysctls { try Sysctl.write(name, value, isRequired: false) }
     }
 
     /// The bridge passes frames through the ip hooks, answers only what it must, and never redirects.
@@ -97,10 +107,11 @@ extension KernelNetwork {
         // A dying namespace holds its VXLAN identifier for a while: give it back now, or the network could not return.
         if observed.networks[id]?.tunnel != nil { try? networkHandles[id]?.netlink.deleteLink(Names.tunnel) }
         networkHandles[id] = nil
-        networkListings[id] = nil
+        nftables.close(networkPath(id))
+        portLinks = portLinks.filter { $0.value.networkID != id }
         // The host's end of the door dies with the namespace, but only some milliseconds later: remove its
         // name now.
-        if let host, let door = observed.networks[id]?.door { try? host.netlink.deleteLink(door.name) }
+        try? closeUplink(id)
         removeNetworkNamespace(networkPath(id))
         observed.networks[id] = nil
     }
@@ -122,48 +133,62 @@ extension KernelNetwork {
     // MARK: - Rules
 
     private func setBalancer(_ id: String, _ table: BalancerTable) throws(SwarmError) {
-        let handles = try handles(id)
         let old = observed.networks[id]?.balancer
         observed.networks[id]?.balancer = nil
-        try load(handles.nftables, old.flatMap { table.transactions(from: $0) }, or: table.replacement())
+        try load(old.flatMap { table.transactions(from: $0) }, or: table.replacement(), in: networkPath(id))
         observed.networks[id]?.balancer = table
-        networkListings[id] = nil
         if let old { forget(id, table.departed(since: old), table.awakened(since: old)) }
+    }
+
+    private func setGateway(_ id: String, _ table: GatewayTable) throws(SwarmError) {
+        let old = observed.networks[id]?.gatewayTable
+        observed.networks[id]?.gatewayTable = nil
+        try load(old.map { table.transactions(from: $0) }, or: table.replacement(), in: networkPath(id))
+        observed.networks[id]?.gatewayTable = table
+        if old != nil || !table.ports.isEmpty { forgetPublished(id, old, table) }
     }
 
     /// Tries the small steps; when the kernel disagrees about what is there, replaces everything.
     private func load(
-        _ nftables: NFTablesContext, _ steps: [String]?, or replacement: String
+        _ steps: [String]?, or replacement: @autoclosure () -> String, in namespace: String?
     ) throws(SwarmError) {
         if let steps {
             do throws(SwarmError) {
-                for step in steps { try nftables.run(step) }
+                for step in steps { try nftables.run(step, in: namespace) }
                 return
             } catch {
                 logger.warning("rules differed from memory", metadata: ["error": "\(error)"])
             }
         }
-        try nftables.run(replacement)
+        try nftables.run(replacement(), in: namespace)
     }
 
     private func setHostRuleset(_ ruleset: HostRuleset) throws(SwarmError) {
         var usable = ruleset
-        usable.ports.removeAll { reservations[$0.key] == nil }
-        let host = try startedHost()
-        let old = observed.hostRuleset
+        usable.ports = ruleset.ports.filter { reservations[$0.key] != nil }
+        let (old, prefix) = (observed.hostRuleset, configuration.namePrefix)
         observed.hostRuleset = nil
-        let steps = old.flatMap { usable.transactions(from: $0) }
-        do throws(SwarmError) {
-            try load(host.nftables, steps, or: usable.replacement(doors: configuration.namePrefix))
-        } catch {
-            try host.nftables.run(usable.replacement(doors: configuration.namePrefix, isPatient: true))
-            logger.warning(
-                "published ports lead to dead tasks for longer: does this kernel lack conntrack timeouts?",
-                metadata: ["error": "\(error)"])
-        }
+        try load(
+            old.map { usable.transactions(from: $0, prefix: prefix) }, or: usable.replacement(prefix: prefix),
+            in: configuration.hostNamespace)
         // A port that could not be reserved keeps the plan unfulfilled, so the next beat tries again.
         observed.hostRuleset = usable
-        if let old { forgetPublished(old, usable) }
-        hostListing = nil
+        forgetPublished(old, usable)
+        guard firewall.isOpen != !usable.uplinks.isEmpty else { return }
+        for change in firewall.update(isOpen: !usable.uplinks.isEmpty) { logger.info("\(change)") }
+    }
+
+    private func setLinkForwarding(_ names: [String], isOn: Bool) throws(SwarmError) {
+        guard !isOn || observed.hostRuleset != nil else {
+            throw SwarmError(.failedPrecondition, "forwarding stays off until the rules that restrict it are loaded")
+        }
+        try inHost { () throws(SwarmError) in
+            for name in names {
+                try Sysctl.writePath("net/ipv4/conf/\(name)/forwarding", isOn ? "1" : "0", isRequired: false)
+            }
+        }
+        for index in observed.host.links.indices where names.contains(observed.host.links[index].name) {
+            observed.host.links[index].isForwarding = isOn
+        }
     }
 }

@@ -12,10 +12,8 @@ extension KernelNetwork {
 
     /// The device is made in the node's namespace and put into the network's, so that its datagrams use the node's
     /// addresses and routes.
-    func openTunnel(_ network: DesiredNetwork, _ tunnel: DesiredTunnel) throws(SwarmError) {
-        guard let vni = network.vni else {
-            throw SwarmError(.failedPrecondition, "network \(network.name) has no VXLAN identifier yet")
-        }
+    func openTunnel(_ network: DesiredNetwork, _ tunnel: ObservedTunnel) throws(SwarmError) {
+        let vni = tunnel.vni
         let (host, sandbox) = (try startedHost().netlink, try handles(network.id).netlink)
         try createTunnel(host, vni, tunnel, network)
         do throws(SwarmError) {
@@ -27,13 +25,12 @@ extension KernelNetwork {
             try? sandbox.deleteLink(Names.tunnel)
             throw error
         }
-        observed.networks[network.id]?.tunnel = ObservedTunnel(
-            vni: vni, port: tunnel.port, address: tunnel.address, isBridged: true)
+        observed.networks[network.id]?.tunnel = tunnel
         observed.networks[network.id]?.forwarding = ForwardingTable()
     }
 
     private func createTunnel(
-        _ host: NetlinkSocket, _ vni: UInt32, _ tunnel: DesiredTunnel, _ network: DesiredNetwork
+        _ host: NetlinkSocket, _ vni: UInt32, _ tunnel: ObservedTunnel, _ network: DesiredNetwork
     ) throws(SwarmError) {
         for attempt in 1...Self.tunnelAttempts {
             do throws(SwarmError) {
@@ -87,9 +84,9 @@ extension KernelNetwork {
         for link in links where link.isOurs(bridge) && link.mtu != network.mtu {
             try socket.setMTU(link.index, network.mtu)
         }
-        if let door = observed.networks[network.id]?.door {
+        if let uplink = observed.networks[network.id]?.uplink {
             let host = try startedHost().netlink
-            try host.setMTU(try host.index(of: door.name), network.mtu)
+            try host.setMTU(try host.index(of: uplink.name), network.mtu)
         }
         observed.networks[network.id]?.mtu = network.mtu
     }

@@ -45,7 +45,15 @@ package actor KernelNetwork {
 
     struct NamespaceHandles: Sendable {
         var netlink: NetlinkSocket
-        var nftables: NFTablesContext
+        var events: [EventSocket]
+        /// Of a network: the address of its end of the uplink, while that end is up and carries the default route.
+        var uplinkAddress: IPv4Address?
+
+        /// Opens them in the calling thread's namespace.
+        init(networkID: String?) throws(SwarmError) {
+            netlink = try NetlinkSocket()
+            events = [try EventSocket(.links, networkID: networkID), try EventSocket(.rules, networkID: networkID)]
+        }
     }
 
     package nonisolated let configuration: Configuration
@@ -59,11 +67,15 @@ package actor KernelNetwork {
     var observed = ObservedNetworking()
     var desired: DesiredNetworking?
     /// Counts up and never repeats, since the name of a dying link stays taken for a while.
-    var nextDoor = 0
     var nextPort = 0
-    /// What `nft` prints for a table right after we loaded it; differs once somebody else touched it.
-    var hostListing: String?
-    var networkListings: [String: String] = [:]
+    /// The bridge port of each container interface.
+    var portLinks: [PortID: (networkID: String, index: Int32)] = [:]
+    var nftables = NFTablesPool()
+    var firewall: HostFirewall
+    /// What notifications have pointed to since the last repair.
+    private var damage = SuspectedDamage()
+    /// The failures of the last plan, which are not logged again.
+    private var loggedFailures: Set<String> = []
     /// VXLAN identifiers that somebody else's device on this host holds.
     var contested: Set<UInt32> = []
     /// Sandboxes removed since the last look: their interfaces go when the kernel has cleared the namespace away.
@@ -74,6 +86,8 @@ package actor KernelNetwork {
     package init(configuration: Configuration, logger: Logger) {
         (self.configuration, self.logger) = (configuration, logger)
         sweeper = FlowSweeper(logger: logger)
+        firewall = HostFirewall(
+            namespace: configuration.hostNamespace, prefix: configuration.namePrefix, logger: logger)
     }
 
     // MARK: - Life
@@ -85,23 +99,17 @@ package actor KernelNetwork {
             throw SwarmError(
                 .invalidArgument, "a link name prefix has 1 to 6 bytes: \(configuration.namePrefix)")
         }
-        guard Sysctl.exists("net/bridge/bridge-nf-call-iptables") else {
-            throw SwarmError(
-                .failedPrecondition,
-                "the kernel module br_netfilter is not loaded: run \"modprobe br_netfilter\" and add it to "
-                    + "/etc/modules-load.d")
-        }
+        try inHost { () throws(SwarmError) in try KernelModules.load() }
         for directory in ["", "/netns", "/networks"] {
             try makeDirectory(configuration.runDirectory + directory)
         }
         host = try inHost { () throws(SwarmError) in
-            try Sysctl.write("net.ipv4.ip_forward", "1")
             // All namespaces of a machine share one neighbour table, which is made for a LAN; beyond its size nobody
             // finds anybody. Only the machine's first namespace has these settings.
             for (name, value) in [("gc_thresh3", 32_768), ("gc_thresh2", 16_384), ("gc_thresh1", 4096)] {
                 Sysctl.raise("net/ipv4/neigh/default/" + name, to: value)
             }
-            return try NamespaceHandles(netlink: NetlinkSocket(), nftables: NFTablesContext())
+            return try NamespaceHandles(networkID: nil)
         }
         try observe()
     }
@@ -112,67 +120,102 @@ package actor KernelNetwork {
         self.desired = desired
         // After the rules: a connection that chooses again must not find the same task.
         defer { forgetLost(old, desired) }
-        if let tunnel = desired.tunnel { lookForLink(of: tunnel.address) }
+        // A new network or address is planned against the host's routes and links as they are now.
+        let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
+        if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
         return carryOut(NetworkPlanner.plan(desired, from: observed)).report
     }
 
-    /// Compares the kernel with the last desired state and mends what differs.
-    ///
-    /// Rules that were loaded since the last look are loaded once more, since only what `nft` prints of them can be
-    /// compared later; that is one transaction, disturbs no flow and is no repair.
-    /// - Returns: what was mended.
+    /// Compares all links and routes with the last desired state and repairs what differs, including the changes that
+    /// the kernel sends no notification for.
+    /// - Returns: what was repaired.
     package func repair() -> [String] {
-        guard let desired else { return [] }
-        let balancers = observed.networks.compactMapValues(\.balancer)
-        let hostRuleset = observed.hostRuleset
-        let departing = self.departing
-        self.departing = []
+        guard desired != nil else { return [] }
+        readEvents(eventSockets)
+        damage.firewall = true
+        defer { departing = [] }
+        return repairDamage(isThorough: true).repairs
+    }
+
+    var eventSockets: [EventSocket] { (host?.events ?? []) + networkHandles.values.flatMap(\.events) }
+
+    /// - Returns: whether anything needs a repair.
+    @discardableResult func readEvents(_ sockets: [EventSocket]) -> Bool {
+        for socket in sockets {
+            let id = socket.networkID
+            let own = (id.map { networkHandles[$0] } ?? host)?.netlink.port ?? 0
+            let links = portLinks
+            damage.read(socket, ownPort: own) { index in
+                links.values.contains { $0.index == index && $0.networkID == id }
+            }
+        }
+        return desired != nil && !damage.isEmpty
+    }
+
+    /// - Parameter isThorough: whether to look at everything, and not only at what notifications pointed to.
+    func repairDamage(isThorough: Bool) -> (repairs: [String], hasFailed: Bool) {
+        guard let desired else { return ([], false) }
+        let damage = self.damage
+        if damage.hostRules { observed.hostRuleset = nil }
+        for id in damage.networkRules {
+            observed.networks[id]?.balancer = nil
+            observed.networks[id]?.gatewayTable = nil
+        }
         do throws(SwarmError) {
-            try observe()
+            if isThorough {
+                try observe()
+            } else {
+                for id in damage.networkLinks where observed.networks[id] != nil { try observeNetwork(id) }
+                try observeHost()
+            }
         } catch {
             logger.warning("network state unreadable", metadata: ["error": "\(error)"])
-            return []
+            return ([], true)
         }
-        for (id, found) in observed.networks {
-            // What is on its way out is no damage; what is still there on the next look is.
-            observed.networks[id]?.ports = found.ports.filter { !departing.contains($0.sandboxID) }
-        }
-        let isHostKnown = hostListing != nil
-        let known = Set(networkListings.keys)
-        if isHostKnown, hostListing == listing(host, HostRuleset.tableName) { observed.hostRuleset = hostRuleset }
-        for (id, handles) in networkHandles where observed.networks[id] != nil {
-            guard let before = networkListings[id], before == listing(handles, BalancerTable.tableName) else {
-                continue
-            }
-            observed.networks[id]?.balancer = balancers[id]
-        }
-        let (_, done) = carryOut(NetworkPlanner.plan(desired, from: observed))
-        hostListing = listing(host, HostRuleset.tableName)
-        for (id, handles) in networkHandles { networkListings[id] = listing(handles, BalancerTable.tableName) }
-        let mended = done.filter { operation in
-            switch operation {
-            case .setHostRuleset: isHostKnown
-            case .setBalancer(let id, _): known.contains(id)
-            default: true
-            }
+        self.damage = SuspectedDamage()
+        let (report, done) = carryOut(NetworkPlanner.plan(desired, from: observed))
+        // While a port cannot be reserved, every plan loads the host's rules again without changing them.
+        var repairs = done.filter { operation in
+            if case .setHostRuleset = operation { damage.hostRules } else { true }
         }.map(\.summary)
-        for line in mended { logger.warning("network repaired", metadata: ["network.repair": "\(line)"]) }
-        return mended
+        if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
+        log(repairs)
+        return (repairs + repairSettings(), report.host != nil || !report.networks.isEmpty)
     }
+
+    /// Repairs what the kernel sends no notification for and is cheap to read.
+    @discardableResult func repairSettings() -> [String] {
+        guard desired != nil else { return [] }
+        let names = observed.networks.values.compactMap(\.uplink?.name)
+        let settings = (try? uplinkDevice().restoreSettings(of: names)) ?? []
+        let repairs = settings.map { "enabled sysctl \($0)" } + firewall.updateLegacy()
+        log(repairs)
+        return repairs
+    }
+
+    private func log(_ repairs: [String]) {
+        for line in repairs { logger.warning("network repaired", metadata: ["network.repair": "\(line)"]) }
+    }
+
+    /// The subnet of a network that exists in the kernel.
+    package func subnet(ofNetwork id: String) -> IPv4Subnet? { observed.networks[id]?.gateway?.canonical }
 
     /// Closes all handles. With `removeEverything` no namespace, link, route, rule or mount of ours is left.
     package func shutdown(removeEverything: Bool) {
         if removeEverything {
             try? observe()
             _ = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed))
-            _ = try? host?.nftables.run(
-                "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n")
+            try? nftables.run(
+                "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n",
+                in: configuration.hostNamespace)
             for directory in ["/netns", "/networks", ""] {
                 removeDirectory(configuration.runDirectory + directory)
             }
         }
         desired = nil
         networkHandles = [:]
+        nftables = NFTablesPool()
+        portLinks = [:]
         reservations = [:]
         observed = ObservedNetworking()
         host = nil
@@ -182,6 +225,8 @@ package actor KernelNetwork {
         var report = NetworkReport()
         var done: [NetworkOperation] = []
         for (subject, words) in plan.refusals { report.add(subject, words) }
+        var failures: Set<String> = []
+        defer { loggedFailures = failures }
         for operation in plan.operations {
             do throws(SwarmError) {
                 try perform(operation)
@@ -189,6 +234,8 @@ package actor KernelNetwork {
                 logger.debug("network operation", metadata: ["network.operation": "\(operation.summary)"])
             } catch {
                 report.add(operation.subject, error.description)
+                failures.insert(error.description)
+                guard !loggedFailures.contains(error.description) else { continue }
                 logger.warning(
                     "network operation failed",
                     metadata: ["network.operation": "\(operation.summary)", "error": "\(error)"])
@@ -211,9 +258,11 @@ package actor KernelNetwork {
         do throws(SwarmError) {
             let socket = try inHost { () throws(SwarmError) in try NetlinkSocket() }
             let ours = Set(try socket.links().filter { isDoor($0.name) }.map(\.index))
-            return try socket.routes().filter {
+            let routed = try socket.routes().filter {
                 $0.table == 254 && $0.destination.prefixLength > 0 && !ours.contains($0.index)
             }.map(\.destination)
+            // A link that is down has addresses and no route.
+            return try routed + socket.addresses().filter { !ours.contains($0.index) }.map(\.subnet.canonical)
         } catch {
             logger.warning("host routes unreadable", metadata: ["error": "\(error)"])
             return []
@@ -227,8 +276,4 @@ package actor KernelNetwork {
     }
 
     nonisolated func isDoor(_ name: String) -> Bool { name.hasPrefix(configuration.namePrefix) }
-
-    func listing(_ handles: NamespaceHandles?, _ table: String) -> String? {
-        try? handles?.nftables.run("list table \(table)\n")
-    }
 }

@@ -15,14 +15,17 @@ package func openInNetworkNamespace<Handles: Sendable>(
 ) throws(SwarmError) -> Handles {
     guard let path else { return try open() }
     return try onShortLivedThread { () throws(SwarmError) in
-        let descriptor = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw systemError("open network namespace \(path)") }
-        defer { close(descriptor) }
-        guard clinux_setns(descriptor, 0x4000_0000) == 0 else {
-            throw systemError("enter network namespace \(path)")
-        }
+        try enterNetworkNamespace(path)
         return try open()
     }
+}
+
+/// Moves the calling thread, which must never run Swift jobs afterwards.
+func enterNetworkNamespace(_ path: String) throws(SwarmError) {
+    let descriptor = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw systemError("open network namespace \(path)") }
+    defer { close(descriptor) }
+    guard clinux_setns(descriptor, 0x4000_0000) == 0 else { throw systemError("enter network namespace \(path)") }
 }
 
 /// Makes a new network namespace, pins it at `path`, and opens handles in it.
@@ -80,8 +83,11 @@ func onShortLivedThread<Value: Sendable>(
     return try outcome.get()
 }
 
-func runDetached(_ body: @escaping @Sendable () -> Void) {
-    if let thread = startThread(body) { pthread_detach(thread) }
+/// - Returns: false if no thread could be started.
+func runDetached(_ body: @escaping @Sendable () -> Void) -> Bool {
+    guard let thread = startThread(body) else { return false }
+    pthread_detach(thread)
+    return true
 }
 
 private final class ResultBox<Value: Sendable>: Sendable {

@@ -58,10 +58,10 @@ struct NetlinkPayload {
         return payload
     }
 
-    /// `struct nfgenmsg`, for IPv4.
-    static func netfilter() -> NetlinkPayload {
+    /// `struct nfgenmsg`, by default for IPv4.
+    static func netfilter(family: UInt8 = 2, resource: UInt8 = 0) -> NetlinkPayload {
         var payload = NetlinkPayload()
-        payload.bytes = [2, 0, 0, 0]
+        payload.bytes = [family, 0, 0, resource]
         return payload
     }
 

@@ -79,13 +79,13 @@ extension NetlinkSocket {
 
     /// Nothing passes a closed port, and the bridge forgets who was behind it. Removing a link takes a hundred times as
     /// long. Said to the bridge alone: a change of the link itself would open the port again.
-    func closePort(_ link: Link) throws(SwarmError) {
-        var payload = NetlinkPayload.link(family: UInt8(AF_BRIDGE), index: link.index)
+    func closePort(_ index: Int32) throws(SwarmError) {
+        var payload = NetlinkPayload.link(family: UInt8(AF_BRIDGE), index: index)
         payload.nest(IFLA_PROTINFO | Int(NLA_F_NESTED)) { port in
             port.put(IFLA_BRPORT_STATE, UInt8(BR_STATE_DISABLED))
             port.put(IFLA_BRPORT_FLUSH, [])
         }
-        try request(RTM_SETLINK, payload, "close port \(link.name)", ignoring: [NLE_NODEV, NLE_OBJ_NOTFOUND])
+        try request(RTM_SETLINK, payload, "close bridge port \(index)", ignoring: [NLE_NODEV, NLE_OBJ_NOTFOUND])
     }
 
     func setUp(_ index: Int32, _ action: @autoclosure () -> String) throws(SwarmError) {
@@ -118,7 +118,7 @@ extension NetlinkSocket {
         }
     }
 
-    func setRoute(_ route: Route, isPresent: Bool) throws(SwarmError) {
+    func setRoute(_ route: Route, isPresent: Bool, replaces: Bool = true) throws(SwarmError) {
         let isLocal = route.type == RouteType.local
         // Scopes: host for local addresses, universe behind a gateway, link for neighbours.
         let scope: UInt8 = isLocal ? 254 : (route.gateway == nil ? 253 : 0)
@@ -130,7 +130,7 @@ extension NetlinkSocket {
         if route.index > 0 { payload.put(Int(RTA_OIF.rawValue), UInt32(route.index)) }
         let words = route.destination.description
         if isPresent {
-            let flags = Int32(NLM_F_CREATE | NLM_F_REPLACE)
+            let flags = Int32(NLM_F_CREATE | (replaces ? NLM_F_REPLACE : NLM_F_EXCL))
             try request(RTM_NEWROUTE, flags: flags, payload, "add route \(words)")
         } else {
             try request(RTM_DELROUTE, payload, "remove route \(words)", ignoring: [NLE_OBJ_NOTFOUND])

@@ -28,7 +28,7 @@ extension NetlinkSocket {
     /// Makes a VXLAN device in another namespace; its datagrams leave by the namespace of this socket (its underlay).
     /// - Throws: `.conflict` when this namespace has a device of the same identifier and port.
     func createTunnel(
-        _ name: String, vni: UInt32, _ tunnel: DesiredTunnel, mtu: Int, namespace: String
+        _ name: String, vni: UInt32, _ tunnel: ObservedTunnel, mtu: Int, namespace: String
     ) throws(SwarmError) {
         let descriptor = unsafe open(namespace, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw systemError("open network namespace \(namespace)") }
@@ -41,7 +41,7 @@ extension NetlinkSocket {
             info.put(IFLA_INFO_KIND, "vxlan")
             info.nest(IFLA_INFO_DATA) { data in
                 data.put(Int(IFLA_VXLAN_ID), vni)
-                data.put(Int(IFLA_VXLAN_LOCAL), tunnel.address)
+                if let address = tunnel.address { data.put(Int(IFLA_VXLAN_LOCAL), address) }
                 data.put(Int(IFLA_VXLAN_PORT), tunnel.port.bigEndian)
                 // Nothing is learned from frames, and ARP is answered from the neighbour table.
                 data.put(Int(IFLA_VXLAN_LEARNING), UInt8(0))

@@ -22,6 +22,10 @@ import SwarmCore
 
     deinit { unsafe nl_socket_free(handle) }
 
+    var descriptor: Int32 { unsafe nl_socket_get_fd(handle) }
+    /// Notifications name it as the sender of our changes.
+    var port: UInt32 { unsafe nl_socket_get_local_port(handle) }
+
     /// Sends one request and waits for its acknowledgement.
     func request(
         _ type: Int, flags: Int32 = 0, _ payload: NetlinkPayload, _ action: @autoclosure () -> String,
@@ -108,6 +112,7 @@ import SwarmCore
         var tunnel: Tunnel?
         /// Whether it shares another link (macvlan).
         var isChild: Bool
+        var isBridge: Bool
     }
     struct Address: Sendable {
         var index: Int32
@@ -132,7 +137,8 @@ import SwarmCore
                 master: rtnl_link_get_master(object), mtu: Int(rtnl_link_get_mtu(object)),
                 isUp: rtnl_link_get_flags(object) & UInt32(IFF_UP) != 0,
                 mac: Self.bytes(rtnl_link_get_addr(object)).flatMap { MACAddress($0) }, tunnel: Self.tunnel(object),
-                isChild: Self.isChild(object))
+                isChild: Self.isChild(object),
+                isBridge: rtnl_link_get_type(object).map { unsafe String(cString: $0) } == "bridge")
         }
     }
 
@@ -165,11 +171,14 @@ import SwarmCore
         }
     }
 
+    /// Asks for this link alone: a network may have hundreds.
     func index(of name: String) throws(SwarmError) -> Int32 {
-        guard let link = try links().first(where: { $0.name == name }) else {
-            throw SwarmError(.notFound, "no link \(name)")
-        }
-        return link.index
+        var link: OpaquePointer?
+        let status = unsafe rtnl_link_get_kernel(handle, 0, name, &link)
+        guard status != -NLE_NODEV, status != -NLE_OBJ_NOTFOUND else { throw SwarmError(.notFound, "no link \(name)") }
+        try check(status, "find link \(name)")
+        defer { unsafe rtnl_link_put(link) }
+        return unsafe rtnl_link_get_ifindex(link)
     }
 
     private func check(_ status: Int32, _ action: String) throws(SwarmError) {

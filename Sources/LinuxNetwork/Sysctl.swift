@@ -27,15 +27,26 @@ enum Sysctl {
 
     /// Makes a limit at least `value`; one that cannot be read or written stays as it is.
     static func raise(_ name: String, to value: Int) {
-        let descriptor = unsafe open("/proc/sys/" + name, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return }
-        defer { close(descriptor) }
-        var bytes = [UInt8](repeating: 0, count: 32)
-        let count = unsafe bytes.withUnsafeMutableBytes { unsafe read(descriptor, $0.baseAddress, $0.count) }
-        let digits = bytes.prefix(max(0, count)).prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
-        guard let current = Int(String(decoding: digits, as: UTF8.self)), current < value else { return }
+        guard let current = read(name), current < value else { return }
         // A container without the right to: the administrator's limit holds.
         try? writePath(name, String(value))
+    }
+
+    /// A numeric setting, by its path under /proc/sys; nil if there is none.
+    static func read(_ name: String) -> Int? {
+        readFile("/proc/sys/" + name).flatMap { Int($0.prefix(while: \.isNumber)) }
+    }
+
+    /// The text of a file under /proc, up to 64 MiB.
+    static func readFile(_ path: String) -> String? {
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return nil }
+        defer { close(descriptor) }
+        var (content, buffer): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 4096))
+        while content.count < 64 << 20, case let count = unsafe Glibc.read(descriptor, &buffer, 4096), count > 0 {
+            content += buffer.prefix(count)
+        }
+        return String(decoding: content, as: UTF8.self)
     }
 
     static func exists(_ name: String) -> Bool { unsafe access("/proc/sys/" + name, F_OK) == 0 }

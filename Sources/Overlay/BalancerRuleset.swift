@@ -19,12 +19,9 @@ extension BalancerTable {
         ).sorted()
     }
 
+    /// The slot travels in the conntrack mark, because nftables 1.0.2 refuses `numgen` in a concatenated key.
     private static func classRules(_ key: ClassKey) -> [String] {
-        [
-            "meta mark set meta mark & 0x000fffff",
-            "dnat ip to meta mark . numgen inc mod \(key.slots) map @be4",
-            "drop",
-        ]
+        ["ct mark set numgen inc mod \(key.slots) goto backend"]
     }
 
     private var serviceElements: [String] {
@@ -63,7 +60,9 @@ extension BalancerTable {
     package func replacement() -> String {
         var text = "table \(Self.tableName)\ndelete table \(Self.tableName)\ntable \(Self.tableName) {\n"
         text += block("map svc4", "typeof ip daddr : meta mark", serviceElements)
-        text += block("map be4", "typeof meta mark . numgen inc mod 65536 : ip daddr", backendElements)
+        text += block("map be4", "type mark . mark : ipv4_addr", backendElements)
+        let backend = ["meta mark set meta mark & 0x000fffff", "dnat ip to meta mark . ct mark map @be4", "drop"]
+        text += RuleChain(name: "backend", rules: backend).declaration
         for key in classes {
             text += "  chain \(key.chain) {\n"
             text += Self.classRules(key).map { "    \($0)\n" }.joined() + "  }\n"

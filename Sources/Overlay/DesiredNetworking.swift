@@ -30,7 +30,8 @@ package struct DesiredTunnel: Sendable, Hashable {
     /// What VXLAN adds to a packet over IPv4: outer IP 20, UDP 8, VXLAN 8, inner Ethernet 14 bytes.
     package static let overhead = 50
 
-    /// This node's data-path address; the link that holds it decides how big packets may be.
+    /// This node's data-path address; the link that holds it decides how big packets may be. Behind NAT no link
+    /// holds it.
     package var address: IPv4Address
     /// The same on all nodes.
     package var port: UInt16
@@ -57,7 +58,7 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var isInternal: Bool
     package var isIngress: Bool
     /// The node's own address on the ingress network, nil elsewhere. All nodes have the same one (anycast): replies go
-    /// back by the door's hardware address, which is each node's own.
+    /// back by the bridge's hardware address, which is each node's own.
     package var nodeAddress: IPv4Address?
     package var services: [VirtualService]
     /// Tasks on other nodes: their address here, and their node's data-path address.
@@ -117,7 +118,18 @@ package struct DesiredInterface: Sendable, Equatable {
     }
 }
 
-package enum TransportProtocol: String, Sendable, Hashable { case tcp, udp, sctp }
+package enum TransportProtocol: String, Sendable, Hashable {
+    case tcp, udp, sctp
+
+    /// The IP protocol number.
+    package var number: UInt8 {
+        switch self {
+        case .tcp: 6
+        case .udp: 17
+        case .sctp: 132
+        }
+    }
+}
 
 /// A port of this node that leads to tasks.
 package struct PublishedPort: Sendable, Equatable {
@@ -129,20 +141,30 @@ package struct PublishedPort: Sendable, Equatable {
     package struct Key: Sendable, Hashable, Comparable, CustomStringConvertible {
         package var transport: TransportProtocol
         package var port: UInt16
+        /// The one address of this node at which the port is open; nil is all of them.
+        package var address: IPv4Address?
 
-        package init(transport: TransportProtocol, port: UInt16) {
-            (self.transport, self.port) = (transport, port)
+        package init(transport: TransportProtocol, port: UInt16, address: IPv4Address? = nil) {
+            (self.transport, self.port, self.address) = (transport, port, address)
         }
 
-        package static func < (left: Key, right: Key) -> Bool {
-            (left.port, left.transport.rawValue) < (right.port, right.transport.rawValue)
+        package var onAllAddresses: Key { Key(transport: transport, port: port) }
+
+        /// The whole key as one number: a node may have tens of thousands to hash and sort.
+        private var packed: UInt64 {
+            let host: UInt64 = address.map { 1 << 32 | UInt64($0.value) } ?? 0
+            return UInt64(port) << 48 | UInt64(transport.number) << 40 | host
         }
 
-        /// `8080/tcp`.
-        package var description: String { "\(port)/\(transport.rawValue)" }
+        package static func == (left: Key, right: Key) -> Bool { left.packed == right.packed }
+        package static func < (left: Key, right: Key) -> Bool { left.packed < right.packed }
+        package func hash(into hasher: inout Hasher) { hasher.combine(packed) }
+
+        /// `8080/tcp`, or `127.0.0.1:8080/tcp`.
+        package var description: String { (address.map { "\($0):" } ?? "") + "\(port)/\(transport.rawValue)" }
     }
 
-    package var key: Key { Key(transport: transport, port: publishedPort) }
+    package var key: Key { Key(transport: transport, port: publishedPort, address: hostAddress) }
     /// Addresses on the ingress network, or on the task's default network in host mode.
     package var backends: [IPv4Address]
     /// The one address of this node at which the port is open; nil is all of them.

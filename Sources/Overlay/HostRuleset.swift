@@ -1,173 +1,143 @@
 package import SwarmCore
 
-/// The content of the host's table: published ports, the way out, and the walls between networks.
+/// The content of the host's table: published ports, egress, and isolation between networks.
 package struct HostRuleset: Sendable, Equatable {
     package static let tableName = "inet swarmd"
 
-    /// The subnets that have a door to this node, sorted.
-    package var subnets: [IPv4Subnet]
-    package var ports: [PublishedPort]
-    package var tunnel: DesiredTunnel?
+    /// The address and port on an uplink that a published port is forwarded to.
+    package struct Target: Sendable, Hashable {
+        package var address: IPv4Address
+        package var port: UInt16
 
-    package init(subnets: [IPv4Subnet], ports: [PublishedPort], tunnel: DesiredTunnel? = nil) {
-        self.tunnel = tunnel
-        self.subnets = subnets.sorted { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) }
-        self.ports = ports
+        package init(address: IPv4Address, port: UInt16) { (self.address, self.port) = (address, port) }
     }
+
+    /// The addresses that networks have on their uplinks.
+    package var uplinks: [IPv4Address] = []
+    /// The subnets that the host routes into uplinks.
+    package var routedSubnets: [IPv4Subnet] = []
+    /// The subnets of all networks on this node.
+    package var subnets: [IPv4Subnet] = []
+    package var ports: [PublishedPort.Key: Target] = [:]
+    package var tunnel: DesiredTunnel?
+    /// The links that forward packets only because swarmd needs it. They forward to uplinks and nowhere else.
+    package var restrictedLinks: [ObservedHost.Link] = []
+    /// Containers on these are reachable only through their published ports.
+    package var dockerBridges: [String] = []
+
+    package init() {}
 
     /// The whole table as one transaction.
-    ///
-    /// A port without a running task is refused rather than handed to nobody. Sources are kept, except a node's own
-    /// loopback and its own containers, whose replies would not come back this way.
-    /// - Parameters:
-    ///   - doors: the name prefix of every link that leads into a network.
-    ///   - isPatient: without what a kernel may lack (`CONFIG_NF_CONNTRACK_TIMEOUT`).
-    package func replacement(doors: String, isPatient: Bool = false) -> String {
-        let name = Self.tableName
-        let subnets = self.subnets.map(\.description)
-        var text = "table \(name)\ndelete table \(name)\ntable \(name) {\n"
-        text += set("overlays", subnets) + set("nodelocal", ["127.0.0.0/8"] + subnets)
-        for port in ports { text += chain(port) }
-        text += "  map ports {\n    type inet_proto . inet_service : verdict\n"
-        if !ports.isEmpty {
-            text += "    elements = { \(ports.map(\.element).joined(separator: ",\n      ")) }\n"
-        }
-        text += "  }\n"
-        if let tunnel { text += Self.tunnelGuard(tunnel, doors: doors) }
-        if !isPatient { text += Self.unanswered }
-        return text + Self.baseChains(doors: doors, isPatient: isPatient) + "}\n"
+    /// - Parameter prefix: the name prefix of every uplink.
+    package func replacement(prefix: String) -> String {
+        let peers: [String] = (tunnel?.peers ?? []).sorted().map(\.description)
+        let elements: String = peers.isEmpty ? "" : "    elements = { \(peers.joined(separator: ",\n      ")) }\n"
+        let content: String =
+            "  set members {\n    type ipv4_addr\n\(elements)  }\n" + maps.map(\.declaration).joined()
+            + chains(prefix).map(\.declaration).joined()
+        return RuleText.replace(table: Self.tableName, with: content)
     }
 
-    /// VXLAN has no authentication: whoever may send to the port may speak for any container, so only members may.
-    /// In the input hook, where fragments are put together again and nothing is meant for others.
-    ///
-    /// What a container sends leaves under this node's address, which the other members believe: it may send them
-    /// nothing on that port. Nor may it take a member's address, unless it is that member: nodes may run in containers.
-    private static func tunnelGuard(_ tunnel: DesiredTunnel, doors: String) -> String {
-        let peers = tunnel.peers.sorted().map(\.description).joined(separator: ",\n      ")
-        let elements = peers.isEmpty ? "" : "    elements = { \(peers) }\n"
-        return """
-              set members {
-                type ipv4_addr
-            \(elements)  }
-              chain tunnels {
-                type filter hook input priority raw; policy accept;
-                udp dport \(tunnel.port) ip saddr != @members drop
-              }
-              chain forgeries {
-                type filter hook forward priority raw; policy accept;
-                udp dport \(tunnel.port) ip daddr @members ip saddr != @members drop
-              }
-              chain impostors {
-                type filter hook prerouting priority raw; policy accept;
-                iifname "\(doors)*" udp dport \(tunnel.port) fib saddr . iif oif missing drop
-              }
-
-            """
-    }
-
-    /// The commands from `old` to this content, as transactions to run in order; nil when more than ports and members
-    /// differ.
-    ///
-    /// Chains of closed ports go in the second one: older kernels hold a chain for busy that lost its last reference in
-    /// the same transaction.
-    package func transactions(from old: HostRuleset) -> [String]? {
-        guard subnets == old.subnets, tunnel?.port == old.tunnel?.port else { return nil }
-        var first: [String] = []
-        var second: [String] = []
-        let name = Self.tableName
-        let (before, after) = (old.portsByKey, portsByKey)
-        for key in after.keys.sorted() {
-            guard let port = after[key], before[key] != port else { continue }
-            let chain = "\(name) \(port.chainName)"
-            first += ["add chain \(chain)", "flush chain \(chain)", "add rule \(chain) \(port.rule)"]
-            if before[key] == nil { first.append("add element \(name) ports { \(port.element) }") }
-        }
-        for key in before.keys.sorted() where after[key] == nil {
-            guard let port = before[key] else { continue }
-            first.append(
-                "delete element \(name) ports { \(port.transport.rawValue) . \(port.publishedPort) }")
-            first.append("flush chain \(name) \(port.chainName)")
-            second.append("delete chain \(name) \(port.chainName)")
+    /// The commands from `old` to this content, as transactions to run in order.
+    package func transactions(from old: HostRuleset, prefix: String) -> [String] {
+        let name: String = Self.tableName
+        var commands: [String] = []
+        if ports != old.ports { commands += zip(maps, old.maps).flatMap { $0.changes(from: $1, in: name) } }
+        for (new, former) in zip(chains(prefix), old.chains(prefix)) where new != former {
+            commands += new.rewrite(in: name)
         }
         let (was, now) = (old.tunnel?.peers ?? [], tunnel?.peers ?? [])
-        for member in now.subtracting(was).sorted() {
-            first.append("add element \(name) members { \(member) }")
+        commands += now.subtracting(was).sorted().map { "add element \(name) members { \($0) }" }
+        commands += was.subtracting(now).sorted().map { "delete element \(name) members { \($0) }" }
+        return RuleText.transactions(commands)
+    }
+
+    /// A port on all addresses keeps its number on the uplink. Addresses and ports are in separate maps, because old
+    /// versions of nftables mishandle concatenated values.
+    private var maps: [RuleMap<PublishedPort.Key, String>] {
+        let bound: [PublishedPort.Key: Target] = ports.filter { $0.key.address != nil }
+        let key: String = "inet_proto . inet_service"
+        return [
+            ("ports", "\(key) : ipv4_addr", ports.filter { $0.key.address == nil }.mapValues(\.address.description)),
+            ("bound_addresses", "ipv4_addr . \(key) : ipv4_addr", bound.mapValues(\.address.description)),
+            ("bound_ports", "ipv4_addr . \(key) : inet_service", bound.mapValues(\.port.description)),
+        ].map { RuleMap(name: $0.0, type: $0.1, elements: $0.2, key: { $0.element }, value: { $0 }) }
+    }
+
+    /// Always the same chains in the same order.
+    private func chains(_ prefix: String) -> [RuleChain] {
+        let uplink: String = "\"\(prefix)*\""
+        let bound: String = "ip daddr . \(RuleText.port)"
+        return [
+            RuleChain(
+                name: "publish",
+                rules: [
+                    "\(RuleText.hasPorts) dnat ip to \(bound) map @bound_addresses : \(bound) map @bound_ports",
+                    "\(RuleText.hasPorts) dnat ip to \(RuleText.port) map @ports",
+                ]),
+            RuleChain(name: "guard", hook: "filter hook prerouting priority raw", rules: guardRules(uplink)),
+            RuleChain(
+                name: "pre", hook: "nat hook prerouting priority dstnat",
+                rules: ["ip daddr != 127.0.0.0/8 fib daddr type local goto publish"]),
+            RuleChain(
+                name: "out", hook: "nat hook output priority -100",
+                rules: ["meta nfproto ipv4 fib daddr type local goto publish"]),
+            RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: masqueradeRules(uplink)),
+            RuleChain(name: "forward", hook: "filter hook forward priority filter", rules: forwardRules(uplink)),
+            // VXLAN has no authentication, so only members may send to its port. The input hook sees reassembled
+            // packets, and none that are meant for other hosts.
+            RuleChain(
+                name: "tunnels", hook: "filter hook input priority raw",
+                rules: tunnel.map { ["udp dport \($0.port) ip saddr != @members drop"] } ?? []),
+        ]
+    }
+
+    /// Uplinks carry loopback addresses for the host's own clients, which a container must not abuse. Nor may it take
+    /// a member's address, unless it is that member: nodes may run in containers.
+    private func guardRules(_ uplink: String) -> [String] {
+        ["iifname \(uplink) ip daddr 127.0.0.0/8 drop", "iifname \(uplink) ip saddr 127.0.0.0/8 drop"]
+            + (tunnel.map { ["iifname \(uplink) udp dport \($0.port) fib saddr . iif oif missing drop"] } ?? [])
+    }
+
+    /// A client keeps its address unless the task's reply would not come back this way: loopback, this node's own
+    /// containers, and addresses that lie in one of its networks.
+    private func masqueradeRules(_ uplink: String) -> [String] {
+        guard !uplinks.isEmpty else { return [] }
+        let own: [IPv4Subnet] = uplinks.map { IPv4Subnet($0, prefixLength: 32) }
+        let loopback: IPv4Subnet = IPv4Subnet(IPv4Address(127 << 24), prefixLength: 8)
+        return [
+            "oifname \(uplink) ct status dnat ip saddr \(Self.set([loopback] + own + subnets)) masquerade",
+            "oifname != \(uplink) ip saddr \(Self.set(own + routedSubnets)) masquerade",
+        ]
+    }
+
+    private func forwardRules(_ uplink: String) -> [String] {
+        func quoted(_ name: String) -> String { "\"\(name)\"" }
+        var rules: [String] = []
+        // A container's packets leave with this node's address, which the other members trust on the VXLAN port.
+        if let tunnel { rules.append("udp dport \(tunnel.port) ip daddr @members ip saddr != @members drop") }
+        // While an uplink is missing, its traffic would follow the default route.
+        if !uplinks.isEmpty { rules.append("oifname != \(uplink) ip daddr \(RuleText.set(uplinks)) drop") }
+        rules += ["ct state established,related accept", "ct status dnat accept", "oifname \(uplink) drop"]
+        if !dockerBridges.isEmpty {
+            rules.append("iifname \(uplink) oifname \(RuleText.set(dockerBridges.map(quoted))) drop")
         }
-        for member in was.subtracting(now).sorted() {
-            first.append("delete element \(name) members { \(member) }")
+        // With br_netfilter, frames that only cross a bridge pass this hook too.
+        let bridged: [String] = restrictedLinks.filter(\.isBridge).map { "\(quoted($0.name)) . \(quoted($0.name))" }
+        if !bridged.isEmpty { rules.append("iifname . oifname \(RuleText.set(bridged)) accept") }
+        if !restrictedLinks.isEmpty {
+            rules.append("meta nfproto ipv4 iifname \(RuleText.set(restrictedLinks.map { quoted($0.name) })) drop")
         }
-        return [first, second].filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }
+        return rules
     }
 
-    private var portsByKey: [PublishedPort.Key: PublishedPort] {
-        Dictionary(ports.map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
-    }
-
-    private func set(_ name: String, _ elements: [String]) -> String {
-        let content = elements.isEmpty ? "" : "    elements = { \(elements.joined(separator: ", ")) }\n"
-        return "  set \(name) {\n    type ipv4_addr\n    flags interval\n    auto-merge\n\(content)  }\n"
-    }
-
-    private func chain(_ port: PublishedPort) -> String {
-        "  chain \(port.chainName) {\n    \(port.rule)\n  }\n"
-    }
-
-    /// A SYN that nobody answers is remembered with the task it was sent to, by default for two minutes: so long its
-    /// client's port would lead to a task that may be dead. After a second TCP sends the SYN again, and it is balanced
-    /// anew. As in the networks' own namespaces, but the host's setting is for all that the machine does.
-    private static let unanswered = """
-          ct timeout unanswered {
-            protocol tcp
-            l3proto ip
-            policy = { syn_sent : 1 }
-          }
-
-        """
-
-    private static func baseChains(doors: String, isPatient: Bool) -> String {
-        let timeout = #"oifname "\#(doors)*" ct status dnat meta l4proto tcp ct timeout set "unanswered""#
-        return """
-          chain guard {
-            type filter hook prerouting priority raw; policy accept;
-            iifname != "lo" ip daddr 127.0.0.0/8 drop
-          }
-          chain pre {
-            type nat hook prerouting priority dstnat; policy accept;
-            fib daddr type local meta l4proto . th dport vmap @ports
-          }
-          chain out {
-            type nat hook output priority -100; policy accept;
-            fib daddr type local meta l4proto . th dport vmap @ports
-          }
-          chain post {
-            type nat hook postrouting priority srcnat; policy accept;
-            \(isPatient ? "" : timeout)
-            oifname "\(doors)*" ct status dnat ip saddr @nodelocal masquerade
-            oifname != "\(doors)*" ip saddr @overlays masquerade
-          }
-          chain forward {
-            type filter hook forward priority filter; policy accept;
-            oifname "\(doors)*" ct state established,related accept
-            oifname "\(doors)*" ct status dnat accept
-            oifname "\(doors)*" drop
-          }
-
-        """
-    }
-}
-
-extension PublishedPort {
-    var chainName: String { "\(transport.rawValue)_\(publishedPort)" }
-    var element: String { "\(transport.rawValue) . \(publishedPort) : goto \(chainName)" }
-
-    /// Without a task the packet goes on to the node itself, where nobody listens.
-    var rule: String {
-        guard !backends.isEmpty else { return "accept" }
-        let slots = backends.enumerated().map { "\($0.offset) : \($0.element)" }.joined(separator: ", ")
-        let choice =
-            backends.count == 1 ? "\(backends[0])" : "numgen inc mod \(backends.count) map { \(slots) }"
-        let door = hostAddress.map { "ip daddr \($0) " } ?? ""
-        return "\(door)meta l4proto \(transport.rawValue) dnat ip to \(choice):\(targetPort)"
+    /// Leaves out subnets that lie in others, because nftables may refuse overlapping intervals.
+    private static func set(_ subnets: [IPv4Subnet]) -> String {
+        var kept: [IPv4Subnet] = []
+        for subnet in subnets.sorted(by: { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) })
+        where kept.last?.overlaps(subnet) != true {
+            kept.append(subnet)
+        }
+        return RuleText.set(kept)
     }
 }

@@ -9,13 +9,19 @@ package enum NetworkOperation: Sendable, Equatable {
     case createNetwork(DesiredNetwork, mac: MACAddress)
     case closeTunnel(networkID: String)
     /// Makes the VXLAN device, empty of entries.
-    case openTunnel(DesiredNetwork, DesiredTunnel)
+    case openTunnel(DesiredNetwork, ObservedTunnel)
     /// Gives all links of the network the size of packet that it carries.
     case setMTU(DesiredNetwork)
     case setForwarding(networkID: String, [ForwardingChange])
-    case closeDoor(networkID: String)
-    /// Makes the link between the network and the node, its addresses and routes.
-    case openDoor(DesiredNetwork, mac: MACAddress?)
+    case closeUplink(networkID: String)
+    /// Creates the link between the network and the host, its addresses, and the network's default route.
+    case openUplink(DesiredNetwork, Uplink, mac: MACAddress?)
+    case addHostRoute(networkID: String, IPv4Subnet)
+    /// Removes the host's route to the network's subnet.
+    case removeHostRoute(DesiredNetwork)
+    case setGateway(networkID: String, GatewayTable)
+    /// Sets IPv4 forwarding on links of the host.
+    case setLinkForwarding([String], isOn: Bool)
     case createSandbox(DesiredSandbox)
     case attach(Attachment)
     /// Nil removes the default route.
@@ -44,15 +50,16 @@ package enum NetworkOperation: Sendable, Equatable {
         case .createSandbox(let sandbox): .sandbox(sandbox.id)
         case .attach(let attachment): .sandbox(attachment.port.sandboxID)
         case .detach(_, let port): .sandbox(port.sandboxID)
-        case .createNetwork(let network, _), .openDoor(let network, _), .openTunnel(let network, _),
-            .setMTU(let network):
+        case .createNetwork(let network, _), .openUplink(let network, _, _), .openTunnel(let network, _),
+            .setMTU(let network), .removeHostRoute(let network):
             .network(network.id)
-        case .closeTunnel(let id), .setForwarding(let id, _), .closeDoor(let id),
+        case .closeTunnel(let id), .setForwarding(let id, _), .closeUplink(let id), .addHostRoute(let id, _),
+            .setGateway(let id, _),
             .addVirtualIP(let id, _), .setBalancer(let id, _), .removeVirtualIP(let id, _),
             .removeNetwork(let id):
             .network(id)
         case .reservePort(let key), .releasePort(let key): .port(key)
-        case .setHostRuleset, .removeVLAN: .host
+        case .setHostRuleset, .removeVLAN, .setLinkForwarding: .host
         }
     }
 
@@ -66,8 +73,13 @@ package enum NetworkOperation: Sendable, Equatable {
         case .setMTU(let network): "set the packet size of network \(network.name) to \(network.mtu)"
         case .setForwarding(let id, let changes): "changed \(changes.count) forwarding entries of network \(id)"
         case .createNetwork(let network, _): "created the namespace of network \(network.name)"
-        case .closeDoor(let id): "removed the link between network \(id) and the host"
-        case .openDoor(let network, _): "created the link between network \(network.name) and the host"
+        case .closeUplink(let id): "removed the link between network \(id) and the host"
+        case .openUplink(let network, _, _): "created the link between network \(network.name) and the host"
+        case .addHostRoute(_, let subnet): "added the host's route to \(subnet)"
+        case .removeHostRoute(let network): "removed the host's route to \(network.subnet.canonical)"
+        case .setGateway(let id, _): "loaded the NAT rules of network \(id)"
+        case .setLinkForwarding(let links, let isOn):
+            "\(isOn ? "enabled" : "disabled") forwarding on \(links.joined(separator: ", "))"
         case .createSandbox(let sandbox): "created the namespace of container \(sandbox.id)"
         case .attach(let attachment): "attached \(attachment.port) to network \(attachment.network.name)"
         case .setDefaultRoute(let id, let gateway):

@@ -25,22 +25,26 @@ extension NetworkPlanner {
         _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking, _ plan: inout Plan
     ) {
         let found = observed.networks[network.id]?.tunnel
-        let wanted = wantedTunnel(network, tunnel)
+        let wanted = wantedTunnel(network, tunnel, observed)
         guard found != wanted else { return }
         if found != nil { plan.operations.append(.closeTunnel(networkID: network.id)) }
-        if wanted != nil, let tunnel { plan.operations.append(.openTunnel(network, tunnel)) }
+        if let wanted { plan.operations.append(.openTunnel(network, wanted)) }
     }
 
-    private static func wantedTunnel(_ network: DesiredNetwork, _ tunnel: DesiredTunnel?) -> ObservedTunnel? {
+    /// Behind NAT no link has the data-path address, and the kernel chooses the source address by route.
+    private static func wantedTunnel(
+        _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking
+    ) -> ObservedTunnel? {
         guard let vni = network.vni, let tunnel else { return nil }
-        return ObservedTunnel(vni: vni, port: tunnel.port, address: tunnel.address, isBridged: true)
+        let source = observed.linkMTUs[tunnel.address] == nil ? nil : tunnel.address
+        return ObservedTunnel(vni: vni, port: tunnel.port, address: source, isBridged: true)
     }
 
     /// The entries that outlive this plan's changes to the device itself.
     static func kept(
         _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking
     ) -> ForwardingTable {
-        guard let found = observed.networks[network.id], found.tunnel == wantedTunnel(network, tunnel) else {
+        guard let found = observed.networks[network.id], found.tunnel == wantedTunnel(network, tunnel, observed) else {
             return ForwardingTable()
         }
         return found.forwarding

@@ -19,21 +19,29 @@ package enum NetworkPlanner {
         removeSandboxes(desired, observed, &plan)
         // A new network may have the subnet of one that goes.
         for id in observed.networks.keys.sorted()
-        where desired.networks[id] == nil && observed.networks[id]?.door != nil {
-            plan.operations.append(.closeDoor(networkID: id))
+        where desired.networks[id] == nil && observed.networks[id]?.uplink != nil {
+            plan.operations.append(.closeUplink(networkID: id))
         }
         var forgetting: [String: [ForwardingChange]] = [:]
+        var uplinks = UplinkPlanner(observed)
         for network in networks {
-            planNetwork(network, desired.tunnel, observed, &plan)
+            planNetwork(network, desired.tunnel, observed, &uplinks, &plan)
             let own = members[network.id] ?? []
             let steps = forwardingSteps(network, own, desired.tunnel, observed)
             if !steps.early.isEmpty { plan.operations.append(.setForwarding(networkID: network.id, steps.early)) }
             if !steps.late.isEmpty { forgetting[network.id] = steps.late }
         }
         let known = Dictionary(usable.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
-        for id in desired.sandboxes.keys.sorted() {
-            guard let sandbox = desired.sandboxes[id] else { continue }
-            planSandbox(sandbox, desired, known, observed, &plan)
+        // Most containers need no step, so only those that do are sorted.
+        var changed: [(id: String, plan: Plan)] = []
+        for sandbox in desired.sandboxes.values {
+            var own = Plan()
+            planSandbox(sandbox, desired, known, observed, refusals: plan.refusals, &own)
+            if !own.operations.isEmpty || !own.refusals.isEmpty { changed.append((sandbox.id, own)) }
+        }
+        for (_, own) in changed.sorted(by: { $0.id < $1.id }) {
+            plan.operations += own.operations
+            plan.refusals.merge(own.refusals) { _, new in new }
         }
         for network in networks {
             planMTU(network, desired, observed, &plan)
@@ -42,7 +50,8 @@ package enum NetworkPlanner {
                 plan.operations.append(.setForwarding(networkID: network.id, changes))
             }
         }
-        planHost(desired, members, observed, &plan)
+        HostPlanner(desired: desired, observed: observed, connections: uplinks.connections)
+            .plan(members: members, &plan)
         for id in observed.networks.keys.sorted() where desired.networks[id] == nil {
             plan.operations.append(.removeNetwork(id))
         }
@@ -57,12 +66,10 @@ package enum NetworkPlanner {
     ) -> [DesiredNetwork] {
         var usable: [DesiredNetwork] = []
         let underlay = desired.tunnel.flatMap { observed.linkMTUs[$0.address] }
-        if let tunnel = desired.tunnel, underlay == nil {
-            plan.refusals[.host] =
-                "no link of this node has its data-path address \(tunnel.address): tasks here reach no other node"
-        }
         // The loopback link takes more than any packet holds, which says nothing of the way to other nodes.
-        let carried = underlay.map { $0 > 65_535 ? defaultMTU : $0 } ?? defaultMTU
+        // Behind NAT the packets leave by the default route, usually into the internet.
+        let carried =
+            underlay.map { $0 > 65_535 ? defaultMTU : $0 } ?? min(observed.host.defaultMTU ?? defaultMTU, defaultMTU)
         for id in desired.networks.keys.sorted() {
             guard var network = desired.networks[id] else { continue }
             if network.vni != nil, desired.tunnel != nil {
@@ -74,13 +81,6 @@ package enum NetworkPlanner {
             } else if let other = usable.first(where: { $0.subnet.overlaps(network.subnet) }) {
                 plan.refusals[.network(id)] =
                     "network \(network.name): \(network.subnet) overlaps \(other.subnet) of network \(other.name)"
-            } else if network.vni != nil, network.isIngress || !network.isInternal, observed.networks[id] == nil,
-                let own = observed.linkMTUs.keys.filter(network.subnet.contains).min()
-            {
-                // The way to this node's neighbours would lead into the network. One that is in use stays as it is.
-                plan.refusals[.network(id)] =
-                    "network \(network.name): this node's own address \(own) lies in \(network.subnet); "
-                    + "create the network with another --subnet"
             } else if network.isIngress && network.nodeAddress == nil {
                 plan.refusals[.network(id)] = "network \(network.name): this node has no ingress address yet"
             } else {
@@ -93,20 +93,16 @@ package enum NetworkPlanner {
     private static func removeSandboxes(
         _ desired: DesiredNetworking, _ observed: ObservedNetworking, _ plan: inout Plan
     ) {
-        for id in observed.networks.keys.sorted() {
-            for port in observed.networks[id]?.ports.sorted() ?? [] {
+        for (id, network) in observed.networks.sorted(by: { $0.key < $1.key }) {
+            let unwanted = network.ports.filter { port in
                 guard let sandbox = desired.sandboxes[port.sandboxID] else {
-                    if observed.sandboxes[port.sandboxID] == nil {
-                        plan.operations.append(.detach(networkID: id, port: port))
-                    }
-                    continue
+                    return observed.sandboxes[port.sandboxID] == nil
                 }
-                if !isWanted(port, on: id, sandbox, observed) {
-                    plan.operations.append(.detach(networkID: id, port: port))
-                }
+                return network.brokenPorts.contains(port) || !isWanted(port, on: id, sandbox, observed)
             }
+            plan.operations += unwanted.sorted().map { .detach(networkID: id, port: $0) }
         }
-        for id in desired.sandboxes.keys.sorted() {
+        for id in observed.sandboxes.lazy.filter({ !$0.value.children.isEmpty }).map(\.key).sorted() {
             guard let sandbox = desired.sandboxes[id], let found = observed.sandboxes[id] else { continue }
             for (index, network) in found.children.sorted(by: { $0.key < $1.key }) {
                 let port = PortID(sandboxID: id, index: index)
@@ -115,10 +111,8 @@ package enum NetworkPlanner {
                 }
             }
         }
-        for id in observed.sandboxes.keys.sorted()
-        where desired.sandboxes[id] == nil && !desired.untouched.contains(id) {
-            plan.operations.append(.removeSandbox(id))
-        }
+        let gone = observed.sandboxes.keys.filter { desired.sandboxes[$0] == nil && !desired.untouched.contains($0) }
+        plan.operations += gone.sorted().map { .removeSandbox($0) }
     }
 
     /// Whether the interface that was found is the one that the container is to have there.
@@ -132,45 +126,40 @@ package enum NetworkPlanner {
     }
 
     private static func planNetwork(
-        _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking, _ plan: inout Plan
+        _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking,
+        _ uplinks: inout UplinkPlanner, _ plan: inout Plan
     ) {
         let found = observed.networks[network.id]
         let gateway = IPv4Subnet(network.gateway, prefixLength: network.subnet.prefixLength)
-        let mac = tunnel.map { MACAddress(bridgeOf: $0.address) } ?? MACAddress(derivedFrom: network.gateway)
+        // Other nodes return ingress replies to this address, and a flow that enters by the uplink is tagged with it.
+        let entry = network.isIngress ? doorNumber(network, tunnel).map { MACAddress(doorOf: $0) } : nil
+        let mac = entry ?? tunnel.map { MACAddress(bridgeOf: $0.address) } ?? MACAddress(derivedFrom: network.gateway)
         if found?.gateway != gateway || found?.mac != mac {
             plan.operations.append(.createNetwork(network, mac: mac))
         }
         planTunnel(network, tunnel, observed, &plan)
-        let wantsDoor = network.isIngress || !network.isInternal
-        let doorMAC = network.isIngress ? doorNumber(network, tunnel).map { MACAddress(doorOf: $0) } : nil
-        guard let door = found?.door else {
-            if wantsDoor { plan.operations.append(.openDoor(network, mac: doorMAC)) }
-            return
-        }
-        let isRight =
-            door.isRouted && door.nodeAddress == (network.isIngress ? network.nodeAddress : nil)
-            && (doorMAC == nil || door.mac == doorMAC)
-        if !wantsDoor || !isRight { plan.operations.append(.closeDoor(networkID: network.id)) }
-        if wantsDoor && !isRight { plan.operations.append(.openDoor(network, mac: doorMAC)) }
+        uplinks.plan(network, mac: entry, &plan)
     }
 
     private static func planSandbox(
         _ sandbox: DesiredSandbox, _ desired: DesiredNetworking, _ usable: [String: DesiredNetwork],
-        _ observed: ObservedNetworking, _ plan: inout Plan
+        _ observed: ObservedNetworking, refusals: [NetworkOperation.Subject: String], _ plan: inout Plan
     ) {
         let found = observed.sandboxes[sandbox.id]
         if found == nil { plan.operations.append(.createSandbox(sandbox)) }
         for (index, interface) in sandbox.interfaces.enumerated() {
             guard let network = usable[interface.networkID] else {
                 plan.refusals[.sandbox(sandbox.id)] =
-                    plan.refusals[.network(interface.networkID)]
+                    refusals[.network(interface.networkID)]
                     ?? "network \(interface.networkID) is not on this node"
                 continue
             }
             let port = PortID(sandboxID: sandbox.id, index: index)
             let isThere =
                 network.parent == nil
-                ? observed.networks[network.id]?.ports.contains(port) == true : found?.children[index] == network.id
+                ? observed.networks[network.id]?.ports.contains(port) == true
+                    && observed.networks[network.id]?.brokenPorts.contains(port) == false
+                : found?.children[index] == network.id
             if isThere, found?.interfaces[index] == ObservedInterface(interface) { continue }
             plan.operations.append(
                 .attach(
@@ -209,7 +198,8 @@ package enum NetworkPlanner {
         _ observed: ObservedNetworking, _ plan: inout Plan
     ) {
         let found = observed.networks[network.id]
-        let virtualIPs = Set(network.services.map(\.virtualIP))
+        // The bridge answers ARP for the node's ingress address as for a virtual one.
+        let virtualIPs = Set(network.services.map(\.virtualIP) + [network.nodeAddress].compactMap(\.self))
         for address in virtualIPs.subtracting(found?.virtualIPs ?? []).sorted() {
             plan.operations.append(.addVirtualIP(networkID: network.id, address))
         }
@@ -224,38 +214,6 @@ package enum NetworkPlanner {
         if table != found?.balancer { plan.operations.append(.setBalancer(networkID: network.id, table)) }
         for address in (found?.virtualIPs ?? []).subtracting(virtualIPs).sorted() {
             plan.operations.append(.removeVirtualIP(networkID: network.id, address))
-        }
-    }
-
-    private static func planHost(
-        _ desired: DesiredNetworking, _ members: [String: Set<IPv4Address>], _ observed: ObservedNetworking,
-        _ plan: inout Plan
-    ) {
-        var ports: [PublishedPort.Key: PublishedPort] = [:]
-        // The kernel passes nothing between a link and those that share it: such a port would lead nowhere.
-        let parented = desired.networks.values.filter { $0.parent != nil }
-        let unreachable = Set(parented.flatMap { members[$0.id] ?? [] })
-        for port in desired.publishedPorts
-        where port.backends.isEmpty || !unreachable.isSuperset(of: port.backends) {
-            if ports[port.key] != nil {
-                plan.refusals[.port(port.key)] = "port \(port.key) is published twice on this node"
-                continue
-            }
-            ports[port.key] = port
-        }
-        for key in ports.keys.sorted() where !observed.reservedPorts.contains(key) {
-            plan.operations.append(.reservePort(key))
-        }
-        let outgoing = desired.networks.values.filter { network in
-            plan.refusals[.network(network.id)] == nil && network.parent == nil
-                && (network.isIngress || !network.isInternal)
-        }
-        let ruleset = HostRuleset(
-            subnets: outgoing.map(\.subnet.canonical), ports: ports.keys.sorted().compactMap { ports[$0] },
-            tunnel: desired.tunnel)
-        if ruleset != observed.hostRuleset { plan.operations.append(.setHostRuleset(ruleset)) }
-        for key in observed.reservedPorts.sorted() where ports[key] == nil {
-            plan.operations.append(.releasePort(key))
         }
     }
 }

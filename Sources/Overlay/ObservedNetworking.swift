@@ -11,6 +11,9 @@ package struct ObservedNetworking: Sendable, Equatable {
     package var linkMTUs: [IPv4Address: Int] = [:]
     /// The names of the links that were made for networks on a VLAN.
     package var vlans: Set<String> = []
+    package var host: ObservedHost = ObservedHost()
+    /// The first number to try for a new uplink.
+    package var nextUplink: Int = 0
 
     package init() {}
 }
@@ -24,12 +27,16 @@ package struct ObservedNetwork: Sendable, Equatable {
     package var mtu: Int = 0
     package var tunnel: ObservedTunnel?
     package var forwarding = ForwardingTable()
-    package var door: ObservedDoor?
+    package var uplink: ObservedUplink?
     package var virtualIPs: Set<IPv4Address> = []
     /// The bridge ports that lead to containers.
     package var ports: Set<PortID> = []
+    /// Those of them that are down or no longer on the bridge.
+    package var brokenPorts: Set<PortID> = []
     /// The content of the namespace's table; nil when it must be loaded anew.
     package var balancer: BalancerTable?
+    /// Nil when it must be loaded in full.
+    package var gatewayTable: GatewayTable?
 
     package init() {}
 }
@@ -44,20 +51,6 @@ package struct ObservedTunnel: Sendable, Equatable {
 
     package init(vni: UInt32, port: UInt16, address: IPv4Address?, isBridged: Bool) {
         (self.vni, self.port, self.address, self.isBridged) = (vni, port, address, isBridged)
-    }
-}
-
-/// The link between a network's namespace and the node.
-package struct ObservedDoor: Sendable, Equatable {
-    package var name: String
-    /// Ingress only: the node's address on it, and the hardware address.
-    package var nodeAddress: IPv4Address?
-    package var mac: MACAddress?
-    /// The host routes the network's subnet into it, and the network's default route leads out of it.
-    package var isRouted: Bool
-
-    package init(name: String, nodeAddress: IPv4Address?, mac: MACAddress? = nil, isRouted: Bool) {
-        (self.name, self.nodeAddress, self.mac, self.isRouted) = (name, nodeAddress, mac, isRouted)
     }
 }
 

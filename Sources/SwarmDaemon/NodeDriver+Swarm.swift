@@ -135,6 +135,7 @@ extension NodeDriver {
         var agentFacts = AgentFacts(
             hostname: facts.hostname, namespaceDirectory: configuration.runDirectory + "/network/netns",
             dataPathAddress: IPv4Address(record.dataPathAddress), dataPathPort: record.dataPathPort)
+        agentFacts.localSubnet = standalone.bridge.subnet
         agentFacts.formerDataPaths = record.peerDataPaths
         var setup = ClusterSetup()
         // Without its log a founder would begin another swarm.

@@ -142,11 +142,16 @@ package actor NodeDriver {
         // The agent needs its configurations before it says what the kernel is to hold.
         let networks = try readNetworks()
         networkConfigurations = networks.filter(\.isConfiguration)
+        let bridge = BridgeSubnetFile(dataDirectory: configuration.dataDirectory, logger: logger).choose(
+            inUse: await network.subnet(ofNetwork: "bridge"),
+            taken: network.hostRoutes() + networks.filter(\.hasSubnet).map(\.subnet))
+        standalone = StandaloneMachine(subnet: bridge)
         try await takeUp()
         // In no swarm there is no agent to wait for; a locked one's tasks go on as they are.
         if machine == nil && !isLocked { agentNetwork = (DesiredNetworking(), NameSpaceView()) }
         try await takeUpContainers(networks)
         Task { for await event in events { self.observe(event) } }
+        Task.detached { await NetworkWatcher.run(self.network) }
         Task {
             while !Task.isCancelled {
                 try? await Task.sleep(for: Self.housekeepingInterval)

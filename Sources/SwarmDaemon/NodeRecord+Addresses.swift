@@ -34,9 +34,8 @@ extension NodeRecord {
         if !dataPath.isEmpty {
             dataPathAddress = try resolve(dataPath, "data path")
         } else if dataPathAddress.isEmpty || isGone(dataPathAddress, askedDataPath) {
-            let host = HostAndPort.host(of: advertiseAddress)
-            // What a router translates to this machine is no address that a tunnel can end at.
-            dataPathAddress = machine.has(host) ? host : machine.substitute() ?? host
+            // Also behind 1:1 NAT, where no link has it: other nodes can send only to this address.
+            dataPathAddress = HostAndPort.host(of: advertiseAddress)
         } else {
             return
         }

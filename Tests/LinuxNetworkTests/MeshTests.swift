@@ -90,18 +90,46 @@ import Testing
         }
     }
 
-    @Test func `a network takes neither the place of a route of its node, nor its neighbours' addresses`() async throws {
-        try await withCluster(1, []) { cluster in
-            var desired = cluster.desired(1, [Self.a])
-            desired.networks["app"]?.subnet = try #require(IPv4Subnet("198.18.0.0/24"))
-            desired.networks["app"]?.gateway = cluster.nodeAddress(99)
-            var report = await cluster.networks[0].apply(desired)
-            #expect(report.networks["app"]?.contains("this node's own address 198.18.0.1") == true, "\(report)")
-            #expect(cluster.client("busybox ping -c1 -W1 198.18.0.1").contains("1 packets received"))
-            _ = cluster.host(1, "ip route add 10.0.1.0/24 via \(TestCluster.clientAddress) metric 100")
-            report = await cluster.networks[0].apply(cluster.desired(1, [Self.a]))
-            #expect(report.networks["app"]?.contains("this node has a route to 10.0.1.0/24") == true, "\(report)")
-            #expect(cluster.host(1, "ip route show 10.0.1.0/24").contains(TestCluster.clientAddress))
+    @Test func `an overlay takes no address from its node, and clients in the ingress range are answered`() async throws {
+        try await withCluster(2, [Self.a]) { cluster in
+            // The gateway's, a task's and the node's own address on the ingress network, and one on the task's overlay.
+            for client in ["10.0.0.1", "10.0.0.21", "10.0.0.254", "10.0.1.50"] {
+                _ = cluster.client("ip addr add \(client)/32 dev lo")
+                for node in [1, 2] {
+                    _ = cluster.host(node, "ip route replace default via \(TestCluster.clientAddress)")
+                    #expect(cluster.host(node, "busybox ping -c1 -W2 \(client)").contains("1 packets received"))
+                    let fetch = "curl -s -m 3 --interface \(client) http://198.18.0.\(node):8080/cgi-bin/who"
+                    #expect(cluster.client(fetch).hasPrefix("a "), "\(client) through node \(node)")
+                }
+                let ask = "sh -c 'echo x | socat -t 0.3 - UDP4:198.18.0.1:5353,bind=\(client)'"
+                #expect((0..<5).contains { _ in cluster.client(ask).hasPrefix("a ") }, "\(client) by UDP")
+            }
+            #expect(!cluster.host(1, "ip route show table all").contains("10.0."))
+            #expect(cluster.pings(Self.a, address(TestCluster.clientAddress)))
+        }
+    }
+
+    @Test func `a node behind 1:1 NAT takes part in overlays and in the routing mesh`() async throws {
+        try await withCluster(2, [Self.a, Self.b]) { cluster in
+            // The outside client becomes the router that gives node 2 its advertised address.
+            _ = cluster.host(2, "sh -c 'ip -4 addr flush dev lan0; ip addr add 198.19.4.2/24 dev lan0'")
+            _ = cluster.host(2, "ip route add default via 198.19.4.1")
+            let router = """
+                sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.lan0.send_redirects=0
+                ip addr add 198.18.0.2/24 dev lan0; ip addr add 198.19.4.1/24 dev lan0
+                nft "table ip nat { \
+                chain a { type nat hook prerouting priority -100; ip daddr 198.18.0.2 dnat to 198.19.4.2; }; \
+                chain b { type nat hook postrouting priority 100; ip saddr 198.19.4.2 snat to 198.18.0.2; }; }"
+                """
+            #expect(cluster.client("sh -c '\(router)'") == "")
+            _ = cluster.host(1, "ip neigh flush dev lan0")
+            _ = await cluster.networks[1].repair()
+            #expect(cluster.pings(Self.a, Self.b.app))
+            #expect(cluster.pings(Self.b, Self.a.app))
+            for node in ["198.18.0.1", "198.18.0.2"] {
+                let seen = answers(4) { cluster.host(1, "\(Self.fetch)\(node):8080/cgi-bin/who") }
+                #expect(Set(seen) == ["a 198.18.0.1", "b 198.18.0.1"], "\(node)")
+            }
         }
     }
 

@@ -34,14 +34,14 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         sandbox.children[0] = "lan"
         sandbox.defaultGateway = ip("198.18.0.1")
         observed.sandboxes["c"] = sandbox
-        observed.hostRuleset = HostRuleset(subnets: [], ports: [])
+        observed.hostRuleset = HostRuleset()
     }
 
     @Test mutating func `there is neither a namespace, nor a way out, nor a port`() {
         let operations = operations()
         #expect(operations.count == 4)
         #expect(operations.contains(.setDefaultRoute(sandboxID: "c", gateway: ip("198.18.0.1"))))
-        #expect(operations.contains(.setHostRuleset(HostRuleset(subnets: [], ports: []))))
+        #expect(operations.contains(.setHostRuleset(HostRuleset())))
         let parents = operations.compactMap { operation in
             if case .attach(let attachment) = operation { attachment.network.parent } else { nil }
         }

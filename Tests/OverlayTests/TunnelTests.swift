@@ -67,14 +67,16 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(operations().count >= 3)
     }
 
-    @Test func `a data-path address that is on no link is told, and the network still works on this node`() {
-        var plan = NetworkPlanner.plan(desired, from: observed)
-        #expect(plan.refusals.isEmpty)
-        var elsewhere = observed
-        elsewhere.linkMTUs = [:]
-        plan = NetworkPlanner.plan(desired, from: elsewhere)
-        #expect(plan.refusals[.host]?.contains("198.18.0.1") == true)
-        #expect(plan.refusals[.network("app")] == nil)
+    @Test(arguments: [(1460, 1410), (9001, 1450)])
+    mutating func `behind NAT the tunnel has no source address and fits the default route`(link: Int, mtu: Int) {
+        observed.linkMTUs = [ip("172.16.0.4"): link]
+        observed.host.defaultMTU = link
+        #expect(NetworkPlanner.plan(desired, from: observed).refusals.isEmpty)
+        let tunnels = operations().compactMap { operation in
+            if case .openTunnel(let network, let tunnel) = operation { (network.mtu, tunnel.address) } else { nil }
+        }
+        #expect(tunnels.map(\.0) == [mtu])
+        #expect(tunnels.map(\.1) == [nil])
     }
 
     @Test mutating func `ways come before balancers and go after them`() throws {
@@ -130,46 +132,18 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
 }
 
 @Suite struct HostRulesetStepTests {
-    private func port(_ number: UInt16, _ backends: [String]) -> PublishedPort {
-        PublishedPort(
-            transport: .tcp, publishedPort: number, targetPort: 80, mode: .ingress, backends: backends.map(ip))
-    }
-
-    @Test func `a backend more is one rule, a member more one element`() {
-        let tunnel = DesiredTunnel(address: ip("198.18.0.1"), peers: [ip("198.18.0.2")])
-        let old = HostRuleset(subnets: [], ports: [port(80, ["10.0.0.2"]), port(81, [])], tunnel: tunnel)
-        var new = HostRuleset(subnets: [], ports: [port(80, ["10.0.0.2", "10.0.0.3"]), port(81, [])], tunnel: tunnel)
+    @Test func `a new member is one element, and another tunnel port rewrites the rules that name it`() throws {
+        var old = HostRuleset()
+        old.tunnel = DesiredTunnel(address: ip("198.18.0.1"), peers: [ip("198.18.0.2")])
+        var new = old
         new.tunnel?.peers.insert(ip("198.18.0.3"))
-        #expect(
-            new.transactions(from: old) == [
-                """
-                add chain inet swarmd tcp_80
-                flush chain inet swarmd tcp_80
-                add rule inet swarmd tcp_80 meta l4proto tcp dnat ip to numgen inc mod 2 map \
-                { 0 : 10.0.0.2, 1 : 10.0.0.3 }:80
-                add element inet swarmd members { 198.18.0.3 }
-
-                """
-            ])
-        #expect(new.transactions(from: new) == [])
-    }
-
-    @Test func `a closed port loses its chain only after the last reference to it`() throws {
-        let old = HostRuleset(subnets: [], ports: [port(80, [])])
-        let steps = try #require(HostRuleset(subnets: [], ports: []).transactions(from: old))
-        #expect(steps.count == 2)
-        #expect(steps[0].contains("delete element inet swarmd ports { tcp . 80 }"))
-        #expect(steps[1] == "delete chain inet swarmd tcp_80\n")
-    }
-
-    @Test func `another port for tunnels makes the table anew`() {
-        let old = HostRuleset(subnets: [], ports: [], tunnel: DesiredTunnel(address: ip("198.18.0.1")))
-        let new = HostRuleset(subnets: [], ports: [], tunnel: DesiredTunnel(address: ip("198.18.0.1"), port: 4790))
-        #expect(new.transactions(from: old) == nil)
-        let text = new.replacement(doors: "swm-")
-        #expect(text.contains("    udp dport 4790 ip saddr != @members drop"))
-        #expect(text.contains("    udp dport 4790 ip daddr @members ip saddr != @members drop"))
-        #expect(text.contains("    iifname \"swm-*\" udp dport 4790 fib saddr . iif oif missing drop"))
+        #expect(new.transactions(from: old, prefix: "swm-") == ["add element inet swarmd members { 198.18.0.3 }\n"])
+        #expect(new.transactions(from: new, prefix: "swm-") == [])
+        new.tunnel?.port = 4790
+        let text = try #require(new.transactions(from: old, prefix: "swm-").first)
+        #expect(text.contains("tunnels udp dport 4790 ip saddr != @members drop"))
+        #expect(text.contains("forward udp dport 4790 ip daddr @members ip saddr != @members drop"))
+        #expect(text.contains("guard iifname \"swm-*\" udp dport 4790 fib saddr . iif oif missing drop"))
     }
 
     @Test func `a door more is three elements`() throws {

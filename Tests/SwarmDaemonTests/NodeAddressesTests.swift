@@ -32,11 +32,11 @@ private func machine(_ interfaces: KeyValuePairs<String, String>, preferred: Str
         [record.listenAddress, record.advertiseAddress, record.dataPathAddress]
     }
 
-    @Test func `an address that a router translates is kept, and tunnels end on the machine`() throws {
+    @Test func `an address that a router translates is kept, also as the end of tunnels`() throws {
         var record = try node(advertise: "203.0.113.7", on: office)
-        #expect(inUse(record) == ["0.0.0.0:2377", "203.0.113.7:2377", "192.0.2.5"])
+        #expect(inUse(record) == ["0.0.0.0:2377", "203.0.113.7:2377", "203.0.113.7"])
         record.follow(machine(["eth0": "192.0.2.6"]))
-        #expect(inUse(record) == ["0.0.0.0:2377", "203.0.113.7:2377", "192.0.2.6"])
+        #expect(inUse(record) == ["0.0.0.0:2377", "203.0.113.7:2377", "203.0.113.7"])
     }
 
     @Test func `a machine that comes back with another address uses that, with the same ports`() throws {

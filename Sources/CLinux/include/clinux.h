@@ -4,6 +4,9 @@
 int clinux_setns(int descriptor, int type);
 // Gives the calling thread a new, empty network namespace.
 int clinux_unshare_network(void);
+// Gives the calling thread a descriptor table of its own that holds only the standard streams. Returns 0, or -1 with
+// errno. Record locks belong to the table that took them, so other threads keep theirs.
+int clinux_unshare_descriptors(void);
 // Makes the calling thread's network namespace live on as a file at `path`, which must exist.
 int clinux_pin_network_namespace(const char *path);
 // Unmounts at once and lets users of the mount finish.

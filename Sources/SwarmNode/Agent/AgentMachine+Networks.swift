@@ -22,8 +22,9 @@ extension AgentMachine {
         // Standalone containers have the upper half.
         let half = Int(facts.localSubnet.broadcast.value - facts.localSubnet.network.value) / 2
         let last = facts.localSubnet.network.advanced(by: half - 1)
-        let start = taken.max().map { $0.advanced(by: 1) } ?? first
-        let candidates = [start, first].filter { $0 <= last }.map { $0...last }
+        // Ended containers may have addresses of the subnet that the network had before a reboot.
+        let start = taken.filter { first <= $0 && $0 < last }.max().map { $0.advanced(by: 1) } ?? first
+        let candidates = [start...last, first...last]
         for range in candidates {
             var candidate = range.lowerBound
             while candidate <= range.upperBound {
@@ -252,7 +253,9 @@ extension AgentMachine {
     ) -> [PublishedPort] {
         let ingress = assignment.networks.first { $0.spec.ingress == true }?.id
         var published: [PublishedPort] = []
-        for service in assignment.services {
+        for service in assignment.services where !service.ports.isEmpty {
+            let endpoints = (local[service.id] ?? []) + serving(service)
+            let backends = endpoints.compactMap { endpoint in ingress.flatMap { endpoint.addresses[$0] } }.sorted()
             for port in service.ports {
                 guard let target = port.targetPort.flatMap(UInt16.init(exactly:)),
                     let proto = TransportProtocol(rawValue: port.proto ?? "tcp")
@@ -261,14 +264,10 @@ extension AgentMachine {
                     guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)), number != 0 else {
                         continue
                     }
-                    let endpoints = (local[service.id] ?? []) + serving(service)
-                    let backends = endpoints.compactMap { endpoint in
-                        ingress.flatMap { endpoint.addresses[$0] }
-                    }
                     published.append(
                         PublishedPort(
                             transport: proto, publishedPort: number, targetPort: target, mode: .ingress,
-                            backends: backends.sorted()))
+                            backends: backends))
                 }
             }
         }

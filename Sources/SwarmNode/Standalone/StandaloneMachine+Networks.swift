@@ -25,8 +25,8 @@ package struct StandaloneNetworking: Sendable, Equatable {
         all.networks.merge(networks) { first, _ in first }
         all.sandboxes.merge(sandboxes) { first, _ in first }
         all.parents.formUnion(parents)
-        let own = Set(ports.map(\.key))
-        all.publishedPorts = desired.publishedPorts.filter { !own.contains($0.key) } + ports
+        let own = PortClaims(ports.map(\.key))
+        all.publishedPorts = desired.publishedPorts.filter { !own.conflicts(with: $0.key) } + ports
         names.directory.networks.merge(zones) { first, _ in first }
         names.scopes.merge(scopes) { first, _ in first }
         names.upstreams.merge(upstreams) { first, _ in first }
@@ -95,8 +95,7 @@ extension StandaloneMachine {
     /// Every published port of the container gets its number, or none does.
     mutating func takePorts(_ id: String) throws(SwarmError) {
         guard let member = members[id] else { return }
-        var taken = occupiedPorts
-        for other in members.values { taken.formUnion(other.wishes.ports.compactMap(\.key)) }
+        var taken = PortClaims(occupiedPorts.union(members.values.flatMap { $0.wishes.ports.compactMap(\.key) }))
         var ports = member.wishes.ports
         let wayOut = member.wishes.endpoints.first { !$0.isInternal }
         let address = wayOut.flatMap { localNetwork($0.networkID) }?.portAddress
@@ -104,13 +103,14 @@ extension StandaloneMachine {
             ports[index].networkAddress = address
             guard let proto = TransportProtocol(rawValue: ports[index].transport) else { continue }
             let asked = ports[index].hostPort
+            let host = ports[index].boundAddress
             let free =
                 asked != 0
                 ? asked
-                : Self.chosenPorts.first { !taken.contains(PublishedPort.Key(transport: proto, port: $0)) }
+                : Self.chosenPorts.first { !taken.conflicts(with: .init(transport: proto, port: $0, address: host)) }
                     ?? 0
-            let key = PublishedPort.Key(transport: proto, port: free)
-            guard free != 0, !taken.contains(key) else {
+            let key = PublishedPort.Key(transport: proto, port: free, address: host)
+            guard free != 0, !taken.conflicts(with: key) else {
                 let host = ports[index].openAddress.isEmpty ? "0.0.0.0" : ports[index].openAddress
                 throw SwarmError(
                     .unknown,
@@ -457,7 +457,7 @@ extension StandaloneMachine {
                 transport: key.transport, publishedPort: key.port, targetPort: port.containerPort,
                 mode: .host,
                 backends: [address])
-            published.hostAddress = IPv4Address(port.openAddress).flatMap { $0.value == 0 ? nil : $0 }
+            published.hostAddress = key.address
             result.ports.append(published)
         }
     }

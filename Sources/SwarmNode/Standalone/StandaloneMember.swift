@@ -178,8 +178,11 @@ extension PortBinding {
         guard let number = assignedPort, let proto = TransportProtocol(rawValue: transport) else {
             return nil
         }
-        return PublishedPort.Key(transport: proto, port: number)
+        return PublishedPort.Key(transport: proto, port: number, address: boundAddress)
     }
+
+    /// Nil for a port on all of the node's addresses.
+    var boundAddress: IPv4Address? { IPv4Address(openAddress).flatMap { $0.value == 0 ? nil : $0 } }
 }
 
 extension StandaloneContainer {

@@ -120,5 +120,5 @@ echo "== somebody else meddles with the kernel"
 before=$(cluster run 1 nft list table inet swarmd)
 cluster run 1 nft delete table inet swarmd
 mended() { [ "$(cluster run 1 nft list table inet swarmd 2>/dev/null | wc -l)" = "$(wc -l <<<"$before")" ]; }
-eventually 45 "the host's rules to come back" mended
+eventually 10 "the host's rules to come back" mended
 is "the page after the repair" 200 "$(page 8090)"

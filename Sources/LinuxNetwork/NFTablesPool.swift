@@ -1,0 +1,25 @@
+import SwarmCore
+
+/// The libnftables contexts of the most recently used namespaces. Each costs a thread and about 650 KiB.
+struct NFTablesPool {
+    private static let contextsMax: Int = 6
+
+    /// The most recently used one is last.
+    private var contexts: [(namespace: String?, context: NFTablesContext)] = []
+
+    /// Runs commands as one transaction.
+    mutating func run(_ commands: String, in namespace: String?) throws(SwarmError) {
+        let context: NFTablesContext
+        if let index = contexts.firstIndex(where: { $0.namespace == namespace }) {
+            context = contexts.remove(at: index).context
+        } else {
+            context = try NFTablesContext(namespace: namespace)
+        }
+        if contexts.count >= Self.contextsMax { contexts.removeFirst() }
+        contexts.append((namespace, context))
+        try context.run(commands)
+    }
+
+    /// A context keeps its namespace alive.
+    mutating func close(_ namespace: String) { contexts.removeAll { $0.namespace == namespace } }
+}

@@ -1,0 +1,65 @@
+import CNetlink
+import Glibc
+
+/// The parts of the kernel's state that must be compared with the desired state again, because of its notifications.
+struct SuspectedDamage: Equatable {
+    /// The host's links, addresses, routes or forwarding settings.
+    var hostLinks: Bool = false
+    /// swarmd's own table on the host.
+    var hostRules: Bool = false
+    /// Other programs' chains on the host.
+    var firewall: Bool = false
+    var networkLinks: Set<String> = []
+    var networkRules: Set<String> = []
+
+    var isEmpty: Bool { self == SuspectedDamage() }
+
+    /// - Parameters:
+    ///   - ownPort: the netlink port that swarmd uses for changes in the socket's namespace.
+    ///   - isContainerLink: whether a container that should have it is attached by the link with that index.
+    mutating func read(_ socket: EventSocket, ownPort: UInt32, isContainerLink: (Int32) -> Bool) {
+        var (isAffected, isOwnTable): (Bool, Bool) = (false, false)
+        let isComplete: Bool = socket.drain { message in
+            switch (socket.subject, socket.networkID) {
+            case (.links, nil): isAffected = isAffected || message.sender != ownPort
+            case (.links, _): isAffected = isAffected || Self.harmsNetwork(message, ownPort, isContainerLink)
+            case (.rules, _):
+                let kind: UInt32 = UInt32(message.type & 0xff)
+                guard kind != NFT_MSG_NEWGEN.rawValue else { return }
+                // Every other message names its table in the first attribute.
+                isOwnTable = isOwnTable || message.body.dropFirst(4).attribute(1)?.cString == "swarmd"
+                // Block lists change their elements all the time, and no chain with them.
+                let isElement: Bool = kind == NFT_MSG_NEWSETELEM.rawValue || kind == NFT_MSG_DELSETELEM.rawValue
+                isAffected = isAffected || !isElement || socket.networkID != nil
+            }
+        }
+        if isOwnTable || !isComplete, socket.subject == .rules, socket.networkID == nil { hostRules = true }
+        guard isAffected || !isComplete else { return }
+        switch (socket.subject, socket.networkID) {
+        case (.links, nil): hostLinks = true
+        case (.rules, nil): firewall = true
+        case (.links, let id?): networkLinks.insert(id)
+        case (.rules, let id?): networkRules.insert(id)
+        }
+    }
+
+    /// Every container that starts or ends causes events here. They must not cause a comparison of the whole network.
+    private static func harmsNetwork(
+        _ message: NetlinkMessage, _ ownPort: UInt32, _ isContainerLink: (Int32) -> Bool
+    ) -> Bool {
+        let body: ArraySlice<UInt8> = message.body
+        switch message.type {
+        case RTM_NEWLINK, RTM_DELLINK:
+            // struct ifinfomsg. A new link reports all its flags as changed.
+            let (flags, changed): (UInt32, UInt32) = (body.hostInteger(at: 8), body.hostInteger(at: 12))
+            let wentDown: Bool = changed != .max && changed & ~flags & UInt32(IFF_UP) != 0
+            guard message.type == RTM_DELLINK || wentDown else { return false }
+            let name: String = body.dropFirst(16).attribute(IFLA_IFNAME)?.cString ?? ""
+            return [Names.bridge, Names.uplink, Names.tunnel].contains(name)
+                || isContainerLink(Int32(bitPattern: body.hostInteger(at: 4)))
+        case RTM_NEWNETCONF: return body.dropFirst(4).attribute(NETCONFA_FORWARDING)?.hostInteger(at: 0) == 0
+        case RTM_NEWROUTE, RTM_DELROUTE, RTM_DELADDR: return message.sender != ownPort
+        default: return false
+        }
+    }
+}

@@ -1,0 +1,119 @@
+import SwarmCore
+
+/// Plans the path between the host and its networks: published ports, NAT and forwarding.
+struct HostPlanner {
+    let desired: DesiredNetworking
+    let observed: ObservedNetworking
+    let connections: [UplinkPlanner.Connection]
+
+    /// - Parameter members: by network, the addresses of this node's containers.
+    func plan(members: [String: Set<IPv4Address>], _ plan: inout NetworkPlanner.Plan) {
+        let ports: [PublishedPort] = usablePorts(members, &plan)
+        let wanted: Set<PublishedPort.Key> = Set(ports.lazy.map(\.key))
+        // Released first: the same port may now be wanted on another address.
+        plan.operations += observed.reservedPorts.subtracting(wanted).sorted().map { .releasePort($0) }
+        plan.operations += wanted.subtracting(observed.reservedPorts).sorted().map { .reservePort($0) }
+
+        var ruleset: HostRuleset = frame()
+        var afterwards: [NetworkOperation] = []
+        let ingress: Int? = connections.firstIndex(where: \.network.isIngress)
+        let portsByConnection: [Int?: [PublishedPort]] = Dictionary(grouping: ports) {
+            $0.mode == .ingress ? ingress : connectionIndex(of: $0)
+        }
+        for (index, connection) in connections.enumerated() {
+            let network: DesiredNetwork = connection.network
+            let own: [PublishedPort] = portsByConnection[index] ?? []
+            let forwarded: [PublishedPort] = Self.renumbered(own)
+            for (port, inner) in zip(own, forwarded) {
+                ruleset.ports[port.key] = .init(address: connection.uplink.networkAddress, port: inner.publishedPort)
+            }
+            var table: GatewayTable = GatewayTable(
+                uplink: connection.uplink, translatesEgress: !connection.isRouted,
+                nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
+            if connection.hasStaleRoute {
+                // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
+                afterwards += [.setGateway(networkID: network.id, table), .removeHostRoute(network)]
+                table.translatesEgress = false
+            }
+            if table != observed.networks[network.id]?.gatewayTable {
+                plan.operations.append(.setGateway(networkID: network.id, table))
+            }
+        }
+        // Forwarding is switched off before the rule that restricts it goes, and on after that rule has come.
+        let links: [ObservedHost.Link] = forwardingLinks
+        let wasForwarding: Bool =
+            observed.hostRuleset?.restrictedLinks.isEmpty == false
+            || observed.networks.values.contains { $0.uplink != nil }
+        if connections.isEmpty, wasForwarding, !observed.host.isRouter {
+            let active: [String] = observed.host.links.filter(\.isForwarding).map(\.name)
+            if !active.isEmpty { plan.operations.append(.setLinkForwarding(active, isOn: false)) }
+        }
+        if ruleset != observed.hostRuleset { plan.operations.append(.setHostRuleset(ruleset)) }
+        let inactive: [String] = links.filter { !$0.isForwarding }.map(\.name)
+        if !inactive.isEmpty { plan.operations.append(.setLinkForwarding(inactive, isOn: true)) }
+        plan.operations += afterwards
+    }
+
+    /// Clients and replies may arrive on any link. On a router, the administrator decides which links forward.
+    private var forwardingLinks: [ObservedHost.Link] {
+        guard !connections.isEmpty, !observed.host.isRouter else { return [] }
+        return observed.host.links.filter { RuleText.isLiteral(linkName: $0.name) }
+    }
+
+    /// The host's table without its ports.
+    private func frame() -> HostRuleset {
+        var ruleset: HostRuleset = HostRuleset()
+        ruleset.tunnel = desired.tunnel
+        guard !connections.isEmpty else { return ruleset }
+        ruleset.uplinks = connections.map(\.uplink.networkAddress)
+        ruleset.routedSubnets = connections.filter(\.isRouted).map(\.network.subnet.canonical)
+        ruleset.subnets = desired.networks.filter { $0.value.parent == nil }.sorted { $0.key < $1.key }
+            .map(\.value.subnet.canonical)
+        ruleset.restrictedLinks = forwardingLinks.map { .init(name: $0.name, isBridge: $0.isBridge) }
+        ruleset.dockerBridges = observed.host.links.filter(\.isDockerBridge).map(\.name)
+        return ruleset
+    }
+
+    private func usablePorts(_ members: [String: Set<IPv4Address>], _ plan: inout NetworkPlanner.Plan)
+        -> [PublishedPort]
+    {
+        // The kernel passes nothing between a macvlan link and its parent, so such a port would lead nowhere.
+        let parented: [DesiredNetwork] = desired.networks.values.filter { $0.parent != nil }
+        let unreachable: Set<IPv4Address> = Set(parented.flatMap { members[$0.id] ?? [] })
+        var claims: PortClaims = PortClaims([])
+        return desired.publishedPorts.filter { port in
+            guard port.backends.isEmpty || !unreachable.isSuperset(of: port.backends) else { return false }
+            guard !claims.conflicts(with: port.key) else {
+                plan.refusals[.port(port.key)] = "port \(port.key) is published twice on this node"
+                return false
+            }
+            claims.insert(port.key)
+            return true
+        }
+    }
+
+    /// Nil for a host-mode port without a task. Its packets reach the host's reserved port, where nothing listens.
+    private func connectionIndex(of port: PublishedPort) -> Int? {
+        port.backends.first.flatMap { address in connections.firstIndex { $0.network.subnet.contains(address) } }
+    }
+
+    /// Gives the ports of one network their numbers on its uplink, which has only one address.
+    ///
+    /// A port on all addresses keeps its number. One on a single address gets a number that is derived from the
+    /// address, so that it rarely changes when other ports come and go.
+    static func renumbered(_ ports: [PublishedPort]) -> [PublishedPort] {
+        guard ports.contains(where: { $0.hostAddress != nil }) else { return ports }
+        var taken: Set<PublishedPort.Key> = Set(ports.lazy.filter { $0.hostAddress == nil }.map(\.key))
+        return ports.map { port in
+            guard let address = port.hostAddress else { return port }
+            var inner: PublishedPort = port
+            inner.hostAddress = nil
+            inner.publishedPort &+= UInt16((address.value &* 0x9e37_79b1) >> 16)
+            for _ in 0...UInt16.max {
+                if inner.publishedPort != 0, taken.insert(inner.key).inserted { break }
+                inner.publishedPort &+= 1
+            }
+            return inner
+        }
+    }
+}

@@ -1,0 +1,68 @@
+/// One nftables chain, as text for a new table or as commands that change an existing one.
+struct RuleChain: Sendable, Equatable {
+    var name: String
+    /// The type, hook and priority of a base chain. Nil for a chain that is only jumped to.
+    var hook: String?
+    var rules: [String]
+
+    var declaration: String {
+        let lines: [String] = (hook.map { ["type \($0); policy accept;"] } ?? []) + rules
+        return "  chain \(name) {\n" + lines.map { "    \($0)\n" }.joined() + "  }\n"
+    }
+
+    /// Replaces the rules of the chain, which must exist.
+    func rewrite(in table: String) -> [String] {
+        ["flush chain \(table) \(name)"] + rules.map { "add rule \(table) \(name) \($0)" }
+    }
+}
+
+/// One nftables map, as text for a new table or as commands that change an existing one.
+struct RuleMap<Key: Hashable & Comparable & Sendable, Value: Equatable & Sendable>: Sendable {
+    var name: String
+    var type: String
+    var elements: [Key: Value]
+    var key: @Sendable (Key) -> String
+    var value: @Sendable (Value) -> String
+
+    var declaration: String {
+        // One element a line, because an error message quotes the whole line.
+        let lines: [String] = elements.sorted { $0.key < $1.key }.map { "\(key($0.key)) : \(value($0.value))" }
+        let content: String = lines.isEmpty ? "" : "    elements = { \(lines.joined(separator: ",\n      ")) }\n"
+        return "  map \(name) {\n    type \(type)\n\(content)  }\n"
+    }
+
+    func changes(from old: RuleMap, in table: String) -> [String] {
+        guard elements != old.elements else { return [] }
+        let removed: [String] = old.elements.filter { elements[$0.key] != $0.value }.keys.sorted().map(key)
+        let added: [String] = elements.filter { old.elements[$0.key] != $0.value }.sorted { $0.key < $1.key }
+            .map { "\(key($0.key)) : \(value($0.value))" }
+        return [("delete", removed), ("add", added)].filter { !$0.1.isEmpty }.map { verb, list in
+            "\(verb) element \(table) \(name) { \(list.joined(separator: ",\n")) }"
+        }
+    }
+}
+
+enum RuleText {
+    /// The protocols that have ports.
+    static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
+    static let port: String = "meta l4proto . th dport"
+
+    static func set(_ elements: [some CustomStringConvertible]) -> String {
+        "{ " + elements.map(\.description).joined(separator: ", ") + " }"
+    }
+
+    /// Joins each list of commands into one transaction and leaves out the empty ones.
+    static func transactions(_ lists: [String]...) -> [String] {
+        lists.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }
+    }
+
+    /// Replaces the table in one transaction, whether it exists or not. Established connections continue.
+    static func replace(table: String, with content: String) -> String {
+        "table \(table)\ndelete table \(table)\ntable \(table) {\n\(content)}\n"
+    }
+
+    /// Whether nftables reads the name, between quotes, as exactly that link. It has no escape for quotes.
+    static func isLiteral(linkName name: String) -> Bool {
+        name.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f && !"\"\\*".utf8.contains($0) }
+    }
+}

@@ -1,0 +1,39 @@
+package import SwarmCore
+
+/// The routed veth pair between a network's namespace and the host.
+///
+/// The host sees only the pair's two link-local addresses, so the network's subnet may overlap anything that the host
+/// can reach.
+package struct Uplink: Sendable, Equatable {
+    /// The name of the end inside the network's namespace.
+    package static let innerName: String = "up0"
+    /// 169.254.64.0/18 holds this many pairs. Cloud metadata services lie outside that range.
+    package static let countMax: Int = 8192
+    private static let firstAddress: UInt32 = 169 << 24 | 254 << 16 | 64 << 8
+
+    package var number: Int
+
+    package init(number: Int) { self.number = number }
+
+    package var hostAddress: IPv4Address { IPv4Address(Self.firstAddress + UInt32(number) * 2) }
+    package var networkAddress: IPv4Address { hostAddress.advanced(by: 1) }
+    package var subnet: IPv4Subnet { IPv4Subnet(hostAddress, prefixLength: 31) }
+    package func name(prefix: String) -> String { "\(prefix)u\(number)" }
+}
+
+/// The link between a network's namespace and the host, as found.
+package struct ObservedUplink: Sendable, Equatable {
+    /// Of the host's end.
+    package var name: String
+    /// Nil for the ingress link of release 0.1.0, which was a bridge port and held an address of the subnet.
+    package var uplink: Uplink?
+    package var mac: MACAddress?
+    /// Both ends exist, are up and have their addresses, and the network's default route uses them.
+    package var isWorking: Bool
+    /// The destinations that the host routes into the network.
+    package var routes: Set<IPv4Subnet>
+
+    package init(name: String, uplink: Uplink?, mac: MACAddress?, isWorking: Bool, routes: Set<IPv4Subnet> = []) {
+        (self.name, self.uplink, self.mac, self.isWorking, self.routes) = (name, uplink, mac, isWorking, routes)
+    }
+}
