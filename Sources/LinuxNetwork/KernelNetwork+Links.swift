@@ -116,12 +116,12 @@ extension KernelNetwork {
         let ports = portLinks.keys.filter { $0.sandboxID == id }
         removeNetworkNamespace(namespacePath(of: id))
         observed.sandboxes[id] = nil
-        departing.insert(id)
         // The bridge ports die with the namespace, and that with its last process and socket: whoever owes some bytes
         // to a client that is gone keeps it for minutes. Nothing of it may be heard where others have its address.
         for port in ports {
             guard let link = portLinks.removeValue(forKey: port) else { continue }
             observed.networks[link.networkID]?.ports.remove(port)
+            departing[link.networkID, default: []].insert(link.index)
             do throws(SwarmError) { try handles(link.networkID).netlink.closePort(link.index) } catch {
                 logger.warning("a removed container may still be heard", metadata: ["error": "\(error)"])
             }

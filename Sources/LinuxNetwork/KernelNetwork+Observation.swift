@@ -112,10 +112,13 @@ extension KernelNetwork {
             network.forwarding = try socket.forwarding(link.index)
         }
         portLinks = portLinks.filter { $0.value.networkID != id }
-        for link in links {
+        // Of two links with one alias, the newer one is the container's.
+        for link in links.sorted(by: { $0.index < $1.index }) {
             nextPort = max(nextPort, (Int(link.name.drop { !$0.isNumber }) ?? 0) + 1)
             // What is on its way out is no damage; what is still there on the next look is.
-            guard let port = link.alias.flatMap(PortID.init), !departing.contains(port.sandboxID) else { continue }
+            guard let port = link.alias.flatMap(PortID.init), departing[id]?.contains(link.index) != true else {
+                continue
+            }
             network.ports.insert(port)
             portLinks[port] = (id, link.index)
             if !link.isUp || link.master != bridge?.index { network.brokenPorts.insert(port) }

@@ -78,8 +78,9 @@ package actor KernelNetwork {
     private var loggedFailures: Set<String> = []
     /// VXLAN identifiers that somebody else's device on this host holds.
     var contested: Set<UInt32> = []
-    /// Sandboxes removed since the last look: their interfaces go when the kernel has cleared the namespace away.
-    var departing: Set<String> = []
+    /// By network: the bridge ports of sandboxes removed since the last look. They go when the kernel has cleared the
+    /// namespace away, and a restarted container may have a new one meanwhile.
+    var departing: [String: Set<Int32>] = [:]
 
     nonisolated let sweeper: FlowSweeper
 
@@ -133,7 +134,7 @@ package actor KernelNetwork {
         guard desired != nil else { return [] }
         readEvents(eventSockets)
         damage.firewall = true
-        defer { departing = [] }
+        defer { departing = [:] }
         return repairDamage(isThorough: true).repairs
     }
 

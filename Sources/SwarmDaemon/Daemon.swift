@@ -69,7 +69,9 @@ package enum Daemon {
             socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], listeners: listeners.count, logger: logger)
         let serving = Task {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for listener in listeners { group.addTask { try await listener.run { await readiness.listenerStarted() } } }
+                for listener in listeners {
+                    group.addTask { try await listener.run { await readiness.listenerStarted() } }
+                }
                 // One address that cannot be served ends the daemon, with its name in the error.
                 try await group.waitForAll()
             }

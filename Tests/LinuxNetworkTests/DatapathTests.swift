@@ -277,6 +277,15 @@ extension DesiredNetworking {
         }
     }
 
+    @Test func `a container that restarts just before a repair needs none`() async throws {
+        try await withNode { _, network in
+            var stopped = DesiredNetworking.example()
+            stopped.sandboxes["c1"] = nil
+            for desired in [.example(), stopped, .example()] { #expect(await network.apply(desired).isClean) }
+            #expect(await network.repair() == [])
+        }
+    }
+
     @Test func `nothing is left when everything is removed`() async throws {
         let node = TestNode()
         defer { node.stop() }
