@@ -6,7 +6,7 @@ package import SwarmModel
 package struct TaskTemplate: Sendable {
     private let values: TemplateValue
 
-    package init(_ task: SwarmTask, hostname: String, architecture: String = "x86_64") {
+    package init(_ task: SwarmTask, hostname: String, architecture: String = MachineArchitecture.kernelName) {
         let labels = (task.serviceLabels ?? [:]).mapValues { TemplateValue.string($0) }
         values = .map([
             "Service": .map([
@@ -61,7 +61,16 @@ package struct TaskTemplate: Sendable {
             mount.volumeOptions?.labels?[key] = try expand(value, "mounts")
         }
         for (key, value) in mount.volumeOptions?.driverConfig?.options ?? [:] {
-            mount.volumeOptions?.driverConfig?.options?[key] = try expand(value, "mounts")
+            do throws(SwarmError) {
+                mount.volumeOptions?.driverConfig?.options?[key] = try expand(value, "mounts")
+            } catch {
+                guard MountOptionList.redacted(value) != value else { throw error }
+                // The template parser's error may quote part of the password.
+                throw SwarmError(
+                    .invalidArgument,
+                    "expanding mounts failed: volume option \(Self.quoted(key)) is not a valid template; "
+                        + "write a literal {{ as {{\"{{\"}}")
+            }
         }
         return mount
     }

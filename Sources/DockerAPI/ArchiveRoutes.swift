@@ -80,6 +80,7 @@ extension EngineRoutes {
 
     /// What the container itself cannot write to, nobody writes to through it.
     private static func checkWritable(_ info: ContainerInfo, _ path: String) throws(SwarmError) {
+        let path = ContainerPath.normalized(path)
         let mounts = info.mounts.filter { (path + "/").hasPrefix($0.destination + "/") }
         if let innermost = mounts.max(by: { $0.destination.utf8.count < $1.destination.utf8.count }) {
             guard !innermost.isWritable else { return }

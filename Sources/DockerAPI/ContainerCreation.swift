@@ -213,9 +213,10 @@ struct ContainerCreation {
                 privileges.noNewPrivileges = true
             case "seccomp=unconfined", "seccomp:unconfined":
                 privileges.seccomp = SecurityProfile(mode: "unconfined")
-            case "seccomp=builtin", "apparmor=unconfined", "apparmor:unconfined", "no-new-privileges:false",
-                "no-new-privileges=false":
-                break
+            case "seccomp=builtin", "no-new-privileges:false", "no-new-privileges=false": break
+            case _ where option.hasPrefix("apparmor=") || option.hasPrefix("apparmor:"):
+                privileges.appArmor = SecurityProfile(
+                    mode: "custom", profile: String(option.dropFirst("apparmor=".count)))
             // Of SELinux, which this node has not: Docker, too, then takes any and heeds none.
             case _ where option.hasPrefix("label=") || option.hasPrefix("label:"): break
             case _ where option.hasPrefix("seccomp=") || option.hasPrefix("seccomp:"):
@@ -244,16 +245,15 @@ struct ContainerCreation {
             mount.tmpfsOptions = TmpfsOptions(options: words.isEmpty ? nil : words)
             mounts.append(mount)
         }
-        let own = Set(mounts.compactMap(\.target))
-        mounts += inherited.filter { !own.contains($0.target ?? "") }
-        let taken = Set(mounts.compactMap(\.target))
-        for target in (body.Volumes ?? [:]).keys.sorted() where !taken.contains(target) {
-            mounts.append(Mount(type: "volume", target: target))
+        let own = Set(mounts.map(\.mountPoint))
+        mounts += inherited.filter { !own.contains($0.mountPoint) }
+        var taken = Set(mounts.map(\.mountPoint))
+        for target in (body.Volumes ?? [:]).keys.sorted() {
+            let mount = Mount(type: "volume", target: target)
+            if taken.insert(mount.mountPoint).inserted { mounts.append(mount) }
         }
-        // `/data/` is `/data`.
-        for index in mounts.indices {
-            guard let target = mounts[index].target, target.hasPrefix("/") else { continue }
-            mounts[index].target = "/" + target.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+        for index in mounts.indices where mounts[index].target?.hasPrefix("/") == true {
+            mounts[index].target = mounts[index].mountPoint
         }
         var seen: Set<String> = []
         for mount in mounts {

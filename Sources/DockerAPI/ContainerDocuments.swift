@@ -97,7 +97,7 @@ struct ContainerDocuments {
             "LogPath": .string(files + "/log"), "Name": .string("/" + info.name),
             "RestartCount": .integer(Int64(standalone?.restartCount ?? 0)),
             "Driver": "overlayfs", "Platform": "linux", "MountLabel": "", "ProcessLabel": "",
-            "AppArmorProfile": "", "ExecIDs": execs, "HostConfig": hostConfiguration,
+            "AppArmorProfile": .string(info.appArmorProfile), "ExecIDs": execs, "HostConfig": hostConfiguration,
             "GraphDriver": ["Data": .null, "Name": "overlayfs"],
         ]
         if let sizeBytes {
@@ -176,8 +176,8 @@ struct ContainerDocuments {
 
     /// Docker leaves out those of `--tmpfs`, which the host's configuration has.
     private var shownMounts: [JSONDocument] {
-        let temporary = standalone?.host?.tmpfs ?? [:]
-        return info.mounts.filter { $0.type != "tmpfs" || temporary[$0.destination] == nil }.map(mount)
+        let temporary = Set((standalone?.host?.tmpfs ?? [:]).keys.map(ContainerPath.normalized))
+        return info.mounts.filter { $0.type != "tmpfs" || !temporary.contains($0.destination) }.map(mount)
     }
 
     private func mount(_ mount: ContainerMount) -> JSONDocument {

@@ -183,7 +183,7 @@ extension EngineRoutes {
                 throw SwarmError(.invalidArgument, "invalid volumes-from specification: '\(text)'")
             }
             for mount in try await find(name).mounts where mount.type != "tmpfs" {
-                inherited[mount.destination] = Self.lent(mount, isReadOnly: mode == "ro")
+                inherited[ContainerPath.normalized(mount.destination)] = Self.lent(mount, isReadOnly: mode == "ro")
             }
         }
         creation.inherited = inherited.sorted { $0.key < $1.key }.map(\.value)
@@ -194,8 +194,10 @@ extension EngineRoutes {
         var lent = Mount(type: mount.type, source: isBind ? mount.source : mount.name, target: mount.destination)
         if isReadOnly || !mount.isWritable { lent.readOnly = true }
         if isBind, !mount.propagation.isEmpty { lent.bindOptions = BindOptions(propagation: mount.propagation) }
+        // As in Docker, a volume from another container is not seeded from this container's image.
+        if !isBind { lent.volumeOptions = VolumeOptions(noCopy: true) }
         if let part = mount.part, part.hasPrefix(mount.source + "/") {
-            lent.volumeOptions = VolumeOptions(subpath: String(part.dropFirst(mount.source.count + 1)))
+            lent.volumeOptions?.subpath = String(part.dropFirst(mount.source.count + 1))
         }
         return lent
     }

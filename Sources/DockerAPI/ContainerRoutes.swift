@@ -186,8 +186,8 @@ extension EngineRoutes {
             guard info.state == .exited, codes.contains(String(info.exitCode ?? 0)) else { return false }
         }
         if let volumes = filters["volume"] {
-            guard
-                info.mounts.contains(where: { volumes.contains($0.name) || volumes.contains($0.destination) })
+            let paths = volumes.filter { $0.hasPrefix("/") }.map(ContainerPath.normalized)
+            guard info.mounts.contains(where: { volumes.contains($0.name) || paths.contains($0.destination) })
             else {
                 return false
             }

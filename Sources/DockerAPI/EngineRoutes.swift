@@ -79,8 +79,9 @@ package struct EngineRoutes: Sendable {
 
     private func version() -> JSONDocument {
         let facts = node.facts
+        let architecture = JSONDocument.string(MachineArchitecture.imageName)
         let details: JSONDocument = [
-            "ApiVersion": .string(Self.maximumVersion.description), "Arch": "amd64",
+            "ApiVersion": .string(Self.maximumVersion.description), "Arch": architecture,
             "BuildTime": .string(facts.buildTime),
             "Experimental": "false", "GitCommit": .string(facts.gitCommit), "GoVersion": "",
             "KernelVersion": .string(facts.kernelVersion),
@@ -92,7 +93,7 @@ package struct EngineRoutes: Sendable {
             "Components": [["Name": "Engine", "Version": .string(facts.version), "Details": details]],
             "Version": .string(facts.version), "ApiVersion": .string(Self.maximumVersion.description),
             "MinAPIVersion": .string(Self.minimumVersion.description), "GitCommit": .string(facts.gitCommit),
-            "GoVersion": "", "Os": "linux", "Arch": "amd64", "KernelVersion": .string(facts.kernelVersion),
+            "GoVersion": "", "Os": "linux", "Arch": architecture, "KernelVersion": .string(facts.kernelVersion),
             "BuildTime": .string(facts.buildTime),
         ]
     }
@@ -112,6 +113,7 @@ package struct EngineRoutes: Sendable {
                 "docker.io": ["Name": "docker.io", "Mirrors": [], "Secure": true, "Official": true]
             ],
         ]
+        let security = (facts.hasAppArmor ? ["name=apparmor"] : []) + ["name=seccomp,profile=builtin"]
         let answer: JSONMembers = [
             "ID": .string((await node.localState()).nodeID), "Name": .string(facts.hostname),
             "Containers": .integer(Int64(containers.count)), "ContainersRunning": count(.running),
@@ -137,7 +139,7 @@ package struct EngineRoutes: Sendable {
             "ServerVersion": .string(facts.version), "Runtimes": ["runc": ["path": "runc"]],
             "DefaultRuntime": "runc",
             "GenericResources": facts.genericResources.isEmpty ? nil : .value(facts.genericResources),
-            "InitBinary": "tini", "SecurityOptions": ["name=seccomp,profile=builtin"],
+            "InitBinary": "tini", "SecurityOptions": .strings(security),
             "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "", "Swarm": await swarmInfo(),
         ]
         return .object(answer)

@@ -230,6 +230,8 @@ package struct ContainerInfo: Sendable {
     package var mounts: [ContainerMount] = []
     /// Execs that run or wait to be started.
     package var execIDs: [String] = []
+    /// Empty on a host without AppArmor.
+    package var appArmorProfile = ""
 
     package init(
         id: String, name: String, image: String, imageID: String, labels: [String: String],

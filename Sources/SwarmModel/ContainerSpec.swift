@@ -157,7 +157,7 @@ package struct SELinuxContext: Sendable, Hashable, Codable {
 /// A seccomp or AppArmor choice: `default`, `unconfined`, `disabled` or `custom` with a profile.
 package struct SecurityProfile: Sendable, Hashable, Codable {
     package var mode: String?
-    /// Base 64.
+    /// For seccomp, the profile in base 64. For AppArmor, the name of a loaded profile.
     package var profile: String?
 
     package init(mode: String? = nil, profile: String? = nil) {

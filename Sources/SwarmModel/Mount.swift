@@ -51,7 +51,7 @@ extension Mount {
         guard Self.isAbsolute(target) else {
             throw refuse("invalid mount path: '\(target)' mount path must be absolute")
         }
-        guard target != "/" else { throw refuse("invalid specification: destination can't be '/'") }
+        guard mountPoint != "/" else { throw refuse("invalid specification: destination can't be '/'") }
         let propagation = bindOptions?.propagation ?? ""
         guard ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"].contains(propagation) else {
             throw Rejection.engine("invalid MountPropagation: \"\(propagation)\"")

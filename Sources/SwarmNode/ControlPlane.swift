@@ -187,7 +187,9 @@ package struct NodeFacts: Sendable, Equatable {
     package var kernelVersion = ""
     package var operatingSystem = ""
     package var osVersion = ""
-    package var architecture = "x86_64"
+    package var architecture = MachineArchitecture.kernelName
+    /// Whether containers run under an AppArmor profile.
+    package var hasAppArmor = false
     package var cpuCount = 0
     package var memoryBytes: Int64 = 0
     package var dataDirectory = ""

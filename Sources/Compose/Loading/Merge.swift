@@ -195,7 +195,7 @@ struct Merge {
             // A reference without a target is known by its source.
             let isReference = fields == ["target", "source"]
             let chosen = isReference ? [item["target"] == nil ? "source" : "target"] : fields
-            let print = chosen.map { item[$0]?.fingerprint ?? "" }.joined(separator: "|")
+            let print = chosen.map { mountPoint(of: item, $0) ?? item[$0]?.fingerprint ?? "" }.joined(separator: "|")
             if let place = places[print] {
                 items[place] = item
             } else {
@@ -206,10 +206,16 @@ struct Merge {
         return Value(.list(items), at: list.position)
     }
 
+    /// The normalized path if the field is an absolute `target`, so that `/db/` overrides `/db`.
+    private func mountPoint(of item: Value, _ field: String) -> String? {
+        guard field == "target", let path = item[field]?.string, path.hasPrefix("/") else { return nil }
+        return FilePath.clean(path)
+    }
+
     /// Docker's: the last of the items with an equal field, in the field's order.
     private func unique(_ list: Value, by field: String) -> Value {
         var last: [String: Value] = [:]
-        for item in list.list ?? [] { last[item[field]?.text ?? ""] = item }
+        for item in list.list ?? [] { last[mountPoint(of: item, field) ?? item[field]?.text ?? ""] = item }
         let items =
             field == "published"
             ? last.values.sorted { ($0[field]?.integer ?? 0) < ($1[field]?.integer ?? 0) }

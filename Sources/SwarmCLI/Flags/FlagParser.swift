@@ -1,5 +1,6 @@
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// What a command line said: flags with their texts, and the words that are no flags.
 package struct ParsedFlags: Sendable {
@@ -121,8 +122,9 @@ package struct FlagParser {
 
     private func set(_ flag: Flag, _ text: String, into parsed: inout ParsedFlags) throws(UsageError) {
         if let refusal = flag.kind.refusal(of: text) {
-            let quoted = JSONValue.string(text).compact
-            throw UsageError("invalid argument \(quoted) for \"\(flag.displayName)\" flag: \(refusal.message)")
+            let hide = { (text: String) in flag.name.hasPrefix("mount") ? MountOptionList.redacted(text) : text }
+            let quoted = JSONValue.string(hide(text)).compact
+            throw UsageError("invalid argument \(quoted) for \"\(flag.displayName)\" flag: \(hide(refusal.message))")
         }
         parsed.set(flag.name, text)
     }

@@ -232,16 +232,16 @@ package struct ServiceChange: Sendable {
         var added: Set<String> = []
         for text in flags.list("mount-add") {
             let mount = try MountOption.parse(text)
-            let target = mount.target ?? ""
+            let target = mount.mountPoint
             guard added.insert(target).inserted else {
                 throw SwarmError(.invalidArgument, "duplicate mount target")
             }
-            mounts.removeAll { $0.target == target }
+            mounts.removeAll { $0.mountPoint == target }
             mounts.append(mount)
         }
         // Last, as Docker's: what is removed does not come back with the same command.
-        let removed = Set(flags.list("mount-rm"))
-        mounts.removeAll { removed.contains($0.target ?? "") }
+        let removed = Set(flags.list("mount-rm").map(ContainerPath.normalized))
+        mounts.removeAll { removed.contains($0.mountPoint) }
         mounts.sort { ($0.source ?? "", $0.target ?? "") < ($1.source ?? "", $1.target ?? "") }
         container.mounts = mounts.isEmpty ? nil : mounts
     }

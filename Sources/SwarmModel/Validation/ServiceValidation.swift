@@ -151,7 +151,8 @@ extension ContainerSpec {
         var targets: Set<String> = []
         for mount in mounts ?? [] {
             let target = mount.target ?? ""
-            guard targets.insert(target).inserted else {
+            // A template is compared as written; the node that expands it compares the result.
+            guard targets.insert(target.hasPrefix("/") ? mount.mountPoint : target).inserted else {
                 throw Rejection.invalid("ContainerSpec: duplicate mount point: \(target)")
             }
             try mount.validate()
@@ -169,20 +170,21 @@ extension ContainerSpec {
         if (stopGracePeriod ?? 0) < 0 {
             throw Rejection.invalid("ContainerSpec: stop-grace-period cannot be negative")
         }
-        try refuseSharedTargets("secret", (secrets ?? []).map { ($0.secretName, $0.file?.name) })
-        try refuseSharedTargets("config", (configs ?? []).map { ($0.configName, $0.file?.name) })
+        try refuseSharedTargets("secret", in: "/run/secrets/", (secrets ?? []).map { ($0.secretName, $0.file?.name) })
+        try refuseSharedTargets("config", in: "/", (configs ?? []).map { ($0.configName, $0.file?.name) })
     }
 
     private func refuseSharedTargets(
-        _ kind: String, _ references: [(name: String, target: String?)]
+        _ kind: String, in directory: String, _ references: [(name: String, target: String?)]
     ) throws(SwarmError) {
         var holders: [String: String] = [:]
         for case (let name, let target?) in references {
-            if let other = holders[target] {
+            let path = ContainerPath.normalized(target.hasPrefix("/") ? target : directory + target)
+            if let other = holders[path] {
                 throw Rejection.invalid(
                     "\(kind) references '\(other)' and '\(name)' have a conflicting target: '\(target)'")
             }
-            holders[target] = name
+            holders[path] = name
         }
     }
 }

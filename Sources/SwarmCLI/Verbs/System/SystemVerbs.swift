@@ -15,7 +15,7 @@ enum SystemVerbs {
         let client: JSONValue = .object([
             JSONMember("Version", .string(clientVersion)), JSONMember("ApiVersion", .string(apiVersion)),
             JSONMember("APIVersion", .string(apiVersion)), JSONMember("Os", .string("linux")),
-            JSONMember("Arch", .string("amd64")),
+            JSONMember("Arch", .string(MachineArchitecture.imageName)),
             JSONMember("Host", .string(invocation.client.host.description)),
         ])
         let format = invocation.flag("format")?.trimmed ?? ""
