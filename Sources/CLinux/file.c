@@ -2,7 +2,10 @@
 #include "clinux_file.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <linux/openat2.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
@@ -43,3 +46,34 @@ int clinux_is_opaque(const char *path) {
     char value = 0;
     return lgetxattr(path, "trusted.overlay.opaque", &value, 1) == 1 && value == 'y';
 }
+
+int clinux_is_mount_point(const char *directory, const char *name) {
+    int parent = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (parent < 0) return 0;
+    struct open_how how = {.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC, .resolve = RESOLVE_NO_XDEV};
+    int descriptor = (int)syscall(SYS_openat2, parent, name, &how, sizeof how);
+    int is_mounted = descriptor < 0 && errno == EXDEV;
+    if (descriptor >= 0) close(descriptor);
+    close(parent);
+    return is_mounted;
+}
+
+int clinux_copy_extended_attributes(int source, int target) {
+    ssize_t length = flistxattr(source, NULL, 0);
+    if (length <= 0) return length == 0 || errno == EOPNOTSUPP ? 0 : -1;
+    char *names = malloc(XATTR_LIST_MAX + XATTR_SIZE_MAX);
+    if (!names) return -1;
+    char *value = names + XATTR_LIST_MAX;
+    length = flistxattr(source, names, XATTR_LIST_MAX);
+    int failure = length < 0 ? errno : 0;
+    for (char *name = names; !failure && name < names + length; name += strlen(name) + 1) {
+        if (strstr(name, "trusted.overlay.") == name || strcmp(name, "security.selinux") == 0) continue;
+        ssize_t size = fgetxattr(source, name, value, XATTR_SIZE_MAX);
+        if ((size < 0 || fsetxattr(target, name, value, (size_t)size, 0) != 0) && errno != EOPNOTSUPP) failure = errno;
+    }
+    free(names);
+    errno = failure;
+    return failure ? -1 : 0;
+}
+
+int clinux_sync_file_system(int descriptor) { return syncfs(descriptor); }

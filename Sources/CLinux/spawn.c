@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "clinux_spawn.h"
 #include <fcntl.h>
+#include <signal.h>
 #include <spawn.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -24,7 +25,16 @@ int clinux_spawn_detached(
     if (status == 0) status = posix_spawn_file_actions_adddup2(&actions, 1, 2);
     // Sockets of the HTTP server are not close-on-exec: a child that kept them would keep clients waiting.
     if (status == 0) status = posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    if (status == 0) status = posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+    // The calling thread blocks most signals, and every container would inherit that. sigfillset(3) is not enough for
+    // the dispositions: it leaves out the C library's own two signals, which posix_spawn(3) would then set to ignored.
+    sigset_t none, all;
+    sigemptyset(&none);
+    memset(&all, 0xff, sizeof all);
+    if (status == 0) status = posix_spawnattr_setsigmask(&attributes, &none);
+    if (status == 0) status = posix_spawnattr_setsigdefault(&attributes, &all);
+    if (status == 0)
+        status = posix_spawnattr_setflags(
+            &attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
     if (status == 0) status = posix_spawn(process, program, &actions, &attributes, arguments, environment);
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);

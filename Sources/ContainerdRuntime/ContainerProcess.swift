@@ -6,6 +6,12 @@ struct ContainerProcess: Sendable {
     var pid: Int
     var containerID: String
 
+    /// The process ID of the container's shim, which is this process's parent.
+    var shim: pid_t? {
+        guard let parent = ProcessTable.parent(of: pid_t(clamping: pid)) else { return nil }
+        return ShimProcess.read(parent)?.id == containerID ? parent : nil
+    }
+
     /// Signals it without containerd, which starts a runc for each signal: a fifth of a second on a busy machine.
     ///
     /// - Returns: false when nothing was sent, since the number is not, or no longer, of a process of this container.

@@ -44,6 +44,13 @@ struct ContainerRecord: Codable, Sendable {
     /// `80/tcp`: what its image exposes. Nil in older records.
     var imagePorts: [String]?
 
+    /// Anonymous volumes that cover another mount at the same path, as an earlier swarmd made for `VOLUME /db/` and a
+    /// mount at `/db`. They hold the data that was meant for that mount.
+    var coveringVolumes: [String] {
+        let byPath = Dictionary(grouping: mounts ?? []) { ContainerPath.normalized($0.destination) }
+        return byPath.values.filter { $0.count > 1 }.joined().map(\.name).filter(anonymousVolumes.contains).sorted()
+    }
+
     /// Whether its output is kept.
     var isLogged: Bool { logDriver != "none" || spec.tty == true }
 
@@ -115,6 +122,7 @@ struct ContainerRecord: Codable, Sendable {
         let began = process?.cwd == "/" ? nil : process?.cwd
         info.workingDirectory = [spec.dir, imageDirectory, began].compactMap { $0 }.first { !$0.isEmpty } ?? ""
         info.imagePorts = imagePorts ?? []
+        info.appArmorProfile = process?.apparmorProfile ?? ""
         info.request = request
         return info
     }

@@ -31,6 +31,7 @@ extension ContainerdRuntimeService {
 
     /// Its file system with its volumes, for as long as it does not run.
     private func mountTree(of record: ContainerRecord) async throws(SwarmError) -> String {
+        for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount.name) }
         let root = configuration.runDirectory + "/trees/\(record.id)-\(UInt32.random(in: 0 ... .max))"
         try makeDirectory(root)
         let mounts = try await containerd("Snapshots.Mounts") {
@@ -51,7 +52,9 @@ extension ContainerdRuntimeService {
             }
         }
         let tree = ContainerTree(root: root)
-        for mount in record.mounts ?? [] where mount.type != "tmpfs" {
+        let depth = { (mount: ContainerMount) in ContainerPath.depth(of: mount.destination) }
+        for mount in (record.mounts ?? []).sorted(by: { depth($0) < depth($1) }) where mount.type != "tmpfs" {
+            stopPropagation(below: root)
             guard let source = try? Self.source(of: mount) else {
                 unmountTree(root)
                 throw SwarmError(.invalidArgument, "cannot mount \(mount.destination) of container \(record.id)")
@@ -98,7 +101,13 @@ extension ContainerdRuntimeService {
         }
     }
 
+    /// Under systemd all mounts are shared: mounting or unmounting below a bind mount would also change its source.
+    private func stopPropagation(below root: String) {
+        _ = unsafe Glibc.mount(nil, root, nil, UInt(MS_PRIVATE | MS_REC), nil)
+    }
+
     func unmountTree(_ root: String) {
+        stopPropagation(below: root)
         unsafe umount2(root, Int32(MNT_DETACH))
         // Only if it is empty: what is still mounted must not be emptied.
         unsafe rmdir(root)

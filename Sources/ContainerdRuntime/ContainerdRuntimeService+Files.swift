@@ -17,6 +17,15 @@ struct SnapshotMounts: Sendable {
         guard let lower = options.first(where: { $0.hasPrefix("lowerdir=") }) else { return [] }
         return lower.dropFirst("lowerdir=".count).split(separator: ":").map(String.init)
     }
+
+    func writeMarkerFiles() throws(SwarmError) {
+        guard let option = proto.first?.options.first(where: { $0.hasPrefix("upperdir=") }) else { return }
+        do throws(FileError) {
+            try MarkerFiles.write(toUpper: String(option.dropFirst("upperdir=".count)), lower: lowerDirectories)
+        } catch {
+            throw SwarmError(.resourceExhausted, "failed to prepare the container's file system: \(error)")
+        }
+    }
 }
 
 extension UserLookup {

@@ -46,7 +46,10 @@ extension ContainerdRuntimeService {
         if HealthSettings(healthcheck) != nil {
             broadcast(.health(containerID: request.id, .starting, output: ""))
         }
-        var anonymous: [String] = []
+        let planned = try MountPlan.mounts(
+            requested: request.spec.mounts ?? [], imageVolumes: Array((image.configuration.volumes ?? [:]).keys))
+        let anonymous = planned.compactMap { Self.anonymousVolumeName(for: $0, of: request.id) }
+        volumesOfUnmade[request.id, default: []] += anonymous
         do throws(SwarmError) {
             try await makeFiles(for: request, in: directory)
             let mounts = try await prepareSnapshot(request.id, parent: image.topChainID)
@@ -57,9 +60,8 @@ extension ContainerdRuntimeService {
                         request.spec.user ?? image.configuration.user ?? "", groups: request.spec.groups ?? []
                     )
             } catch { throw RequestCheck.startFailure(error.message) }
-            let (resolved, made) = try taskMounts(
-                of: request, image.configuration, lower: mounts.lowerDirectories)
-            anonymous = made
+            try mounts.writeMarkerFiles()
+            let resolved = try await taskMounts(planned, of: request, lower: mounts.lowerDirectories)
             let specification = try SpecificationBuilder(
                 request: ControlGroupSupport.supported(request), image: image.configuration, user: user,
                 cgroupParent: configuration.cgroupParent,
@@ -68,7 +70,7 @@ extension ContainerdRuntimeService {
                 devices: try GatheredDevices(
                     request.standalone?.host, isPrivileged: request.standalone?.isPrivileged == true),
                 sharedDirectory: sharedDirectory,
-                limitsSwap: ControlGroupSupport.countsSwap
+                limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
             var record = ContainerRecord(
                 id: request.id, name: request.name, image: request.image, imageID: image.id,
@@ -90,6 +92,7 @@ extension ContainerdRuntimeService {
             record.standalone = ControlGroupSupport.supported(request).standalone
             try await createContainer(request.id, image: image, specification)
             if request.standalone == nil {
+                try await appArmor.prepare(specification.process.apparmorProfile)
                 try await createTask(request, mounts: mounts.proto)
             } else if record.isLogged {
                 logFiles[request.id] = LogFile(path: directory + "/log", options: request.logOptions)

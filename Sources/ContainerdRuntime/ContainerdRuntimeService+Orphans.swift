@@ -70,7 +70,7 @@ extension ContainerdRuntimeService {
     }
 
     private func isOrphan(_ id: String) -> Bool {
-        Self.isContainerIdentifier(id) && records[id] == nil && !creating.contains(id)
+        records[id] == nil && !creating.contains(id) && Self.isContainerIdentifier(id)
     }
 
     static func isContainerIdentifier(_ text: String) -> Bool {

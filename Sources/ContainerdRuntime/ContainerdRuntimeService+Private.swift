@@ -33,7 +33,13 @@ extension ContainerdRuntimeService {
     /// A container's record, from both of its files.
     func readRecord(of id: String) -> ContainerRecord? {
         let path = directory(of: id) + "/record.json"
-        guard let record = ContainerRecord.read(path, private: privateFile(of: id)) else { return nil }
+        guard var record = ContainerRecord.read(path, private: privateFile(of: id)) else { return nil }
+        for name in record.coveringVolumes {
+            logger.warning(
+                "an anonymous volume covers another mount of this container and will be kept; copy its data over",
+                metadata: ["container.id": "\(id)", "volume": "\(name)"])
+            record.anonymousVolumes.removeAll { $0 == name }
+        }
         if !record.environment.isEmpty && !FileManager.default.fileExists(atPath: privateFile(of: id)) {
             divide(record, path)
         }

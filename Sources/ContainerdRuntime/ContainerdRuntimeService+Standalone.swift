@@ -87,9 +87,10 @@ extension ContainerdRuntimeService {
             ).mounts
         }
         for mount in record.mounts ?? [] where mount.type == "volume" {
-            try remountVolume(mount.name)
+            try await remountVolume(mount.name)
             _ = try Self.source(of: mount)
         }
+        try await appArmor.prepare(record.process?.apparmorProfile)
         try prepareSharing(of: record)
         defer { endSharing(of: record) }
         try openInput(of: record)

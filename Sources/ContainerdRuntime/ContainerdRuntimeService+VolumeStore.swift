@@ -45,9 +45,7 @@ extension ContainerdRuntimeService: VolumeStore {
             }
             return present
         }
-        try makeDirectory(volumeDirectory + "/" + name + "/_data")
-        try write(VolumeRecord(labels: labels, options: driver?.options ?? [:]), of: name)
-        if let options { try write(options, of: name) }
+        try makeVolume(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options)
         return try volume(name)
     }
 
@@ -74,10 +72,9 @@ extension ContainerdRuntimeService: VolumeStore {
     }
 
     private func volumeInfo(_ name: String) -> VolumeInfo? {
-        guard Self.isVolumeName(name) else { return nil }
+        guard Self.isVolumeName(name), volumeExists(name) else { return nil }
         let directory = volumeDirectory + "/" + name
         var status = stat()
-        guard unsafe stat(directory + "/_data", &status) == 0 else { return nil }
         let made = unsafe stat(directory, &status) == 0 ? Int64(status.st_mtim.tv_sec) : 0
         let record = FileManager.default.contents(atPath: directory + "/volume.json").flatMap {
             try? JSONDecoder().decode(VolumeRecord.self, from: $0)

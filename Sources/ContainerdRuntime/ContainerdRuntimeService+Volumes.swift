@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import Logging
 import Ports
 import SwarmCore
 import SwarmModel
@@ -8,25 +9,25 @@ import SwarmModel
 extension ContainerdRuntimeService {
     func volumeMount(
         _ name: String, isAnonymous: Bool = false, _ mount: Mount, _ target: String, lower: [String]
-    ) throws(SwarmError) -> ResolvedMount {
+    ) async throws(SwarmError) -> ResolvedMount {
         let options = try Self.checkVolume(name, mount)
-        let data = volumeDirectory + "/" + name + "/_data"
-        let isNew = !FileManager.default.fileExists(atPath: data)
-        try makeDirectory(data)
+        let access = try ReadOnlyMount.options(for: mount)
+        let isNew = !volumeExists(name)
         if isNew {
             let labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
             let given = mount.volumeOptions?.driverConfig?.options ?? [:]
-            try write(VolumeRecord(labels: labels, options: given), of: name)
-            if let options { try write(options, of: name) }
+            try makeVolume(name, VolumeRecord(labels: labels, options: given), options)
         }
-        if let options = storedOptions(of: name) {
-            try options.mount(on: data)
-        } else if isNew && mount.volumeOptions?.noCopy != true {
-            // A new volume starts with what the image has at its place.
-            for layer in lower.reversed() { try TreeCopy.merge(layer + "/" + target, into: data) }
+        let volume = try preparation(of: name)
+        let data = volume.path
+        let seed = mount.volumeOptions?.noCopy == true ? nil : try seed(at: target, lower: lower)
+        let place = try await prepare(volume) { () throws(SwarmError) -> String in
+            try volume.mount()
+            // A subpath cannot exist in a new plain volume before that is seeded.
+            let isBare = isNew && volume.options == nil
+            if let seed { try volume.seed(isBare ? data : Self.subpath(mount, of: data), from: seed) }
+            return try Self.subpath(mount, of: data)
         }
-        let access = try ReadOnlyMount.options(for: mount)
-        let place = try Self.subpath(mount, of: data)
         var description = ContainerMount(
             type: "volume", name: name, source: data, destination: target, isWritable: access.isEmpty)
         if place != data { description.part = place }
@@ -34,6 +35,46 @@ extension ContainerdRuntimeService {
             specification: .init(
                 destination: target, type: "bind", source: place, options: ["rbind"] + access),
             description: description)
+    }
+
+    private func preparation(of name: String) throws(SwarmError) -> VolumePreparation {
+        VolumePreparation(
+            name: name, path: volumeDirectory + "/" + name + "/_data", options: try storedOptions(of: name),
+            logger: logger)
+    }
+
+    /// Runs `body` off this actor, for one container of the volume at a time.
+    private nonisolated func prepare<Value: Sendable>(
+        _ volume: VolumePreparation, _ body: @escaping @Sendable () throws(SwarmError) -> Value
+    ) async throws(SwarmError) -> Value {
+        try await volumeTurns.pass(volume.name) { () throws(SwarmError) -> Value in try await BlockingWork.run(body) }
+    }
+
+    private func seed(at target: String, lower: [String]) throws(SwarmError) -> VolumePreparation.Seed {
+        let trees = configuration.runDirectory + "/trees"
+        try makeDirectory(trees)
+        return VolumePreparation.Seed(
+            layers: lower, overlayOptions: shortened("index=off,lowerdir=" + lower.joined(separator: ":")),
+            mountPoint: "\(trees)/seed-\(UInt64.random(in: 0 ... .max))", target: target)
+    }
+
+    /// Does not access a mounted volume, whose server may be unreachable.
+    func volumeExists(_ name: String) -> Bool {
+        let data = volumeDirectory + "/" + name + "/_data"
+        return MountTable.contains(data) || FileManager.default.fileExists(atPath: data)
+    }
+
+    /// Creates `_data` last, so that a crash cannot turn an NFS volume into a plain directory.
+    func makeVolume(_ name: String, _ record: VolumeRecord, _ options: LocalVolumeOptions?) throws(SwarmError) {
+        let directory = volumeDirectory + "/" + name
+        try makeDirectory(directory)
+        try write(record, to: directory + "/volume.json", isPrivate: options != nil)
+        if let options {
+            try write(options, to: optionsFile(of: name), isPrivate: true)
+        } else {
+            unsafe unlink(optionsFile(of: name))
+        }
+        try makeDirectory(directory + "/_data")
     }
 
     /// What a container has of a volume, looked at again: another one may have put a link in its place since.
@@ -109,37 +150,45 @@ extension ContainerdRuntimeService {
 
     func optionsFile(of name: String) -> String { volumeDirectory + "/" + name + "/opts.json" }
 
-    func write(_ options: LocalVolumeOptions, of name: String) throws(SwarmError) {
-        try write(options, to: optionsFile(of: name))
-    }
-
-    func write(_ record: VolumeRecord, of name: String) throws(SwarmError) {
-        try write(record, to: volumeDirectory + "/" + name + "/volume.json")
-    }
-
-    private func write(_ value: some Encodable, to path: String) throws(SwarmError) {
+    /// Mount options are private, because they may contain a password.
+    private func write(_ value: some Encodable, to path: String, isPrivate: Bool) throws(SwarmError) {
         do {
-            try JSONEncoder().encode(value).write(to: URL(filePath: path), options: .atomic)
+            let bytes = try JSONEncoder().encode(value)
+            if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
+            try bytes.write(to: URL(filePath: path), options: .atomic)
         } catch {
             throw SwarmError(.resourceExhausted, "cannot write \(path)", cause: "\(error)")
         }
     }
 
-    private func storedOptions(of name: String) -> LocalVolumeOptions? {
-        FileManager.default.contents(atPath: optionsFile(of: name)).flatMap {
-            try? JSONDecoder().decode(LocalVolumeOptions.self, from: $0)
+    private func isMountedVolume(_ name: String) -> Bool {
+        Self.isVolumeName(name) && FileManager.default.fileExists(atPath: optionsFile(of: name))
+    }
+
+    /// Fails if the file is damaged: the container would otherwise write to the local disk instead of the share.
+    private func storedOptions(of name: String) throws(SwarmError) -> LocalVolumeOptions? {
+        guard isMountedVolume(name) else { return nil }
+        let path = optionsFile(of: name)
+        guard let bytes = FileManager.default.contents(atPath: path),
+            let options = try? JSONDecoder().decode(LocalVolumeOptions.self, from: bytes)
+        else {
+            throw SwarmError(
+                .failedPrecondition,
+                "failed to read the options of volume \(name) from \(path): remove the volume and create it again")
         }
+        return options
     }
 
     /// A volume that is a mount of something else is one again, after a reboot or its last user's end.
-    func remountVolume(_ name: String) throws(SwarmError) {
-        guard let options = storedOptions(of: name) else { return }
-        try options.mount(on: volumeDirectory + "/" + name + "/_data")
+    func remountVolume(_ name: String) async throws(SwarmError) {
+        let volume = try preparation(of: name)
+        guard volume.options != nil else { return }
+        try await prepare(volume) { () throws(SwarmError) in try volume.mount() }
     }
 
     /// Unmounts those of a container's volumes that no other container has.
     func releaseVolumes(_ names: [String], of id: String) {
-        let mounted = names.filter { !$0.isEmpty && !$0.contains("/") && storedOptions(of: $0) != nil }
+        let mounted = names.filter(isMountedVolume)
         guard !mounted.isEmpty else { return }
         let others = volumes(besidesThoseOf: id)
         for name in mounted where !others.contains(name) {
@@ -147,8 +196,10 @@ extension ContainerdRuntimeService {
         }
     }
 
+    /// Includes containers that are being created: unmounting under one would send its writes to the local disk.
     private func volumes(besidesThoseOf id: String) -> Set<String> {
         Set(records.values.filter { $0.id != id }.flatMap { ($0.mounts ?? []).map(\.name) })
+            .union(volumesOfUnmade.filter { $0.key != id }.values.joined())
     }
 
     /// Removes volumes, such as the anonymous ones of a container that goes, unless another container has them; but

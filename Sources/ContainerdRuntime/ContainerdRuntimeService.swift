@@ -51,6 +51,8 @@ package actor ContainerdRuntimeService {
     package nonisolated let images: ImageService
     let pump = LogPump()
     let poller = DescriptorPoller()
+    let appArmor: AppArmorLoader
+    let volumeTurns = Turnstile(limit: 1)
     var records: [String: ContainerRecord] = [:]
     /// Kept up by events, so that looking at a container asks nobody.
     var states: [String: LiveState] = [:]
@@ -106,6 +108,7 @@ package actor ContainerdRuntimeService {
     package init(configuration: RuntimeConfiguration, logger: Logger) throws(SwarmError) {
         self.configuration = configuration
         self.logger = logger
+        appArmor = AppArmorLoader(directory: configuration.runDirectory)
         let supervisor: ContainerdSupervisor? =
             configuration.containerdSocket == nil
             ? ContainerdSupervisor(

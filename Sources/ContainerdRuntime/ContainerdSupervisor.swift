@@ -32,6 +32,12 @@ package actor ContainerdSupervisor {
     /// Returns once a containerd answers on ``socket``.
     package func start() async throws(SwarmError) {
         try makeDirectories()
+        if let old = runningProcess(), InheritedSignalMask.affects(old) {
+            logger.info(
+                "restarting containerd, which an earlier swarmd started with signals blocked; containers keep running",
+                metadata: ["process.id": "\(old)"])
+            await terminate(old)
+        }
         if let adopted = runningProcess() {
             processID = adopted
             logger.info("containerd adopted", metadata: ["process.id": "\(adopted)"])
@@ -47,10 +53,15 @@ package actor ContainerdSupervisor {
         isStopping = true
         watcher?.cancel()
         guard everything, let processID else { return }
-        kill(processID, SIGTERM)
-        for _ in 0..<200 where isAlive(processID) { try? await Task.sleep(for: .milliseconds(20)) }
-        if isAlive(processID) { kill(processID, SIGKILL) }
+        await terminate(processID)
         unsafe unlink(processFile)
+    }
+
+    private func terminate(_ process: pid_t) async {
+        for signal in [SIGTERM, SIGKILL] where isAlive(process) {
+            kill(process, signal)
+            for _ in 0..<200 where isAlive(process) { try? await Task.sleep(for: .milliseconds(20)) }
+        }
     }
 
     private func makeDirectories() throws(SwarmError) {
@@ -69,6 +80,9 @@ package actor ContainerdSupervisor {
             "grpc.v1.cri", "snapshotter.v1.aufs", "snapshotter.v1.btrfs", "snapshotter.v1.devmapper",
             "snapshotter.v1.zfs", "snapshotter.v1.native", "monitor.v1.cgroups", "internal.v1.restart",
             "internal.v1.opt", "internal.v1.tracing", "tracing.processor.v1.otlp",
+            // Plugins of containerd 1.7 and 2. Every version ignores the names that it does not know.
+            "cri.v1.images", "cri.v1.runtime", "podsandbox.controller.v1.podsandbox", "nri.v1.nri",
+            "monitor.container.v1.restart",
         ].map { "\"io.containerd.\($0)\"" }.joined(separator: ", ")
         return """
             version = 2
@@ -95,8 +109,10 @@ package actor ContainerdSupervisor {
     private func isAlive(_ process: pid_t) -> Bool {
         var status: Int32 = 0
         // Our own child is reaped here; an adopted one only probed.
-        if unsafe waitpid(process, &status, WNOHANG) == process { return false }
-        return kill(process, 0) == 0
+        let reaped = unsafe waitpid(process, &status, WNOHANG)
+        if reaped >= 0 { return reaped == 0 }
+        // A zombie, which init has not reaped yet, still accepts signals but has no executable.
+        return kill(process, 0) == 0 && (unsafe access("/proc/\(process)/exe", F_OK) == 0 || errno != ENOENT)
     }
 
     private func launch() throws(SwarmError) {
@@ -106,7 +122,9 @@ package actor ContainerdSupervisor {
             throw SwarmError(.unavailable, "containerd is not installed: apt-get install containerd runc")
         }
         let log = root + "/containerd.log"
-        let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+        let environment = [
+            "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", InheritedSignalMask.cleanMarker,
+        ]
         let process = try ChildProcess.spawnDetached(
             program, ["--config", configurationPath], environment: environment, logFile: log)
         processID = process

@@ -1,6 +1,8 @@
+import CLinux
 import FoundationEssentials
 import Glibc
 import SwarmCore
+import SwarmModel
 
 /// What `volume-opt=type=…,device=…,o=…` asks of Docker's local driver: a mount(2) on the volume's directory.
 struct LocalVolumeOptions: Codable, Sendable, Equatable {
@@ -43,11 +45,11 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
 
     /// What mount(2) takes: flags, how the mount is shared with others (0: as it comes), and the file system's own.
     var parsed: (flags: Int, propagation: Int, data: String) {
-        var (flags, propagation, data) = (0, 0, [Substring]())
-        for option in options.split(separator: ",") {
-            if let flag = Self.flags[String(option)] {
+        var (flags, propagation, data) = (0, 0, [String]())
+        for option in MountOptionList.split(options) where !option.isEmpty {
+            if let flag = Self.flags[option] {
                 if flag.isCleared { flags &= ~flag.bits } else { flags |= flag.bits }
-            } else if let bits = Self.propagations[String(option)] {
+            } else if let bits = Self.propagations[option] {
                 propagation = bits
             } else {
                 data.append(option)
@@ -59,13 +61,22 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
     /// Mounts over `path` unless that is done.
     func mount(on path: String) throws(SwarmError) {
         guard !MountTable.contains(path) else { return }
+        do throws(SwarmError) {
+            try NetworkShare.resolved(self, by: NetworkShare.address(of:)).mountResolved(on: path)
+        } catch {
+            throw RequestCheck.startFailure("error while mounting volume '\(path)': \(error.message)")
+        }
+    }
+
+    private func mountResolved(on path: String) throws(SwarmError) {
         let (flags, propagation, data) = parsed
         func attempt(_ flags: Int) throws(SwarmError) {
             guard unsafe Glibc.mount(device, path, type, UInt(flags), data) != 0 else { return }
             let words = SystemText.error(errno)
-            let details = data.isEmpty ? "" : ", data: \(data)"
-            throw RequestCheck.startFailure(
-                "error while mounting volume '\(path)': failed to mount local volume: mount \(device):\(path), "
+            let details = data.isEmpty ? "" : ", data: \(MountOptionList.redacted(data))"
+            throw SwarmError(
+                .unknown,
+                "failed to mount local volume: mount \(MountOptionList.redacted(device: device)):\(path), "
                     + "flags: 0x\(String(flags, radix: 16))\(details): \(words)")
         }
         try attempt(flags)
@@ -73,7 +84,12 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
         let others = flags & ~(MS_BIND | MS_REC)
         do throws(SwarmError) {
             if flags & MS_BIND != 0, others != 0 { try attempt(flags | MS_REMOUNT) }
-            if propagation != 0 { try attempt(propagation) }
+            if propagation != 0 {
+                try attempt(propagation)
+            } else if flags & MS_BIND != 0 {
+                // Under systemd all mounts are shared: unmounting the volume would unmount what is below its source.
+                try attempt(MS_SLAVE | MS_REC)
+            }
         } catch {
             MountTable.clear(path)
             throw error
@@ -84,9 +100,8 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
 /// What is mounted where, as this process sees it.
 enum MountTable {
     static func contains(_ path: String) -> Bool {
-        guard let data = FileManager.default.contents(atPath: "/proc/self/mountinfo") else { return false }
-        let marker = " " + path + " "
-        return String(decoding: data, as: UTF8.self).split(separator: "\n").contains { $0.contains(marker) }
+        guard let slash = path.lastIndex(of: "/") else { return false }
+        return unsafe clinux_is_mount_point(String(path[...slash]), String(path[slash...].dropFirst())) == 1
     }
 
     /// Takes every mount off `path`; containers that have it keep it.

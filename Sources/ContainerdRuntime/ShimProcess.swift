@@ -40,7 +40,7 @@ struct ShimProcess: Sendable, Equatable {
         ProcessTable.all().compactMap(read)
     }
 
-    private static func read(_ pid: pid_t) -> ShimProcess? {
+    static func read(_ pid: pid_t) -> ShimProcess? {
         TextFile.read("/proc/\(pid)/cmdline").flatMap { ShimProcess(pid: pid, commandLine: $0) }
     }
 

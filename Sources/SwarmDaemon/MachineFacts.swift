@@ -1,4 +1,5 @@
 import CLinux
+import ContainerdRuntime
 import FoundationEssentials
 import Glibc
 import SwarmCore
@@ -25,6 +26,7 @@ enum MachineFacts {
         facts.namespaceDirectory = configuration.runDirectory + "/network/netns"
         let isUnified = FileManager.default.fileExists(atPath: "/sys/fs/cgroup/cgroup.controllers")
         facts.cgroupVersion = isUnified ? "2" : "1"
+        facts.hasAppArmor = AppArmorLoader.isAvailable
         facts.defaultAddress = defaultAddress()
         facts.labels = configuration.labels
         facts.genericResources = configuration.genericResources

@@ -40,6 +40,8 @@ if arguments == ["--version"] {
     exit(0)
 }
 unsafe clinux_widen_heap_caches(CommandLine.unsafeArgv)
+// Containers read files that the daemon writes, so their modes must not depend on how it was started.
+umask(0o022)
 do {
     let file = try? String(contentsOf: URL(filePath: DaemonConfiguration.file), encoding: .utf8)
     let configuration = try DaemonConfiguration(

@@ -141,6 +141,15 @@ import Testing
         #expect(project.document["services"]?["a"]?.entries?.map(\.key) == ["image", "dns"])
     }
 
+    @Test(arguments: ["", "version: '3.9'\n"])
+    func `a later file replaces a mount however its target is spelled`(version: String) throws {
+        let project = try load(
+            version + "services: {a: {image: x, volumes: ['/old:/db']}}",
+            files: ["/p/over.yml": version + "services: {a: {volumes: ['/new:/db/']}}"],
+            names: ["stack.yml", "over.yml"])
+        #expect(project.document["services"]?["a"]?["volumes"]?.list?.map { $0["source"]?.string } == ["/new"])
+    }
+
     @Test func `later files lie over the top level by key`() throws {
         let project = try load(
             "networks: {n: {driver: overlay, attachable: true}}\nx-a: {b: 1}",

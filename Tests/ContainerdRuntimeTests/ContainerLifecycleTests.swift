@@ -307,8 +307,9 @@ extension ContainerdRuntimeService {
     }
 
     @Test func `the system-call filter allows what Docker's does`() {
-        #expect(SeccompProfile.allowed.count == 346)
-        #expect(!SeccompProfile.allowed.contains("mount"))
+        let allowed = Set(SeccompProfile.allowed)
+        #expect(allowed.isSuperset(of: ["fchmodat2", "futex_wake", "name_to_handle_at", "pkey_alloc", "ptrace"]))
+        #expect(allowed.isDisjoint(with: ["mount", "io_uring_setup", "socket"]))
     }
 
     @Test func `a filter of the user's own keeps the rules for this machine, kernel and container`() throws {

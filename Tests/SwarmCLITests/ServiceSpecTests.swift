@@ -151,6 +151,19 @@ enum ServiceLine {
         #expect(once.endpointSpec?.ports?.map(\.targetPort) == [80, 90])
     }
 
+    @Test func `a mount is replaced or removed however its target is spelled`() throws {
+        let replaced = try ServiceLine.update(try Self.base(), "--mount-add", "src=w,dst=/d/")
+        #expect(replaced.taskTemplate.containerSpec?.mounts?.map(\.source) == ["w"])
+        #expect(try ServiceLine.update(replaced, "--mount-rm", "//d").taskTemplate.containerSpec?.mounts == nil)
+    }
+
+    @Test func `an invalid mount flag does not show the password`() throws {
+        let error = try #require(throws: (any Error).self) {
+            try ServiceLine.create("--mount", "dst=/d,volume-opt=o=username=anna,password=made-up", "busybox")
+        }
+        #expect("\(error)".contains("password=********") && !"\(error)".contains("made-up"))
+    }
+
     @Test func `lists lose what is removed by its key`() throws {
         let spec = try ServiceLine.update(
             try Self.base(), "--env-rm", "A", "--mount-rm", "/d", "--publish-rm", "80", "--label-rm", "l",

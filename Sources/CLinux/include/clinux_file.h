@@ -9,4 +9,12 @@ int clinux_open_in_root(const char *root, const char *path);
 int clinux_open_beneath(const char *root, const char *path, int flags, unsigned mode);
 /// Whether a directory of an overlay's layer hides what the layers below it have there: 1 or 0.
 int clinux_is_opaque(const char *path);
+/// Whether something is mounted on `name` in `directory`: 1 or 0. It does not access the mounted file system, so an
+/// unreachable NFS server cannot block it.
+int clinux_is_mount_point(const char *directory, const char *name);
+/// Copies the extended attributes of one open file to another, except those of overlayfs and SELinux and those that
+/// the target's file system does not support. Returns 0, or -1 with errno.
+int clinux_copy_extended_attributes(int source, int target);
+/// syncfs(2).
+int clinux_sync_file_system(int descriptor);
 #endif

@@ -94,11 +94,12 @@ extension ContainerdRuntimeService {
         let base = pipeDirectory(of: info.containerID) + "/exec-" + info.id.prefix(24)
         let wantsInput = info.request.attachStdin && !options.isDetached
         let process = try execProcess(info.request, in: record, hostPID: states[info.containerID]?.pid)
+        try await appArmor.prepare(process.apparmorProfile)
         let session = try ExecSession(base: base, input: wantsInput, outputs: streams, poller: poller)
         execs[info.id]?.session = session
         do {
             try await register(info, process, base: base, streams: streams, hasInput: wantsInput)
-            let pid = try await client.startProcess(info.containerID, execID: info.id)
+            let pid = try await startProcess(of: info)
             execs[info.id]?.info.isRunning = true
             execs[info.id]?.info.pid = pid
         } catch {
@@ -117,6 +118,15 @@ extension ContainerdRuntimeService {
         }
         if options.isDetached { handle.detach() }
         return handle
+    }
+
+    private func startProcess(of info: ExecInfo) async throws(SwarmError) -> Int {
+        let start: @Sendable () async throws(SwarmError) -> Int = { [client] () throws(SwarmError) in
+            try await client.startProcess(info.containerID, execID: info.id)
+        }
+        guard supervisor != nil, let pid = states[info.containerID]?.pid else { return try await start() }
+        return try await InheritedSignalMask.startExec(
+            in: ContainerProcess(pid: pid, containerID: info.containerID), logger: logger, start)
     }
 
     private func launchEnded(in containerID: String) {
@@ -227,14 +237,11 @@ extension ContainerdRuntimeService {
         process.env = merge(process.env, request.environment)
         if let user = request.user, !user.isEmpty {
             let root = hostPID.map { "/proc/\($0)/root" } ?? ""
-            process.user = try UserLookup(root: root).resolve(user)
+            process.user = try UserLookup(root: root).resolve(user, groups: record.spec.groups ?? [])
         }
         var capabilities = process.capabilities?.bounding ?? []
         if request.privileged { capabilities = SpecificationBuilder.everyCapability }
-        let isRoot = process.user.uid == 0
-        process.capabilities = .init(
-            bounding: capabilities, effective: isRoot || request.privileged ? capabilities : nil,
-            permitted: isRoot || request.privileged ? capabilities : nil)
+        process.capabilities = .init(granting: capabilities)
         return process
     }
 

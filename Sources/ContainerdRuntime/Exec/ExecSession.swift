@@ -12,7 +12,6 @@ actor ExecSession {
     private var isDrained = false
     private var isAbandoned = false
     private var drainWaiters: [CheckedContinuation<Void, Never>] = []
-    private var buffer = [UInt8](repeating: 0, count: ExecSession.chunkBytes)
 
     private static let chunkBytes = 64 * 1024
     /// How long output may still be on its way once the process has ended; longer only when a child of it keeps
@@ -70,13 +69,19 @@ actor ExecSession {
 
     private func readAvailable() -> (LogLine.Stream, [UInt8])? {
         for (index, output) in outputs.enumerated().reversed() {
-            let count = unsafe read(output.descriptor, &buffer, buffer.count)
+            // Not kept between reads: an idle session, such as a container's open stdin, holds no buffer.
+            var (count, failure) = (0, Int32(0))
+            let chunk = unsafe withUnsafeTemporaryAllocation(byteCount: Self.chunkBytes, alignment: 1) { buffer in
+                count = unsafe read(output.descriptor, buffer.baseAddress, buffer.count)
+                failure = errno
+                return unsafe [UInt8](buffer.prefix(max(count, 0)))
+            }
             if count > 0 {
                 // The other stream is first the next time, so that neither can starve it.
                 outputs.insert(outputs.remove(at: index), at: 0)
-                return (output.stream, Array(buffer.prefix(count)))
+                return (output.stream, chunk)
             }
-            if count == 0 || (errno != EAGAIN && errno != EINTR) {
+            if count == 0 || (failure != EAGAIN && failure != EINTR) {
                 close(output.descriptor)
                 outputs.remove(at: index)
             }

@@ -13,11 +13,25 @@ struct ExecTable: Sendable {
     static let perContainerMax = 256
 
     private var entries: [String: Entry] = [:]
+    /// The keys of `entries` by container, so that no operation depends on the number of other containers.
+    private var byContainer: [String: Set<String>] = [:]
     private var next = 0
 
     subscript(id: String) -> Entry? {
         get { entries[id] }
-        set { entries[id] = newValue }
+        set {
+            guard let containerID = (newValue ?? entries[id])?.info.containerID else { return }
+            entries[id] = newValue
+            if newValue == nil {
+                byContainer[containerID]?.remove(id)
+            } else {
+                byContainer[containerID, default: []].insert(id)
+            }
+        }
+    }
+
+    private func entries(of containerID: String) -> [Entry] {
+        (byContainer[containerID] ?? []).compactMap { entries[$0] }
     }
 
     /// Adds a created exec; when the container has its full number, the oldest that is not running goes.
@@ -25,30 +39,31 @@ struct ExecTable: Sendable {
     /// Running ones stay, however many: each is a process, which the container's own limit counts, and a check of its
     /// health must not fail for shells that clients have left.
     mutating func add(_ info: ExecInfo) {
-        let own = entries.values.filter { $0.info.containerID == info.containerID }
+        let own = entries(of: info.containerID)
         if own.count >= Self.perContainerMax,
             let oldest = own.filter({ !$0.info.isRunning && $0.session == nil }).min(by: { $0.number < $1.number })
         {
-            entries[oldest.info.id] = nil
+            self[oldest.info.id] = nil
         }
         next += 1
-        entries[info.id] = Entry(info: info, number: next)
+        self[info.id] = Entry(info: info, number: next)
     }
 
     /// Forgets a container's execs.
     /// - Returns: the sessions that were open.
     mutating func removeAll(of containerID: String) -> [ExecSession] {
-        let own = entries.values.filter { $0.info.containerID == containerID }
+        let own = entries(of: containerID)
+        byContainer[containerID] = nil
         for entry in own { entries[entry.info.id] = nil }
         return own.compactMap(\.session)
     }
 
     func isRunning(in containerID: String) -> Bool {
-        entries.values.contains { $0.info.containerID == containerID && $0.info.isRunning }
+        entries(of: containerID).contains { $0.info.isRunning }
     }
 
     func identifiers(of containerID: String) -> [String] {
-        entries.values.filter { $0.info.containerID == containerID && ($0.info.isRunning || !$0.hasStarted) }
+        entries(of: containerID).filter { $0.info.isRunning || !$0.hasStarted }
             .sorted { $0.number < $1.number }.map(\.info.id)
     }
 }

@@ -13,13 +13,16 @@ enum ProcessTable {
     static func children() -> [pid_t: [pid_t]] {
         var children: [pid_t: [pid_t]] = [:]
         for pid in all() {
-            guard let stat = TextFile.read("/proc/\(pid)/stat"), let end = stat.lastIndex(of: ")") else { continue }
-            // After the bracket: the state, then the parent.
-            let fields = stat[stat.index(after: end)...].split(separator: " ", maxSplits: 2)
-            guard fields.count == 3, let parent = pid_t(fields[1]) else { continue }
-            children[parent, default: []].append(pid)
+            if let parent = parent(of: pid) { children[parent, default: []].append(pid) }
         }
         return children
+    }
+
+    static func parent(of pid: pid_t) -> pid_t? {
+        guard let stat = TextFile.read("/proc/\(pid)/stat"), let end = stat.lastIndex(of: ")") else { return nil }
+        // After the bracket: the state, then the parent.
+        let fields = stat[stat.index(after: end)...].split(separator: " ", maxSplits: 2)
+        return fields.count == 3 ? pid_t(fields[1]) : nil
     }
 
     /// nil when the process has gone meanwhile.

@@ -164,6 +164,7 @@ final class LogPump: @unchecked Sendable {
             }
         }
         source.writer.append(source.stream, lines, false)
-        source.partial.removeSubrange(..<start)
+        // A new array: the old one would keep the capacity of the largest burst for as long as the container runs.
+        if start > source.partial.startIndex { source.partial = Array(source.partial[start...]) }
     }
 }

@@ -46,8 +46,7 @@ struct CustomSeccompProfile: Decodable {
         init?(intValue: Int) { nil }
     }
 
-    /// This program runs on nothing else.
-    private static let machine = (word: "amd64", architecture: "SCMP_ARCH_X86_64")
+    private static let machine = SeccompArchitecture.host
 
     /// - Parameter json: the profile's text, in base 64.
     /// - Returns: nil for a profile that says nothing, which filters nothing.
@@ -75,7 +74,7 @@ struct CustomSeccompProfile: Decodable {
         guard (architectures ?? []).isEmpty || (archMap ?? []).isEmpty else {
             throw Self.contradiction("architectures", "archMap")
         }
-        let own = archMap?.first { $0.architecture == Self.machine.architecture }
+        let own = archMap?.first { $0.architecture == Self.machine.native }
         let mapped = own.map { [$0.architecture] + ($0.subArchitectures ?? []) } ?? []
         var calls: [OCISpecification.SystemCalls] = []
         for rule in syscalls ?? [] {
@@ -93,10 +92,10 @@ struct CustomSeccompProfile: Decodable {
 
     private func applies(_ rule: Rule, to capabilities: Set<String>, _ kernel: String) -> Bool {
         let (needed, barred) = (rule.includes, rule.excludes)
-        if barred?.arches?.contains(Self.machine.word) == true { return false }
+        if barred?.arches?.contains(Self.machine.name) == true { return false }
         if barred?.caps?.contains(where: capabilities.contains) == true { return false }
         if let least = barred?.minKernel, KernelRelease.isAtLeast(least, kernel) { return false }
-        if let arches = needed?.arches, !arches.isEmpty, !arches.contains(Self.machine.word) { return false }
+        if let arches = needed?.arches, !arches.isEmpty, !arches.contains(Self.machine.name) { return false }
         if let least = needed?.minKernel, !KernelRelease.isAtLeast(least, kernel) { return false }
         return (needed?.caps ?? []).allSatisfy(capabilities.contains)
     }

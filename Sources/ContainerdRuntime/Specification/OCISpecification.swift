@@ -23,6 +23,7 @@ struct OCISpecification: Codable, Sendable {
         var noNewPrivileges: Bool?
         var oomScoreAdj: Int64?
         var consoleSize: Size?
+        var apparmorProfile: String?
     }
 
     struct Size: Codable, Sendable {
@@ -64,6 +65,7 @@ struct OCISpecification: Codable, Sendable {
         var maskedPaths: [String]?
         var readonlyPaths: [String]?
         var seccomp: Seccomp?
+        var rootfsPropagation: String?
     }
 
     struct Namespace: Codable, Sendable, Equatable {

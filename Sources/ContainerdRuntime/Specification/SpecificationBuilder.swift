@@ -1,3 +1,4 @@
+import Glibc
 import Ports
 import SwarmCore
 import SwarmModel
@@ -23,6 +24,7 @@ struct SpecificationBuilder {
     var initProgram = InitProgram.path
     /// Whether the kernel counts swap; a limit on what it does not count would fail the container.
     var limitsSwap = true
+    var hasAppArmor = false
 
     static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
     static let defaultCapabilities = [
@@ -46,16 +48,15 @@ struct SpecificationBuilder {
         let filter = try systemCallFilter()
         let isPrivileged = request.standalone?.isPrivileged == true
         let capabilities = isPrivileged ? Self.everyCapability : capabilitySet()
-        // Docker gives a user other than root an empty effective set.
-        let isRoot = user.uid == 0
         var process = OCISpecification.Process(
             terminal: spec.tty == true ? true : nil, user: user, args: arguments, env: environment(),
             cwd: workingDirectory,
-            capabilities: .init(
-                bounding: capabilities, effective: isRoot ? capabilities : nil,
-                permitted: isRoot ? capabilities : nil),
+            capabilities: .init(granting: capabilities),
             rlimits: resourceLimits(), noNewPrivileges: spec.privileges?.noNewPrivileges,
             oomScoreAdj: spec.oomScoreAdj ?? 0)
+        if hasAppArmor {
+            process.apparmorProfile = AppArmorProfile.name(for: spec.privileges?.appArmor, isPrivileged: isPrivileged)
+        }
         if let size = host.consoleSize, spec.tty == true {
             process.consoleSize = .init(height: size[0], width: size[1])
         }
@@ -122,12 +123,8 @@ struct SpecificationBuilder {
     }
 
     func capabilitySet() -> [String] {
-        let added = (spec.capabilityAdd ?? []).map(Self.normalizedCapability)
-        let dropped = Set((spec.capabilityDrop ?? []).map(Self.normalizedCapability))
-        var result = dropped.contains("ALL") ? [] : Self.defaultCapabilities.filter { !dropped.contains($0) }
-        if added.contains("ALL") { result = Self.everyCapability }
-        for name in added where name != "ALL" && !result.contains(name) { result.append(name) }
-        return result
+        CapabilitySet.resolve(
+            add: spec.capabilityAdd ?? [], drop: spec.capabilityDrop ?? [], available: Self.everyCapability)
     }
 
     /// What a privileged process gets: everything that this machine lets swarmd itself have.
@@ -141,7 +138,7 @@ struct SpecificationBuilder {
         "CAP_SYS_ADMIN",
         "CAP_SYS_BOOT", "CAP_SYS_NICE", "CAP_SYS_RESOURCE", "CAP_SYS_TIME", "CAP_SYS_TTY_CONFIG", "CAP_LEASE",
         "CAP_AUDIT_CONTROL", "CAP_MAC_OVERRIDE", "CAP_MAC_ADMIN", "CAP_SYSLOG", "CAP_WAKE_ALARM",
-        "CAP_BLOCK_SUSPEND", "CAP_AUDIT_READ",
+        "CAP_BLOCK_SUSPEND", "CAP_AUDIT_READ", "CAP_PERFMON", "CAP_BPF", "CAP_CHECKPOINT_RESTORE",
     ]
 
     private func resourceLimits() -> [OCISpecification.ResourceLimit]? {
@@ -180,10 +177,11 @@ struct SpecificationBuilder {
         if let memory = sharedMemory { mounts.append(memory) }
         let own = spec.readOnly == true ? ["rbind", "rprivate", "ro"] : ["rbind", "rprivate"]
         let replaced = Set(taskMounts.map(\.destination))
+        var files: [OCISpecification.Mount] = []
         for name in ["resolv.conf", "hostname", "hosts"] where !replaced.contains("/etc/" + name) {
             let isOwn = request.network == .host || request.standalone != nil
             if name == "resolv.conf" && request.resolvConf == nil && !isOwn { continue }
-            mounts.append(
+            files.append(
                 .init(destination: "/etc/" + name, type: "bind", source: "\(directory)/\(name)", options: own)
             )
         }
@@ -192,9 +190,7 @@ struct SpecificationBuilder {
                 .init(
                     destination: Self.initTarget, type: "bind", source: initProgram, options: ["bind", "ro"]))
         }
-        // A mount inside another one must come after it.
-        let depth = { (mount: OCISpecification.Mount) in mount.destination.split(separator: "/").count }
-        return mounts + taskMounts.sorted { (depth($0), $0.destination) < (depth($1), $1.destination) }
+        return MountPlan.ordered(system: mounts, others: files + taskMounts)
     }
 
     /// `/dev/shm`: its own, this machine's, or one that containers share, which the runtime keeps for them.
@@ -273,10 +269,20 @@ struct SpecificationBuilder {
             namespaces: namespaces, sysctl: sysctls.isEmpty ? nil : sysctls,
             devices: devices.nodes.isEmpty ? nil : devices.nodes, resources: resources(),
             cgroupsPath: "\(groupParent)/\(request.id)",
-            maskedPaths: host.maskedPaths ?? (isPrivileged ? [] : GuardedPaths.masked),
+            maskedPaths: host.maskedPaths ?? (isPrivileged ? [] : GuardedPaths.masked + Self.thermalCounters),
             readonlyPaths: host.readonlyPaths ?? (isPrivileged ? [] : GuardedPaths.readonly),
-            seccomp: filter)
+            seccomp: filter, rootfsPropagation: sharesMounts ? "shared" : nil)
     }
+
+    /// Mounts made in the container reach the host only if the container's root is shared too.
+    private var sharesMounts: Bool {
+        taskMounts.contains { $0.type == "bind" && !Set($0.options ?? []).isDisjoint(with: ["shared", "rshared"]) }
+    }
+
+    /// Docker masks these where they exist, because they reveal the activity of other containers.
+    private static let thermalCounters = (0..<sysconf(Int32(_SC_NPROCESSORS_CONF)))
+        .map { "/sys/devices/system/cpu/cpu\($0)/thermal_throttle" }
+        .filter { (path: String) in unsafe access(path, F_OK) == 0 }
 
     func resources() -> OCISpecification.Resources {
         var rules = [OCISpecification.DeviceRule(allow: false, access: "rwm")]

@@ -1,0 +1,45 @@
+import SwarmCore
+import SwarmModel
+
+/// Decides which mounts a container gets, and in which order.
+enum MountPlan {
+    /// The requested mounts, then an anonymous volume for each `VOLUME` of the image that none of them replaces.
+    ///
+    /// Every target in the result is normalized and unique.
+    static func mounts(requested: [Mount], imageVolumes: [String]) throws(SwarmError) -> [Mount] {
+        var mounts: [Mount] = []
+        var taken: Set<String> = []
+        for var mount in requested {
+            let path = mount.mountPoint
+            guard path != "/" else {
+                throw SwarmError(
+                    .invalidArgument, "invalid mount config: invalid specification: destination can't be '/'")
+            }
+            guard taken.insert(path).inserted else {
+                throw SwarmError(.invalidArgument, "Duplicate mount point: \(path)")
+            }
+            mount.target = path
+            mounts.append(mount)
+        }
+        for path in imageVolumes.map(ContainerPath.normalized).sorted() where path != "/" {
+            if taken.insert(path).inserted { mounts.append(Mount(type: "volume", target: path)) }
+        }
+        return mounts
+    }
+
+    /// The list for runc: the system mounts that are not replaced, then the others, each after the mounts above it.
+    ///
+    /// A mount at `/dev` replaces the system mounts below it too.
+    static func ordered(
+        system: [OCISpecification.Mount], others: [OCISpecification.Mount]
+    ) -> [OCISpecification.Mount] {
+        let replaced = Set(others.map(\.destination))
+        let kept = system.filter { mount in
+            !replaced.contains(mount.destination)
+                && !(replaced.contains("/dev") && mount.destination.hasPrefix("/dev/"))
+        }
+        // The sort is stable: a secret stays on top of a mount at the same path.
+        return kept
+            + others.sorted { ContainerPath.depth(of: $0.destination) < ContainerPath.depth(of: $1.destination) }
+    }
+}
