@@ -51,8 +51,8 @@ import Testing
             let upgraded = try ContainerdRuntimeService(configuration: configuration, logger: Logger(label: "test"))
             try await upgraded.start()
             let result = await Task {
-                let new = try await upgraded.run(request(["grep", "SigBlk", "/proc/self/status"]))
-                #expect(new.output == ["SigBlk:\t" + Self.none])
+                let new = try await upgraded.run(request(["cat", "/proc/self/status"]))
+                #expect(new.output.contains("SigBlk:\t" + Self.none))
                 try await withThrowingDiscardingTaskGroup { group in
                     for _ in 0..<5 {
                         group.addTask {

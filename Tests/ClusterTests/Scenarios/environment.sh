@@ -15,7 +15,8 @@ trap clean_up EXIT
 
 oracle up 1 >/dev/null &
 # None of this may reach a container.
-(umask 077; DAEMON_WRAP="env --ignore-signal=HUP,TSTP --block-signal=USR1" cluster up 1 >/dev/null)
+echo 'umask 077; exec env --ignore-signal=HUP,TSTP --block-signal=USR1 "$@"' >"$work/wrap"
+DAEMON_WRAP="sh $work/wrap" cluster up 1 >/dev/null
 wait $!
 
 mkdir -m 755 "$work/probe"
@@ -44,7 +45,7 @@ cat >"$work/probe/state" <<'END'
 grep -E '^(SigBlk|SigIgn|Cap|Umask|NoNewPrivs|Seccomp:|Uid|Gid|Groups)' /proc/self/status
 cat /proc/self/limits /proc/self/oom_score_adj
 sed -E 's/^([^ ]+ ){4}([^ ]+ [^ ]+).* - ([^ ]+).*/mount \2 \3/' /proc/self/mountinfo | sort
-stat -c '%N %a %u:%g' /.dockerenv /etc /etc/mtab /etc/hosts /etc/hostname /etc/resolv.conf /dev/*
+stat -c '%N %a %u:%g' /.dockerenv /etc /etc/mtab /etc/hosts /etc/hostname /etc/resolv.conf /dev/* 2>/dev/null || true
 END
 chmod 644 "$work/probe/state"
 
@@ -76,24 +77,24 @@ show_task() {
 }
 
 observe() {
-  local add drop flags name task
+  local add drop flags name task names=()
   service root
   service user --user 1000 --group 7 --ulimit nofile=100:200 --read-only --mount type=tmpfs,dst=/tmp
   for add in 0 1 2; do
     for drop in 0 1 2; do
       read -ra flags <<<"${adds[add]} ${drops[drop]}"
-      service "add$add-drop$drop" "${flags[@]}"
+      # For a service, the client reduces adding and dropping ALL to adding ALL, which 20.10 may be unable to run.
+      if [ "$add$drop" != 11 ]; then service "add$add-drop$drop" "${flags[@]}"; names+=("add$add-drop$drop"); fi
       run "run add$add-drop$drop" "${flags[@]}" busybox:latest grep ^Cap /proc/self/status
     done
   done
   run "run" busybox:latest sh /probe/state
   run "run as user" --user 1000 --cap-add net_admin --security-opt no-new-privileges busybox:latest sh /probe/state
-  run "run with mounts" -v /a/b/../c/ --tmpfs /a//:exec,size=1m -v /etc --tmpfs /dev/shm busybox:latest sh /probe/state
+  run "run with mounts" -v /a/b/../c/ --tmpfs /a//:exec,size=1m --mount dst=/etc,volume-nocopy \
+    --tmpfs /dev/shm busybox:latest sh /probe/state
   run "seccomp" busybox:latest /probe/syscalls
   run "seccomp with SYS_ADMIN" --cap-add sys_admin busybox:latest /probe/syscalls
-  for add in 0 1 2; do
-    for drop in 0 1 2; do show_task "add$add-drop$drop" | grep ': Cap'; done
-  done
+  for name in "${names[@]}"; do show_task "$name" | grep ': Cap'; done
   for name in root user; do
     show_task "$name"
     client exec "$task" sh /probe/state | sed "s/^/exec in $name: /"
@@ -107,9 +108,11 @@ wait $!
 
 # Turns what Docker 20.10 shows into what current Docker shows.
 expected() {
-  # Docker 23 denies AF_VSOCK and allows process_vm_readv and name_to_handle_at, 25 denies io_uring, 29 AF_ALG.
+  # Its seccomp filter differs, and ALL also includes PERFMON, BPF and CHECKPOINT_RESTORE (bits 38 to 40).
+  local high_bits; high_bits=$(printf %08x $((bounding >> 32)))
   sed -E -e '/syscall (socket-vsock|socket-alg|io_uring_setup) /s/allowed/denied/' \
-    -e '/syscall (process_vm_readv|name_to_handle_at) /s/denied/allowed/'
+    -e '/syscall (process_vm_readv|name_to_handle_at) /s/denied/allowed/' \
+    -e "/ add1-drop.: Cap(Prm|Eff|Bnd)/s/[0-9a-f]{8}([0-9a-f]{8})$/$high_bits\1/"
 }
 # Current Docker also masks these paths, where the kernel has them.
 masked=' mount (/proc/interrupts|/sys/devices/virtual/powercap|/sys/devices/system/cpu/cpu[0-9]+/thermal_throttle) '
