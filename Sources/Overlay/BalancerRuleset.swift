@@ -46,7 +46,7 @@ extension BalancerTable {
     private static func doorElements(_ door: IPv4Address) -> [(map: String, key: String, value: String)] {
         let mac = MACAddress(doorOf: door).description
         return [
-            ("entry", mac, String(door.value)), ("zone", mac, String(zone(door))), ("back", String(door.value), mac),
+            ("entry", mac, String(door.value)), ("zones", mac, String(zone(door))), ("back", String(door.value), mac),
         ]
     }
 
@@ -93,12 +93,12 @@ extension BalancerTable {
         let elements = doors.sorted().flatMap(Self.doorElements)
         func content(_ map: String) -> [String] { elements.filter { $0.map == map }.map { "\($0.key) : \($0.value)" } }
         return block("map entry", "typeof ether saddr : ct mark", content("entry"))
-            + block("map zone", "typeof ether saddr : ct zone", content("zone"))
+            + block("map zones", "typeof ether saddr : ct zone", content("zones"))
             + block("map back", "typeof ct mark : ether daddr", content("back"))
                 + """
                   chain raw {
                     type filter hook prerouting priority raw; policy accept;
-                    ct original zone set ether saddr map @zone
+                    ct original zone set ether saddr map @zones
                   }
                   chain mangle {
                     type filter hook prerouting priority mangle; policy accept;

@@ -5,7 +5,8 @@ package import SwarmCore
 /// The host forwards a published port to the uplink's address. This table balances it across the tasks and keeps the
 /// client's address. Egress leaves with the uplink's address.
 package struct GatewayTable: Sendable, Equatable {
-    package static let tableName: String = "inet gateway"
+    /// Older versions of nftables reserve many plain words, such as `gateway`, `out` and `zone`.
+    package static let tableName: String = "inet swarm_gateway"
     /// Ports with the same tasks share this many round-robin counters, so a range of ports needs few rules.
     static let poolsPerService: Int = 8
 

@@ -80,7 +80,7 @@ package struct HostRuleset: Sendable, Equatable {
                 name: "pre", hook: "nat hook prerouting priority dstnat",
                 rules: ["ip daddr != 127.0.0.0/8 fib daddr type local goto publish"]),
             RuleChain(
-                name: "out", hook: "nat hook output priority -100",
+                name: "local_out", hook: "nat hook output priority -100",
                 rules: ["meta nfproto ipv4 fib daddr type local goto publish"]),
             RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: masqueradeRules(uplink)),
             RuleChain(name: "forward", hook: "filter hook forward priority filter", rules: forwardRules(uplink)),
