@@ -23,6 +23,7 @@ extension KernelNetwork {
 
     /// Reads the host's links and routes, and the host's end of every uplink.
     func observeHost() throws(SwarmError) {
+        applied = nil
         let device = try uplinkDevice()
         let socket = device.host
         let (links, addresses, routes) = (try socket.links(), try socket.addresses(), try socket.routes())
@@ -69,6 +70,7 @@ extension KernelNetwork {
 
     /// Reads the inside of one network's namespace. ``observeHost()`` must follow.
     func observeNetwork(_ id: String) throws(SwarmError) {
+        applied = nil
         let path = networkPath(id)
         guard isNetworkNamespace(path) else {
             try? closeUplink(id)

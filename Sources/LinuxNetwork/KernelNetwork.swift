@@ -66,6 +66,8 @@ package actor KernelNetwork {
     var reservations: [PublishedPort.Key: PortReservation] = [:]
     var observed = ObservedNetworking()
     var desired: DesiredNetworking?
+    /// The desired state, while the kernel matches all of it but ports that are in use.
+    var applied: DesiredNetworking?
     /// Counts up and never repeats, since the name of a dying link stays taken for a while.
     var nextPort = 0
     /// The bridge port of each container interface.
@@ -124,7 +126,7 @@ package actor KernelNetwork {
         // A new network or address is planned against the host's routes and links as they are now.
         let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
-        return carryOut(NetworkPlanner.plan(desired, from: observed)).report
+        return carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied)).report
     }
 
     /// Compares all links and routes with the last desired state and repairs what differs, including the changes that
@@ -213,7 +215,7 @@ package actor KernelNetwork {
                 removeDirectory(configuration.runDirectory + directory)
             }
         }
-        desired = nil
+        (desired, applied) = (nil, nil)
         networkHandles = [:]
         nftables = NFTablesPool()
         portLinks = [:]
@@ -242,6 +244,7 @@ package actor KernelNetwork {
                     metadata: ["network.operation": "\(operation.summary)", "error": "\(error)"])
             }
         }
+        applied = report.networks.isEmpty && report.sandboxes.isEmpty ? desired : nil
         return (report, done)
     }
 

@@ -11,12 +11,17 @@ package enum NetworkPlanner {
         package var refusals: [NetworkOperation.Subject: String] = [:]
     }
 
-    package static func plan(_ desired: DesiredNetworking, from observed: ObservedNetworking) -> Plan {
+    /// - Parameter applied: a desired state that `observed` matches completely. Containers that it has in the same form
+    ///   are not looked at.
+    package static func plan(
+        _ desired: DesiredNetworking, from observed: ObservedNetworking, applied: DesiredNetworking? = nil
+    ) -> Plan {
         var plan = Plan()
         let usable = usableNetworks(desired, observed, &plan)
+        let scope = PlanScope(desired, since: plan.refusals.isEmpty ? applied : nil)
         let networks = usable.filter { $0.parent == nil }
         let members = members(desired)
-        removeSandboxes(desired, observed, &plan)
+        removeSandboxes(desired, observed, scope, &plan)
         // A new network may have the subnet of one that goes.
         for id in observed.networks.keys.sorted()
         where desired.networks[id] == nil && observed.networks[id]?.uplink != nil {
@@ -32,19 +37,15 @@ package enum NetworkPlanner {
             if !steps.late.isEmpty { forgetting[network.id] = steps.late }
         }
         let known = Dictionary(usable.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
-        // Most containers need no step, so only those that do are sorted.
-        var changed: [(id: String, plan: Plan)] = []
-        for sandbox in desired.sandboxes.values {
+        for id in scope.ids(in: desired.sandboxes) {
+            guard let sandbox = desired.sandboxes[id] else { continue }
             var own = Plan()
             planSandbox(sandbox, desired, known, observed, refusals: plan.refusals, &own)
-            if !own.operations.isEmpty || !own.refusals.isEmpty { changed.append((sandbox.id, own)) }
-        }
-        for (_, own) in changed.sorted(by: { $0.id < $1.id }) {
             plan.operations += own.operations
             plan.refusals.merge(own.refusals) { _, new in new }
         }
         for network in networks {
-            planMTU(network, desired, observed, &plan)
+            if scope.isEverything { planMTU(network, desired, observed, &plan) }
             planServices(network, members[network.id] ?? [], desired.tunnel, observed, &plan)
             if let changes = forgetting[network.id] {
                 plan.operations.append(.setForwarding(networkID: network.id, changes))
@@ -91,18 +92,19 @@ package enum NetworkPlanner {
     }
 
     private static func removeSandboxes(
-        _ desired: DesiredNetworking, _ observed: ObservedNetworking, _ plan: inout Plan
+        _ desired: DesiredNetworking, _ observed: ObservedNetworking, _ scope: PlanScope, _ plan: inout Plan
     ) {
         for (id, network) in observed.networks.sorted(by: { $0.key < $1.key }) {
-            let unwanted = network.ports.filter { port in
+            let unwanted = scope.ports(of: network, observed).filter { port in
                 guard let sandbox = desired.sandboxes[port.sandboxID] else {
                     return observed.sandboxes[port.sandboxID] == nil
                 }
                 return network.brokenPorts.contains(port) || !isWanted(port, on: id, sandbox, observed)
             }
-            plan.operations += unwanted.sorted().map { .detach(networkID: id, port: $0) }
+            plan.operations += unwanted.map { .detach(networkID: id, port: $0) }
         }
-        for id in observed.sandboxes.lazy.filter({ !$0.value.children.isEmpty }).map(\.key).sorted() {
+        let present = scope.ids(in: observed.sandboxes)
+        for id in present {
             guard let sandbox = desired.sandboxes[id], let found = observed.sandboxes[id] else { continue }
             for (index, network) in found.children.sorted(by: { $0.key < $1.key }) {
                 let port = PortID(sandboxID: id, index: index)
@@ -111,8 +113,8 @@ package enum NetworkPlanner {
                 }
             }
         }
-        let gone = observed.sandboxes.keys.filter { desired.sandboxes[$0] == nil && !desired.untouched.contains($0) }
-        plan.operations += gone.sorted().map { .removeSandbox($0) }
+        let gone = present.filter { desired.sandboxes[$0] == nil && !desired.untouched.contains($0) }
+        plan.operations += gone.map { .removeSandbox($0) }
     }
 
     /// Whether the interface that was found is the one that the container is to have there.
