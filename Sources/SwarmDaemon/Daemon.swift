@@ -27,6 +27,13 @@ package enum Daemon {
                 .permissionDenied, "swarmd needs root: it runs containers and programs the kernel's network")
         }
         guard !configuration.stopsContainers else {
+            for case .unix(let path) in try configuration.addresses() {
+                guard unsafe clinux_unix_socket_accepts(path) == 0 else {
+                    throw SwarmError(
+                        .failedPrecondition,
+                        "cannot stop the containers: a daemon is serving \(path) and would restart them. Stop it first")
+                }
+            }
             let runtime = RuntimeConfiguration(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 containerdSocket: configuration.containerdSocket)

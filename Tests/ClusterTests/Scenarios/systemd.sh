@@ -12,9 +12,13 @@ ctl run --detach --name paused --stop-timeout 1 busybox:latest sleep 10000 >/dev
 ctl pause paused >/dev/null
 eventually 20 "the signal handler" test -e "$signals/ready"
 
+stop_containers() {
+  timeout 60 nsenter -t "$(<"$node/holder.pid")" -m -n "$SWARM_BIN/swarmd" --data-dir "$node/data" \
+    --run-dir /run/swarmd --host "$(cluster sock 1)" --stop-containers
+}
+stop_containers && fail "--stop-containers was accepted while the daemon runs"
 cluster stop 1 TERM
-timeout 60 nsenter -t "$(<"$node/holder.pid")" -m -n "$SWARM_BIN/swarmd" --data-dir "$node/data" --run-dir /run/swarmd \
-  --stop-containers
+stop_containers
 [ -e "$signals/received" ] || fail "the task did not receive its stop signal"
 only_the_holder_is_left() {
   [ "$(find /sys/fs/cgroup -path "*/$CLUSTER_NAME-1/*" -name cgroup.procs -exec cat {} + | sort -u)" = "$(<"$node/holder.pid")" ]
