@@ -17,7 +17,7 @@ package actor ContainerdSupervisor {
     private var processID: pid_t?
 
     /// How long a containerd may take to make its socket.
-    private static let startTimeout = Duration.seconds(20)
+    private static let startTimeout = Duration.seconds(120)
 
     package init(dataDirectory: String, runDirectory: String, logger: Logger) {
         root = dataDirectory + "/containerd"
