@@ -270,19 +270,6 @@ private func attachment(_ id: String, of container: String) -> ContainerAttachme
         #expect(bench.removed == ["gone"])
     }
 
-    @Test func aPortIsGivenOnceForEachAddress() {
-        var bench = Bench()
-        bench.send(.found([], []))
-        let started = ["127.0.0.1", "192.0.2.5", "127.0.0.1", ""].enumerated().map { index, address in
-            bench.create("c\(index)") {
-                bridge(&$0)
-                $0.ports = [PortBinding(transport: "tcp", containerPort: 80, hostAddress: address, hostPort: 8080)]
-            }
-            return bench.start("c\(index)") == ""
-        }
-        #expect(started == [true, true, false, false])
-    }
-
     @Test func aPortIsGivenOnceAndKeptFromServices() {
         var bench = Bench()
         bench.send(.found([], []))

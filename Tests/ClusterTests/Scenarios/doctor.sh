@@ -43,9 +43,9 @@ in_node iptables-nft -A INPUT -p udp -m multiport --dports 4789,4790 -j DROP
 reports "iptables-nft blocks 4789/udp"
 follow_remedy
 
-in_node ip route add 10.0.0.0/15 via 198.18.0.200
-reports "network ingress" "10.0.0.0/15 on eth0"
-in_node ip route del 10.0.0.0/15
+in_node ip route add 10.254.0.0/15 via 198.18.0.200
+reports "network ingress" "10.254.0.0/15 on eth0"
+in_node ip route del 10.254.0.0/15
 
 nsenter --net="/run/netns/$CLUSTER_NAME-node1" busybox httpd -f -p 8081 &
 holder=$!
