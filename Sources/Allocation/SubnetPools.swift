@@ -23,11 +23,15 @@ struct SubnetPools {
         let configured = (store.cluster?.defaultAddrPool ?? []).compactMap { IPv4Subnet($0) }
         let length = Int(store.cluster?.subnetSize ?? 24)
         self.length = length
-        pools = (configured.isEmpty ? [Self.defaultPool] : configured).filter { $0.prefixLength <= length }
+        let pools = (configured.isEmpty ? [Self.defaultPool] : configured).filter { $0.prefixLength <= length }
+        self.pools = pools
+        // A route that covers a whole pool, such as a VPN's 10.0.0.0/8, would leave no subnet at all.
+        let routes = hostRoutes.filter { route in
+            !pools.contains { route.prefixLength <= $0.prefixLength && route.overlaps($0) }
+        }
         let nodes = store.nodes.sorted.compactMap { $0.status.addr.flatMap { IPv4Address($0) } }
         let occupied =
-            store.networks.sorted.compactMap(\.subnet) + hostRoutes.filter { $0.prefixLength > 0 }
-            + nodes.map { IPv4Subnet($0, prefixLength: 32) }
+            store.networks.sorted.compactMap(\.subnet) + routes + nodes.map { IPv4Subnet($0, prefixLength: 32) }
         taken = occupied.sorted { $0.network < $1.network }
         let ingress = store.ingressNetwork
         hasLargeIngress =

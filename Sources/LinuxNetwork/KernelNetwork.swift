@@ -262,8 +262,9 @@ package actor KernelNetwork {
         do throws(SwarmError) {
             let socket = try inHost { () throws(SwarmError) in try NetlinkSocket() }
             let ours = Set(try socket.links().filter { isDoor($0.name) }.map(\.index))
+            // Also in other tables, where VPNs keep theirs. Routes shorter than /8 only override the default route.
             let routed = try socket.routes().filter {
-                $0.table == 254 && $0.destination.prefixLength > 0 && !ours.contains($0.index)
+                $0.table != 255 && $0.destination.prefixLength >= 8 && !ours.contains($0.index)
             }.map(\.destination)
             // A link that is down has addresses and no route.
             return try routed + socket.addresses().filter { !ours.contains($0.index) }.map(\.subnet.canonical)

@@ -173,6 +173,11 @@ extension NodeHarness {
         #expect(subnets(pool: "10.8.0.0/16", routes: routes) == ["10.8.16.0/20", "10.8.1.0/24"])
     }
 
+    @Test(arguments: [["10.0.0.0/8"], ["0.0.0.0/1", "128.0.0.0/1"]])
+    func `a route that covers the whole pool does not use it up`(routes: [String]) {
+        #expect(subnets(pool: nil, routes: routes + ["10.0.1.0/24"]) == ["10.255.0.0/17", "10.0.2.0/24"])
+    }
+
     @Test func `a small pool is used completely`() {
         #expect(subnets(pool: "10.8.0.0/23", count: 2) == ["10.8.0.0/24", "10.8.1.0/24", "none"])
         let all = subnets(pool: "10.8.0.0/20", count: 15)
