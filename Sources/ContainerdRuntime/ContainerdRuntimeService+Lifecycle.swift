@@ -67,6 +67,8 @@ extension ContainerdRuntimeService {
                 cgroupParent: configuration.cgroupParent,
                 directory: directory, usesCgroupV2: Self.usesCgroupV2,
                 taskMounts: resolved.map(\.specification),
+                anonymousTargets: Set(
+                    planned.filter { Self.anonymousVolumeName(for: $0, of: request.id) != nil }.map(\.mountPoint)),
                 devices: try GatheredDevices(
                     request.standalone?.host, isPrivileged: request.standalone?.isPrivileged == true),
                 sharedDirectory: sharedDirectory,

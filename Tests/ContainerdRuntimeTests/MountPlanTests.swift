@@ -31,6 +31,12 @@ import Testing
             ])
     }
 
+    @Test func `an anonymous volume covers another mount only if its path lies below that one`() {
+        let mounts = ["/run/app", "/app", "/app/modules", "/var/run/app"].map { OCISpecification.Mount(destination: $0) }
+        let ordered = MountPlan.ordered(system: [], others: mounts, anonymous: ["/app/modules", "/var/run/app"])
+        #expect(ordered.map(\.destination) == ["/var/run/app", "/app", "/run/app", "/app/modules"])
+    }
+
     @Test func `a shared bind mount makes the root shared`() throws {
         var builder = SpecificationTests.builder(ContainerSpec(args: ["x"]))
         #expect(try builder.build().linux.rootfsPropagation == nil)

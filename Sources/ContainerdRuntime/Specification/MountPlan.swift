@@ -30,16 +30,21 @@ enum MountPlan {
     /// The list for runc: the system mounts that are not replaced, then the others, each after the mounts above it.
     ///
     /// A mount at `/dev` replaces the system mounts below it too.
+    ///
+    /// - Parameter anonymous: the targets of anonymous volumes. Unless one lies below another mount, it comes first. A
+    ///   symbolic link in the image may lead it to the same place as a named volume, which must then be the one on top.
     static func ordered(
-        system: [OCISpecification.Mount], others: [OCISpecification.Mount]
+        system: [OCISpecification.Mount], others: [OCISpecification.Mount], anonymous: Set<String> = []
     ) -> [OCISpecification.Mount] {
         let replaced = Set(others.map(\.destination))
         let kept = system.filter { mount in
             !replaced.contains(mount.destination)
                 && !(replaced.contains("/dev") && mount.destination.hasPrefix("/dev/"))
         }
+        let named = replaced.subtracting(anonymous)
+        let early = anonymous.filter { path in !named.contains { path.hasPrefix($0 + "/") } }
+        func rank(_ path: String) -> (Int, Int) { (early.contains(path) ? 0 : 1, ContainerPath.depth(of: path)) }
         // The sort is stable: a secret stays on top of a mount at the same path.
-        return kept
-            + others.sorted { ContainerPath.depth(of: $0.destination) < ContainerPath.depth(of: $1.destination) }
+        return kept + others.sorted { rank($0.destination) < rank($1.destination) }
     }
 }

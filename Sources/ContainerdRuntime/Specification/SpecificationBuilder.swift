@@ -16,6 +16,8 @@ struct SpecificationBuilder {
     var usesCgroupV2: Bool
     /// Mounts the task asked for, sources resolved to paths of this node.
     var taskMounts: [OCISpecification.Mount]
+    /// The targets of those that are anonymous volumes.
+    var anonymousTargets: Set<String> = []
     /// What the container is given of this machine's devices, with the rules that let it use them.
     var devices = GatheredDevices()
     /// Directory of what containers share: `<id>/shm`, `<id>/pid`, `<id>/ipc`, `<id>/net`.
@@ -190,7 +192,7 @@ struct SpecificationBuilder {
                 .init(
                     destination: Self.initTarget, type: "bind", source: initProgram, options: ["bind", "ro"]))
         }
-        return MountPlan.ordered(system: mounts, others: files + taskMounts)
+        return MountPlan.ordered(system: mounts, others: files + taskMounts, anonymous: anonymousTargets)
     }
 
     /// `/dev/shm`: its own, this machine's, or one that containers share, which the runtime keeps for them.
