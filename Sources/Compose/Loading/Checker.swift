@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// Checks a file's tree against its shape, interpolates it, and brings it to canonical form.
 struct Checker {
     let dialect: Dialect
@@ -126,13 +128,14 @@ struct Checker {
             value.content = .string(substituted)
         } catch {
             let place = isDocker ? path.withBrackets : "\(path)"
-            let quoted = error.message.contains("\"") ? error.message : "\"\(error.message)\""
+            let message = MountOptionList.redacted(error.message)
+            let quoted = message.contains("\"") ? message : "\"\(message)\""
             findings.error(
                 at: value.position, path: isDocker ? "" : place,
                 isDocker
                     ? "invalid interpolation format for \(place): \(quoted); "
                         + "you may need to escape any $ with another $"
-                    : error.message)
+                    : message)
             return nil
         }
         guard isDocker else { return value }

@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// One field of an object that is to become another.
 package struct FieldChange: Sendable, Hashable, Encodable {
     /// Under Docker's names: `TaskTemplate.ContainerSpec.Env[MODE]`.
@@ -133,7 +135,10 @@ enum SpecDifference {
 
     private static func note(_ old: Value?, _ new: Value?, _ path: String, _ changes: inout [FieldChange]) {
         let (left, right) = (old.map(text), new.map(text))
-        if left != right { changes.append(FieldChange(path: path, old: left, new: right)) }
+        guard left != right else { return }
+        // A volume's options may hold a password, and plans end up in logs.
+        func shown(_ text: String) -> String { path.contains("Mounts") ? MountOptionList.redacted(text) : text }
+        changes.append(FieldChange(path: path, old: left.map(shown), new: right.map(shown)))
     }
 
     /// A value on one line.
