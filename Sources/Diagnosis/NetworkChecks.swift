@@ -71,9 +71,7 @@ struct NetworkChecks {
             .firewall,
             "\(firewall.name) drops forwarded packets of the \(Self.linkPrefix)* links, which breaks published ports "
                 + "and containers' outgoing connections",
-            remedy:
-                "restart swarmd, which adds its accept rules, or run `\(firewall.commandToForward(link, in: chain))`"
-        )
+            remedy: "run `\(firewall.commandToForward(link, in: chain))`, and add that to the firewall's configuration")
     }
 
     // MARK: Ports

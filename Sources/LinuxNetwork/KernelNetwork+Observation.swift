@@ -49,9 +49,10 @@ extension KernelNetwork {
             var host = ObservedHost()
             host.isRouter = Sysctl.read("net/ipv4/ip_forward") == 1
             host.links = others.compactMap { link in
-                // A link without IPv4 has no such setting.
-                let value = host.isRouter ? 1 : Sysctl.read("net/ipv4/conf/\(link.name)/forwarding")
-                return value.map { .init(name: link.name, isBridge: link.isBridge, isForwarding: $0 == 1) }
+                guard let isOn = host.isRouter ? true : self.linkForwarding.isOn(link.name) else { return nil }
+                var found = ObservedHost.Link(name: link.name, isBridge: link.isBridge, isForwarding: isOn)
+                found.isForwardingForOthers = isOn && !self.linkForwarding.isOurs(link.name)
+                return found
             }
             return host
         }

@@ -184,9 +184,7 @@ extension KernelNetwork {
             throw SwarmError(.failedPrecondition, "forwarding stays off until the rules that restrict it are loaded")
         }
         try inHost { () throws(SwarmError) in
-            for name in names {
-                try Sysctl.writePath("net/ipv4/conf/\(name)/forwarding", isOn ? "1" : "0", isRequired: false)
-            }
+            for name in names { try self.linkForwarding.set(name, isOn: isOn) }
         }
         for index in observed.host.links.indices where names.contains(observed.host.links[index].name) {
             observed.host.links[index].isForwarding = isOn

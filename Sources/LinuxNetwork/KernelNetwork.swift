@@ -255,6 +255,10 @@ package actor KernelNetwork {
         "\(configuration.runDirectory)/netns/\(sandboxID)"
     }
 
+    nonisolated var linkForwarding: LinkForwarding {
+        LinkForwarding(directory: configuration.runDirectory + "/forwarding")
+    }
+
     nonisolated func networkPath(_ id: String) -> String { "\(configuration.runDirectory)/networks/\(id)" }
 
     /// The subnets this host already routes elsewhere, so that no pool hands them out.

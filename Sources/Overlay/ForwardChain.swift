@@ -52,7 +52,11 @@ extension ForwardChain {
     package init(iptablesListing text: String) {
         let lines: [[Substring]] = text.split(separator: "\n").map { $0.split(separator: " ") }
         let rules: [Rule] = lines.filter { $0.first == "-A" }.enumerated().map { index, words in
-            let target: String = words.dropFirst(2).first == "-j" ? String(words.dropFirst(3).first ?? "") : ""
+            // A comment is no condition. It may have spaces, and ends where the target begins.
+            let jump: Int = words.lastIndex(of: "-j") ?? words.count
+            let conditions: ArraySlice<Substring> = words.prefix(jump).dropFirst(2)
+            let isComment: Bool = conditions.starts(with: ["-m", "comment"]) && !conditions.dropFirst().contains("-m")
+            let target: String = conditions.isEmpty || isComment ? String(words.dropFirst(jump + 1).first ?? "") : ""
             let isOurs: Bool = zip(words, words.dropFirst()).contains { $0 == "--comment" && $1 == Self.comment }
             let kind: RuleKind =
                 switch target {

@@ -45,7 +45,7 @@ struct HostPlanner {
             observed.hostRuleset?.restrictedLinks.isEmpty == false
             || observed.networks.values.contains { $0.uplink != nil }
         if connections.isEmpty, wasForwarding, !observed.host.isRouter {
-            let active: [String] = observed.host.links.filter(\.isForwarding).map(\.name)
+            let active: [String] = ownLinks.filter(\.isForwarding).map(\.name)
             if !active.isEmpty { plan.operations.append(.setLinkForwarding(active, isOn: false)) }
         }
         if ruleset != observed.hostRuleset { plan.operations.append(.setHostRuleset(ruleset)) }
@@ -57,7 +57,11 @@ struct HostPlanner {
     /// Clients and replies may arrive on any link. On a router, the administrator decides which links forward.
     private var forwardingLinks: [ObservedHost.Link] {
         guard !connections.isEmpty, !observed.host.isRouter else { return [] }
-        return observed.host.links.filter { RuleText.isLiteral(linkName: $0.name) }
+        return ownLinks
+    }
+
+    private var ownLinks: [ObservedHost.Link] {
+        observed.host.links.filter { !$0.isForwardingForOthers && RuleText.isLiteral(linkName: $0.name) }
     }
 
     /// The host's table without its ports.

@@ -7,6 +7,8 @@ package struct ObservedHost: Sendable, Equatable {
         package var isBridge: Bool
         /// `net.ipv4.conf.NAME.forwarding`: whether packets that arrive on this link may be routed.
         package var isForwarding: Bool
+        /// Somebody else has enabled forwarding on it, so swarmd neither restricts nor disables that.
+        package var isForwardingForOthers: Bool = false
 
         package init(name: String, isBridge: Bool = false, isForwarding: Bool = false) {
             (self.name, self.isBridge, self.isForwarding) = (name, isBridge, isForwarding)

@@ -107,6 +107,16 @@ import Testing
         }
     }
 
+    @Test(arguments: ["0", "1"])
+    func `forwarding on a link is left as it was found`(value: String) async throws {
+        try await withNode(before: "sysctl -qw net.ipv4.conf.lan0.forwarding=\(value)") { node, network in
+            #expect(await network.repair() == [])
+            #expect(node.host("nft list chain inet swarmd forward").contains("lan0") == (value == "0"))
+            _ = await network.apply(DesiredNetworking())
+            #expect(node.host("sysctl -n net.ipv4.conf.lan0.forwarding") == value)
+        }
+    }
+
     @Test func `flushed rules, deleted links and reset settings are repaired without a periodic check`() async throws {
         try await withNode { node, _ in
             let (host, networks) = ("/run/netns/\(node.name)h", "\(node.directory)/networks")

@@ -138,6 +138,7 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
     @Test func `a chain that drops by default gets the rules, behind DOCKER-USER`() {
         #expect(change("DROP", []) == .init(delete: [], after: nil))
         #expect(change("ACCEPT", ["-A FORWARD -j REJECT --reject-with icmp-host-prohibited"]) != nil)
+        #expect(change("ACCEPT", [#"-A FORWARD -m comment --comment "999 drop all" -j DROP"#]) != nil)
         #expect(change("DROP", ["-A FORWARD -j DOCKER-USER", "-A FORWARD -j DOCKER"]) == .init(delete: [], after: 1))
     }
 
