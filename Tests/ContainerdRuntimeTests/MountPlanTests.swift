@@ -32,7 +32,9 @@ import Testing
     }
 
     @Test func `an anonymous volume covers another mount only if its path lies below that one`() {
-        let mounts = ["/run/app", "/app", "/app/modules", "/var/run/app"].map { OCISpecification.Mount(destination: $0) }
+        let mounts = ["/run/app", "/app", "/app/modules", "/var/run/app"].map {
+            OCISpecification.Mount(destination: $0)
+        }
         let ordered = MountPlan.ordered(system: [], others: mounts, anonymous: ["/app/modules", "/var/run/app"])
         #expect(ordered.map(\.destination) == ["/var/run/app", "/app", "/run/app", "/app/modules"])
     }

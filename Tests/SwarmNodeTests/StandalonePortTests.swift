@@ -1,6 +1,7 @@
 import Ports
-import SwarmNode
 import Testing
+
+@testable import SwarmNode
 
 @Suite struct StandalonePortTests {
     @Test func `a port is given once for each address`() {
