@@ -56,7 +56,7 @@ is "a web page's request" 403 "$(status "${secure[@]}" -H 'Origin: https://evil.
 is "without a certificate" 000 "$(status --cacert "$files/ca.pem" https://198.18.0.11:2376/_ping || true)"
 
 # More clients than there is room for are turned away; the daemon goes on, and has room again when they are gone.
-crowd='use IO::Socket::UNIX; my @c; for (1 .. 4300) { my $s = IO::Socket::UNIX->new(Peer => $ARGV[0]) or last; push @c, $s } print scalar @c, "\n"; $| = 1; sleep 2'
+crowd='use IO::Socket::UNIX; my @c; for (1 .. 4300) { my $s = IO::Socket::UNIX->new(Peer => $ARGV[0]) or last; push @c, $s } print scalar @c, "\n"; $| = 1; alarm 60; sysread $c[-1], my $end, 1'
 crowded=$(ulimit -n 8192 && perl -e "$crowd" "$CLUSTER_DIR/n1/swarmd.sock")
 [ "$crowded" -gt 4096 ] || fail "only $crowded connections could be opened"
 cluster logs 1 | finds "clients are turned away" || fail "nobody was turned away"
