@@ -15,6 +15,7 @@ struct SuspectedDamage: Equatable {
     var isEmpty: Bool { self == SuspectedDamage() }
 
     /// - Parameters:
+    ///   - socket: the socket whose waiting messages are read.
     ///   - ownPort: the netlink port that swarmd uses for changes in the socket's namespace.
     ///   - isContainerLink: whether a container that should have it is attached by the link with that index.
     mutating func read(_ socket: EventSocket, ownPort: UInt32, isContainerLink: (Int32) -> Bool) {

@@ -8,7 +8,7 @@ struct UplinkDevice {
     let hostNamespace: String?
     let prefix: String
 
-    /// - Parameter mac: of the host's end. It is always set, because udev would replace a random one a moment later.
+    /// The host's end always gets a chosen `mac`, because udev would replace a random one a moment later.
     func create(
         _ uplink: Uplink, for network: DesiredNetwork, mac: MACAddress, inner: NetlinkSocket, namespace: String
     ) throws(SwarmError) {
@@ -47,7 +47,7 @@ struct UplinkDevice {
     }
 
     /// Adds or removes a route of the host through the uplink.
-    /// - Parameter replaces: whether an existing route to the same destination gives way; otherwise that is an error.
+    /// An existing route to the same destination is an error, unless `replaces` is set.
     func setRoute(
         _ destination: IPv4Subnet, through uplink: Uplink, isPresent: Bool, replaces: Bool = false
     ) throws(SwarmError) {
@@ -57,7 +57,7 @@ struct UplinkDevice {
         try host.setRoute(route, isPresent: isPresent, replaces: replaces)
     }
 
-    /// - Parameter innerAddress: the address of the network's end, if that end is up and carries the default route.
+    /// `innerAddress` is the address of the network's end, if that end is up and carries the default route.
     func observe(
         _ link: NetlinkSocket.Link, addresses: [NetlinkSocket.Address], routes: [NetlinkSocket.Route],
         innerAddress: IPv4Address?

@@ -27,8 +27,8 @@ package struct GatewayTable: Sendable, Equatable {
     package private(set) var pools: [PublishedPort.Key: Pool] = [:]
     private var targets: [PublishedPort.Key: UInt16] = [:]
 
-    /// - Parameter forwarded: with their numbers on the uplink's address, and the ports of one service next to each
-    ///   other. A port without tasks gets no rule, so the namespace refuses its connections at once.
+    /// `forwarded` has the ports with their numbers on the uplink's address, and those of one service next to each
+    /// other. A port without tasks gets no rule, so the namespace refuses its connections at once.
     package init(
         uplink: Uplink, translatesEgress: Bool, nodeAddress: IPv4Address? = nil, forwarded: [PublishedPort] = []
     ) {

@@ -6,7 +6,7 @@ struct HostPlanner {
     let observed: ObservedNetworking
     let connections: [UplinkPlanner.Connection]
 
-    /// - Parameter members: by network, the addresses of this node's containers.
+    /// `members` has, by network, the addresses of this node's containers.
     func plan(members: [String: Set<IPv4Address>], _ plan: inout NetworkPlanner.Plan) {
         let ports: [PublishedPort] = usablePorts(members, &plan)
         let wanted: Set<PublishedPort.Key> = Set(ports.lazy.map(\.key))

@@ -6,7 +6,7 @@ struct PlanScope {
     /// Nil is every container.
     private let changed: Set<String>?
 
-    /// - Parameter applied: a desired state that the kernel matches completely; nil if there is none.
+    /// `applied` is a desired state that the kernel matches completely, or nil if there is none.
     init(_ desired: DesiredNetworking, since applied: DesiredNetworking?) {
         guard let applied, applied.tunnel?.address == desired.tunnel?.address, applied.untouched == desired.untouched,
             applied.networks.allSatisfy({ Self.looksTheSameToContainers($0.value, desired.networks[$0.key]) })

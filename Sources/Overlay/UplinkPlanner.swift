@@ -23,7 +23,7 @@ struct UplinkPlanner {
         next = observed.nextUplink
     }
 
-    /// - Parameter mac: the hardware address that the host's end must have; nil accepts any.
+    /// `mac` is the hardware address that the host's end must have; nil accepts any.
     mutating func plan(_ network: DesiredNetwork, mac: MACAddress?, _ plan: inout NetworkPlanner.Plan) {
         let found: ObservedUplink? = observed.networks[network.id]?.uplink
         guard network.isIngress || !network.isInternal else {

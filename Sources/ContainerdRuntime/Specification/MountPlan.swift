@@ -31,8 +31,8 @@ enum MountPlan {
     ///
     /// A mount at `/dev` replaces the system mounts below it too.
     ///
-    /// - Parameter anonymous: the targets of anonymous volumes. Unless one lies below another mount, it comes first. A
-    ///   symbolic link in the image may lead it to the same place as a named volume, which must then be the one on top.
+    /// `anonymous` has the targets of anonymous volumes. Unless one lies below another mount, it comes first. A
+    /// symbolic link in the image may lead it to the same place as a named volume, which must then be the one on top.
     static func ordered(
         system: [OCISpecification.Mount], others: [OCISpecification.Mount], anonymous: Set<String> = []
     ) -> [OCISpecification.Mount] {

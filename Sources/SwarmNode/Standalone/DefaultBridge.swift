@@ -6,6 +6,7 @@ package enum DefaultBridge {
     ///   - inUse: the subnet that running containers have. It cannot change under them.
     ///   - saved: the last choice. It is kept, because Docker may create `docker0` only after swarmd has started.
     ///   - taken: the host's routes and this node's other networks.
+    /// - Returns: the first free subnet, or the preferred one if none is free.
     package static func subnet(inUse: IPv4Subnet?, saved: IPv4Subnet?, taken: [IPv4Subnet]) -> IPv4Subnet {
         if let inUse { return inUse }
         let preferred: [IPv4Subnet] = [saved, AgentFacts.defaultLocalSubnet].compactMap(\.self)
