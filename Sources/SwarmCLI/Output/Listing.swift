@@ -108,7 +108,7 @@ package struct OutputTemplate: Sendable {
         do {
             guard !isComplete else { return try template.render(TemplateValue(value)) }
             let json = MemberOrder(of: value).function
-            let functions = methods.merging(["json": json]) { $1 }
+            let functions = GoFields.methods(for: value).merging(methods) { $1 }.merging(["json": json]) { $1 }
             return try Template(parsing: text, functions: functions).render(TemplateValue(value))
         } catch {
             throw CommandFailure("template parsing error: \(error)")
