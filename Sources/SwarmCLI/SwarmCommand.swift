@@ -13,7 +13,7 @@ package enum SwarmCommand {
             "swarmctl", "Manage a swarm of container hosts",
             children: [
                 ServiceVerbs.command, StackVerbs.command, NodeVerbs.command, SwarmVerbs.command, NetworkVerbs.command,
-                ImageVerbs.command, VolumeVerbs.command, Doctor.command,
+                ImageVerbs.command, VolumeVerbs.command, Doctor.command, ContextVerbs.command, Migrate.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,
@@ -37,6 +37,8 @@ package enum SwarmCommand {
             Flag(
                 "host", short: "H", .string, "Daemon socket to connect to",
                 default: "\"\(EngineHost.standard)\""),
+            Flag("context", short: "c", .string, "Context to connect to (overrides DOCKER_HOST and DOCKER_CONTEXT)")
+                .offering(.names(.context)),
             Flag("debug", short: "D", .bool, "Print the causes of errors"),
             Flag("tls", .bool, "Use TLS; implied by --tlsverify"),
             Flag("tlscacert", .string, "Trust certs signed only by this CA").offering(.files),
@@ -112,10 +114,10 @@ package enum SwarmCommand {
         if let complaint = command.arguments.complaint(parsed.arguments.count) {
             throw CommandFailure(help.refusal(complaint: complaint))
         }
-        let client = try client(global, environment)
+        let client = try EngineClient(host: try host(for: command, global, environment, console))
         let invocation = Invocation(
             path: path, flags: parsed, arguments: parsed.arguments, client: client, console: console,
-            environment: environment)
+            environment: environment, globals: global)
         do {
             try await action(invocation)
         } catch is HelpRequest {
@@ -127,13 +129,15 @@ package enum SwarmCommand {
         await client.shutDown()
     }
 
-    /// The engine that the flags before the verb name, or else the environment.
-    static func client(_ global: ParsedFlags, _ environment: [String: String]) throws -> EngineClient {
-        let address = [global.text("host"), environment["SWARM_HOST"], environment["DOCKER_HOST"]]
-            .compactMap { $0 }.first { !$0.isEmpty }
-        let host = try EngineHost(
-            address ?? EngineHost.standard, security: TLSFlags.security(global, environment, address))
-        return try EngineClient(host: host)
+    private static func host(
+        for command: Command, _ global: ParsedFlags, _ environment: [String: String], _ console: Console
+    ) throws -> EngineHost {
+        // `context use` must work while the current context is broken.
+        guard command.usesDaemon else { return try EngineHost(EngineHost.standard) }
+        let resolver = EndpointResolver(global, environment)
+        let selection = try resolver.selection(warn: console.complain)
+        if let note = selection.note, console.isTerminal { console.complain(note) }
+        return try resolver.host(ofContext: selection.context)
     }
 
     /// Parses one level's flags; nil when help was asked for, and given.

@@ -16,6 +16,8 @@ package final class EngineClient: Sendable {
     static let requestTimeoutHours: Int64 = 24 * 365
 
     package let host: EngineHost
+    let address: DialAddress
+    private let relay: SSHRelay?
     private let http: HTTPClient
 
     /// - Throws: `.invalidArgument` when a file of the host's TLS cannot be used.
@@ -27,12 +29,21 @@ package final class EngineClient: Sendable {
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.redirectConfiguration = .disallow
         configuration.tlsConfiguration = try host.security?.configuration()
+        switch host.transport {
+        case .unix(let path): (address, relay) = (.unix(path: path), nil)
+        case .tcp(let name, let port):
+            (address, relay) = (.tcp(host: name, port: port, isSecure: host.security != nil), nil)
+        case .ssh(let destination):
+            let started = try SSHRelay(destination)
+            (address, relay) = (.unix(path: started.path), started)
+        }
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 
     package func shutDown() async {
         // The process ends next; a connection that does not close cleanly harms nobody.
         try? await http.shutdown()
+        relay?.shutDown()
     }
 
     // MARK: Requests with whole answers
@@ -105,7 +116,7 @@ package final class EngineClient: Sendable {
         body: HTTPClientRequest.Body? = nil
     ) async throws(SwarmError) -> HTTPClientResponse {
         let target = PercentCoding.encode(path, keeping: "/:@") + query.text
-        var request = HTTPClientRequest(url: host.url(target))
+        var request = HTTPClientRequest(url: address.url(target))
         request.method = method.method
         request.headers.add(name: "Host", value: host.name)
         request.headers.add(name: "User-Agent", value: "swarmctl")
@@ -115,7 +126,7 @@ package final class EngineClient: Sendable {
         do {
             response = try await http.execute(request, timeout: .hours(Self.requestTimeoutHours))
         } catch {
-            throw Self.unreachable(host, error)
+            throw unreachable(error)
         }
         guard (200...299).contains(response.status.code) else { throw try await refusal(response) }
         return response
@@ -135,7 +146,10 @@ package final class EngineClient: Sendable {
         EngineRefusal.error(status: Int(response.status.code), body: try await collect(response))
     }
 
-    static func unreachable(_ host: EngineHost, _ error: any Error) -> SwarmError {
+    func unreachable(_ error: any Error) -> SwarmError {
+        if let failure = relay?.lastFailure {
+            return SwarmError(.unavailable, "Cannot connect to the Docker daemon at \(host): \(failure)")
+        }
         if let error = error as? SwarmError { return error }
         let text = "\(error)"
         if text.contains("ermission denied") || text.contains("errno: 13)") {

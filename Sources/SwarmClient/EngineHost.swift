@@ -5,6 +5,7 @@ package struct EngineHost: Sendable, Equatable, CustomStringConvertible {
     package enum Transport: Sendable, Equatable {
         case unix(path: String)
         case tcp(host: String, port: Int)
+        case ssh(SSHDestination)
     }
 
     /// Where swarmd listens unless told otherwise.
@@ -18,13 +19,13 @@ package struct EngineHost: Sendable, Equatable, CustomStringConvertible {
     /// What to speak TLS with; nil speaks none.
     package var security: EngineSecurity?
 
-    /// Accepts `unix:///path`, `tcp://host[:port]` and `http://host[:port]`.
+    /// Accepts `unix:///path`, `tcp://host[:port]`, `http://host[:port]` and `ssh://[user@]host[:port]`.
     package init(_ text: String, security: EngineSecurity? = nil) throws(SwarmError) {
         (description, self.security) = (text, security)
         guard let separator = text.firstRange(of: "://") else {
             throw SwarmError(
                 .invalidArgument,
-                "unable to parse docker host `\(text)`: write unix:///path or tcp://host:port")
+                "unable to parse docker host `\(text)`: write unix:///path, tcp://host:port or ssh://user@host")
         }
         let rest = String(text[separator.upperBound...])
         switch text[..<separator.lowerBound] {
@@ -37,26 +38,40 @@ package struct EngineHost: Sendable, Equatable, CustomStringConvertible {
                 throw SwarmError(.invalidArgument, "invalid bind address format: \(text)")
             }
             transport = .tcp(host: String(host), port: port)
+        case "ssh": (transport, self.security) = (.ssh(try SSHDestination(rest)), nil)
         case let scheme:
             throw SwarmError(
                 .invalidArgument,
-                "the scheme '\(scheme)' of '\(text)' is not supported: use unix:// or tcp://")
+                "the scheme '\(scheme)' of '\(text)' is not supported: use unix://, tcp:// or ssh://")
         }
     }
 
     /// What a request calls the engine; Docker's clients call every socket so.
     var name: String {
         switch transport {
-        case .unix: "api.moby.localhost"
+        case .unix, .ssh: "api.moby.localhost"
         case .tcp(let host, let port): "\(host):\(port)"
         }
     }
 
+    /// Changes the ssh settings; other transports are unaffected.
+    package mutating func configureSSH(_ change: (inout SSHDestination) -> Void) {
+        guard case .ssh(var destination) = transport else { return }
+        change(&destination)
+        transport = .ssh(destination)
+    }
+}
+
+/// The socket that a client dials. For ssh, that is the local relay.
+enum DialAddress {
+    case unix(path: String)
+    case tcp(host: String, port: Int, isSecure: Bool)
+
     /// The address of a path, in the form that the HTTP client understands.
     func url(_ target: String) -> String {
-        switch transport {
+        switch self {
         case .unix(let path): "http+unix://\(PercentCoding.encode(path, keeping: ""))\(target)"
-        case .tcp(let host, let port): "\(security == nil ? "http" : "https")://\(host):\(port)\(target)"
+        case .tcp(let host, let port, let isSecure): "\(isSecure ? "https" : "http")://\(host):\(port)\(target)"
         }
     }
 }

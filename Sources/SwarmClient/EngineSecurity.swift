@@ -8,6 +8,8 @@ package struct EngineSecurity: Sendable, Equatable {
     /// PEM files of the client's certificate and key; nil shows none.
     package var certificate: String?
     package var key: String?
+    /// Whether to verify the server with the system's CAs when there is no `authority`.
+    package var usesSystemRoots = false
 
     package init(authority: String?, certificate: String?, key: String?) {
         (self.authority, self.certificate, self.key) = (authority, certificate, key)
@@ -28,7 +30,7 @@ package struct EngineSecurity: Sendable, Equatable {
         if let authority {
             _ = try read(authority) { try NIOSSLCertificate.fromPEMFile(authority) }
             configuration.trustRoots = .file(authority)
-        } else {
+        } else if !usesSystemRoots {
             configuration.certificateVerification = .none
         }
         if let certificate, let key {

@@ -18,7 +18,7 @@ package struct ExecConnection: Sendable {
         _ path: String, _ query: Query = [:], of client: EngineClient, body: some Encodable & Sendable,
         _ use: @Sendable (RawStream) async throws -> Result
     ) async throws -> Result {
-        let channel = try await connect(client.host)
+        let channel = try await connect(client)
         let payload = try EngineClient.encode(body)
         let head = """
             POST \(PercentCoding.encode(path, keeping: "/"))\(query.text) HTTP/1.1\r
@@ -39,7 +39,8 @@ package struct ExecConnection: Sendable {
         }
     }
 
-    private static func connect(_ host: EngineHost) async throws -> Channel {
+    static func connect(_ client: EngineClient) async throws -> Channel {
+        let host = client.host
         let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelOption(.allowRemoteHalfClosure, value: true)
         let security = try host.security.map { try NIOSSLContext(configuration: $0.configuration()) }
@@ -58,14 +59,14 @@ package struct ExecConnection: Sendable {
             }
         }
         do {
-            switch host.transport {
+            switch client.address {
             case .unix(let path):
                 return try await bootstrap.connect(unixDomainSocketPath: path, channelInitializer: wrap)
-            case .tcp(let name, let port):
+            case .tcp(let name, let port, _):
                 return try await bootstrap.connect(host: name, port: port, channelInitializer: wrap)
             }
         } catch {
-            throw EngineClient.unreachable(host, error)
+            throw client.unreachable(error)
         }
     }
 

@@ -236,7 +236,7 @@ import Testing
         #expect(try EngineHost("unix:///run/swarmd.sock").transport == .unix(path: "/run/swarmd.sock"))
         #expect(try EngineHost("tcp://10.0.0.1").transport == .tcp(host: "10.0.0.1", port: 2375))
         #expect(try EngineHost("http://h:80/").transport == .tcp(host: "h", port: 80))
-        for text in ["", "swarmd.sock", "unix://relative", "ssh://h", "tcp://h:99999"] {
+        for text in ["", "swarmd.sock", "unix://relative", "ftp://h", "tcp://h:99999"] {
             #expect(throws: SwarmError.self) { try EngineHost(text) }
         }
     }

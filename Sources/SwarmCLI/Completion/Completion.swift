@@ -149,6 +149,7 @@ package enum Noun: String, Sendable, CaseIterable {
     case container = "CONTAINER"
     case image = "IMAGE"
     case volume = "VOLUME"
+    case context = "CONTEXT"
 }
 
 /// What a flag's value can be, beyond any text.

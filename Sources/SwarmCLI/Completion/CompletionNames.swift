@@ -24,6 +24,7 @@ enum CompletionNames {
 
     private static func names(of noun: Noun, _ client: EngineClient) async throws -> [String] {
         switch noun {
+        case .context: return []  // Contexts are local files.
         case .service: return try await client.services().map(\.spec.name)
         case .node: return try await client.nodes().map { $0.description.hostname ?? $0.id }
         case .network: return try await client.networks().map(\.name)

@@ -38,6 +38,8 @@ package struct Command: Sendable {
     /// Whether flags may follow the first argument.
     package var isInterspersed = true
     package var isHidden = false
+    /// False for a verb that never uses the invocation's client.
+    package var usesDaemon = true
     package var children: [Command] = []
     package var action: Action?
 
@@ -62,6 +64,11 @@ package struct Command: Sendable {
     package func hidden() -> Command {
         var command = self
         command.isHidden = true
+        return command
+    }
+    package func withoutDaemon() -> Command {
+        var command = self
+        command.usesDaemon = false
         return command
     }
     /// Flags end at the first argument, which begins a command line of its own.
@@ -89,6 +96,8 @@ package struct Invocation: Sendable {
     package var client: EngineClient
     package var console: Console
     package var environment: [String: String]
+    /// The flags before the verb.
+    package var globals = ParsedFlags()
 
     package func flag(_ name: String) -> String? { flags.text(name) }
     package func isOn(_ name: String) -> Bool { flags.isOn(name) }

@@ -49,6 +49,15 @@ for program in docker "$SWARM_BIN/swarmctl"; do
   DOCKER_CERT_PATH=$files/folder cluster client "$program" -H $at version >/dev/null || fail "$program by DOCKER_CERT_PATH"
 done
 unset DOCKER_TLS_VERIFY
+# A context's TLS files, written by one client and read by the other.
+in_context() { DOCKER_CONFIG=$files/config cluster client "$@"; }
+endpoint=host=$at,cert=$files/client.pem,key=$files/client-key.pem
+in_context docker context create theirs --docker "$endpoint,ca=$files/ca.pem" >/dev/null 2>&1
+in_context "$SWARM_BIN/swarmctl" context create ours --docker "$endpoint,ca=$files/ca.pem" >/dev/null 2>&1
+in_context docker context create system-roots --docker "$endpoint" >/dev/null 2>&1
+in_context docker --context ours version >/dev/null || fail "docker with swarmctl's context"
+in_context "$SWARM_BIN/swarmctl" --context theirs version >/dev/null || fail "swarmctl with docker's context"
+DOCKER_CONFIG=$files/config refuses 'ertificate' "$root/Scripts/cluster" client "$SWARM_BIN/swarmctl" -c system-roots node ls
 secure=(--cacert "$files/ca.pem" --cert "$files/client.pem" --key "$files/client-key.pem")
 status() { cluster client curl -s -m 5 -o /dev/null -w '%{http_code}' "$@"; }
 is "curl with a certificate" 200 "$(status "${secure[@]}" https://198.18.0.11:2376/_ping)"

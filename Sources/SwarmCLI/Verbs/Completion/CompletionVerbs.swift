@@ -12,7 +12,7 @@ enum CompletionVerbs {
                 "there is no completion for '\(invocation.arguments[0])': the shells are bash, zsh and fish")
         }
         invocation.console.write(script.text)
-    }
+    }.withoutDaemon()
 
     static let candidates = Command(
         "__complete", "Print what the last word of a command line could become", usage: "-- WORD...",
@@ -20,8 +20,14 @@ enum CompletionVerbs {
     ) { invocation in
         let completion = Completion(of: invocation.arguments, in: SwarmCommand.root)
         var names: [Noun: [String]] = [:]
-        if !completion.nouns.isEmpty {
-            let client = try SwarmCommand.client(completion.globals, invocation.environment)
+        let resolver = EndpointResolver(completion.globals, invocation.environment)
+        if completion.nouns == [.context] {
+            names[.context] = resolver.store.list().contexts.map(\.name) + [DockerContext.defaultName]
+        } else if !completion.nouns.isEmpty,
+            var host = try? resolver.host(ofContext: resolver.selection(warn: { _ in }).context)
+        {
+            host.configureSSH { $0.allowsPrompts = false }
+            let client = try EngineClient(host: host)
             for noun in completion.nouns { names[noun] = await CompletionNames.load(noun, client) }
             await client.shutDown()
         }
@@ -30,5 +36,5 @@ enum CompletionVerbs {
         for candidate in completion.candidates(names: { names[$0] ?? [] }) {
             invocation.console.print("\(candidate.text)\t\(candidate.summary)")
         }
-    }.hidden()
+    }.hidden().withoutDaemon()
 }

@@ -4,7 +4,7 @@ import SwarmCore
 /// `swarmctl system …`.
 extension SystemVerbs {
     static let command = Command(
-        "system", "Manage Docker", children: [diskUsage, events, info, prune])
+        "system", "Manage Docker", children: [diskUsage, events, info, prune, DialStdio.command])
 
     static let diskUsage = Command(
         "df", "Show docker disk usage",

@@ -1,0 +1,45 @@
+import SwarmClient
+package import SwarmCore
+
+/// The tar archive of `context export` and `context import`.
+package enum ContextArchive {
+    private static let tlsDirectory = "tls/docker"
+
+    package static func encode(_ context: DockerContext) -> [UInt8] {
+        func file(_ name: String, _ bytes: [UInt8]) -> [UInt8] {
+            var entry = TarEntry(name: name, kind: .file, mode: 0o600)
+            entry.sizeBytes = Int64(bytes.count)
+            return entry.head + bytes + [UInt8](repeating: 0, count: TarEntry.padding(after: entry.sizeBytes))
+        }
+        var archive = file("meta.json", Array(context.document.compact.utf8))
+        for (name, bytes) in context.tlsFiles.sorted(by: { $0.key < $1.key }) {
+            archive += file("\(tlsDirectory)/\(name)", bytes)
+        }
+        return archive + TarEntry.end
+    }
+
+    /// Takes only the files of a context. No name in the archive is used as a path.
+    package static func decode(_ bytes: [UInt8]) throws(SwarmError) -> DockerContext {
+        guard !bytes.starts(with: "PK".utf8) else {
+            throw SwarmError(
+                .invalidArgument, "zip archives are not supported. Unpack it and use `swarmctl context create`")
+        }
+        var decoder = TarDecoder()
+        var (files, sizes, name) = ([String: [UInt8]](), [String: Int64](), "")
+        for event in try decoder.receive(bytes) {
+            switch event {
+            case .entry(let entry):
+                name = String(entry.name.trimmingPrefix("./"))
+                (files[name], sizes[name]) = ([], entry.sizeBytes)
+            case .data(let part): files[name, default: []] += part
+            case .skipped: continue
+            }
+        }
+        guard let metadata = files["meta.json"], files.allSatisfy({ Int64($0.value.count) == sizes[$0.key] }) else {
+            throw SwarmError(.invalidArgument, "invalid context archive: it has no meta.json, or is truncated")
+        }
+        var context = try DockerContext(document: try JSONValue(parsing: metadata))
+        for file in DockerContext.tlsFileNames { context.tlsFiles[file] = files["\(tlsDirectory)/\(file)"] }
+        return context
+    }
+}

@@ -1,0 +1,68 @@
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Sends a plan's requests to the target.
+struct MigrationExecutor {
+    /// A node's version also changes when it reports its status.
+    private static let nodeUpdateAttemptsMax = 5
+
+    private let invocation: Invocation
+    private var ids: PortableService.Identifiers
+    private var client: EngineClient { invocation.client }
+
+    init(target: SwarmInventory, _ invocation: Invocation) {
+        (self.invocation, ids) = (invocation, PortableService.Identifiers(target))
+    }
+
+    /// Continues after a rejected object, and returns how many there were. Throws if the target is unavailable.
+    mutating func run(_ plan: MigrationPlan) async throws -> Int {
+        var failures = 0
+        for item in plan.items {
+            do {
+                if case .copy(let request) = item.outcome { try await send(request) }
+                invocation.console.print(item.line)
+                invocation.console.flush()
+            } catch let error as SwarmError {
+                let message = "failed  \(item.kind.rawValue) \(item.name): \(error.message)"
+                guard error.code != .unavailable else {
+                    throw CommandFailure(message + "\nThe migration stopped. Repeat the command to continue.")
+                }
+                invocation.console.complain(message)
+                failures += 1
+            }
+        }
+        return failures
+    }
+
+    private mutating func send(_ request: MigrationPlan.Request) async throws {
+        switch request {
+        case .addLabels(let nodeID, let labels): try await add(labels, to: nodeID)
+        case .createNetwork(let body):
+            ids.networks[body.Name] = try await client.create("/networks/create", body: body).id
+        case .createConfig(let spec): ids.configs[spec.name] = try await client.create("/configs/create", body: spec).id
+        case .createService(let named):
+            let spec = try PortableService.resolved(named, with: ids)
+            let image = spec.taskTemplate.containerSpec?.image ?? ""
+            let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+            for warning in try await client.createService(spec, registryAuth: auth).warnings {
+                invocation.console.complain("service \(spec.name): \(warning)")
+            }
+        }
+    }
+
+    private func add(_ labels: [String: String], to nodeID: String) async throws(SwarmError) {
+        for attempt in 1... {
+            let node = try await client.node(nodeID)
+            var spec = node.spec
+            spec.labels.merge(labels) { present, _ in present }
+            do {
+                return try await client.updateNode(node, to: spec)
+            } catch {
+                guard error.message.contains("out of sequence"), attempt < Self.nodeUpdateAttemptsMax else {
+                    throw error
+                }
+            }
+        }
+    }
+}

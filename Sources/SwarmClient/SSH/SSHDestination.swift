@@ -1,0 +1,105 @@
+package import SwarmCore
+
+/// The parts of `ssh://[user@]host[:port][/socket]`, and the `ssh` arguments that reach the daemon there.
+package struct SSHDestination: Sendable, Equatable {
+    /// The daemon to reach on a host that has both.
+    package enum Preference: Sendable { case swarmd, docker }
+
+    static let connectTimeoutSeconds = 30
+
+    package private(set) var user: String?
+    package private(set) var host: String
+    package private(set) var port: Int?
+    /// The daemon's socket on the remote host, if it is not the default one.
+    package private(set) var socket: String?
+    package var preference = Preference.swarmd
+    /// Whether `ssh` may prompt for a password or to confirm a host key.
+    package var allowsPrompts = true
+
+    /// Parses the text after `ssh://`.
+    package init(_ text: String) throws(SwarmError) {
+        let authority = text.prefix { $0 != "/" }
+        var address = authority
+        // A password may contain a slash, so look for it in the whole text. The error must not repeat it.
+        if let at = text.lastIndex(of: "@"), let colon = text[..<at].firstIndex(of: ":"),
+            colon < authority.endIndex, at < authority.endIndex || Int(authority[colon...].dropFirst()) == nil
+        {
+            throw SwarmError(
+                .invalidArgument, "invalid ssh address: it must not contain a password. Use a key or an ssh agent")
+        }
+        func invalid(_ reason: String) -> SwarmError {
+            SwarmError(
+                .invalidArgument, "invalid ssh address ssh://\(text): \(reason). Write ssh://[user@]host[:port]")
+        }
+        guard !text.contains("?"), !text.contains("#") else { throw invalid("it has a query or a fragment") }
+        if let at = authority.lastIndex(of: "@") {
+            // ssh may put the user and the host into a shell command, such as a ProxyCommand.
+            guard let name = Self.percentDecoded(authority[..<at]), Self.isName(name, punctuation: "._-@+\\") else {
+                throw invalid("the user name is not valid")
+            }
+            user = name
+            address = authority[at...].dropFirst()
+        }
+        var portText: Substring
+        if address.hasPrefix("["), let end = address.firstIndex(of: "]") {
+            host = Self.percentDecoded(address[..<end].dropFirst()) ?? ""
+            portText = address[end...].dropFirst()
+        } else {
+            host = String(address.prefix { $0 != ":" })
+            portText = address.dropFirst(host.count)
+        }
+        guard Self.isName(host, punctuation: "._-:%") else { throw invalid("the host name is not valid") }
+        if let separator = portText.popFirst() {
+            guard separator == ":", let number = UInt16(portText), number > 0 else {
+                throw invalid("the port must be 1 to 65535")
+            }
+            port = Int(number)
+        }
+        let path = text[authority.endIndex...]
+        guard path.count > 1 else { return }
+        // These characters need no quoting in any remote shell.
+        guard Self.isName(String(path), punctuation: "/._-+@:") else {
+            throw invalid("the socket's path may contain only letters, digits and /._-+@:")
+        }
+        socket = String(path)
+    }
+
+    /// The arguments of `ssh`. The host follows `--`, so it is never read as an option.
+    package var arguments: [String] {
+        var words = ["-T", "-o", "ConnectTimeout=\(Self.connectTimeoutSeconds)"]
+        if !allowsPrompts { words += ["-o", "BatchMode=yes"] }
+        if let user { words += ["-l", user] }
+        if let port { words += ["-p", String(port)] }
+        return words + ["--", host, remoteCommand]
+    }
+
+    /// Chooses by which client is installed, not by which daemon answers: while one daemon restarts, commands must
+    /// not go to the other. The script runs in `sh`, because the login shell may be fish or csh.
+    private var remoteCommand: String {
+        let (first, second) = preference == .swarmd ? ("swarmctl", "docker") : ("docker", "swarmctl")
+        let words = (socket.map { "--host unix://\($0) " } ?? "") + "system dial-stdio"
+        return "sh -c 'if command -v \(first) >/dev/null; then exec \(first) \(words); "
+            + "else exec \(second) \(words); fi'"
+    }
+
+    private static func isName(_ text: String, punctuation: String) -> Bool {
+        !text.isEmpty && !text.hasPrefix("-")
+            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || punctuation.contains($0) }
+    }
+
+    private static func percentDecoded(_ text: Substring) -> String? {
+        var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
+        while let byte = rest.popFirst() {
+            guard byte == UInt8(ascii: "%") else {
+                bytes.append(byte)
+                continue
+            }
+            guard rest.count >= 2, let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) else {
+                return nil
+            }
+            bytes.append(value)
+            rest = rest.dropFirst(2)
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
