@@ -19,8 +19,13 @@ package rival "Conflicts: jq"
 package containerd "Depends: runc"
 package docker.io "Depends: containerd (>= 1.4), runc (>= 1.0)" "Conflicts: docker-ce, docker-ce-cli"
 package containerd.io {Provides,Conflicts,Replaces}": containerd, runc"
+mkdir -p "$CLUSTER_DIR/trees/docker-ce-cli/usr/bin"
+echo "Docker's client" >"$CLUSTER_DIR/trees/docker-ce-cli/usr/bin/docker"
 package docker-ce-cli
 package docker-ce "Depends: containerd.io, docker-ce-cli" "Conflicts: docker.io"
+install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/DEBIAN" "$root"/Scripts/package.d/{postinst,prerm,postrm}
+install -m 644 "$root/Scripts/package.d/triggers" "$CLUSTER_DIR/trees/swarmd/DEBIAN"
+install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/usr/lib/swarmd" "$root"/Scripts/package.d/{docker,docker-command}
 package swarmd "$(sed -n 's/^Depends: @LIBRARIES@,/Depends:/p' "$root/Scripts/package.d/control")"
 # One package stands for all the other dependencies.
 others=$("$root/Scripts/install-dependencies" --list | grep -vxE 'runc|jq|containerd|docker.io' | paste -sd,)
@@ -37,6 +42,11 @@ END
 host() {
   rm -rf "$DPKG_ROOT"
   mkdir -p "$DPKG_ROOT"/{etc/apt/{apt.conf.d,preferences.d},var/{lib/dpkg,cache/apt,log/apt},usr/sbin}
+  # dpkg runs the package's scripts in a chroot.
+  install -D "$(command -v busybox)" "$DPKG_ROOT/bin/busybox"
+  for program in sh head grep cp chmod mv rm; do ln -s busybox "$DPKG_ROOT/bin/$program"; done
+  install -D /dev/stdin "$DPKG_ROOT/usr/bin/deb-systemd-helper" <<<'#!/bin/sh'
+  install -D /dev/null "$DPKG_ROOT/dev/null"
   touch "$DPKG_ROOT/var/lib/dpkg/status"
   echo "deb [trusted=yes] file:$repository ./" >"$DPKG_ROOT/etc/apt/sources.list"
   apt-get update -qq
@@ -59,6 +69,23 @@ host docker-ce
 is "a host with Docker CE" "containerd.io docker-ce docker-ce-cli jq" "$(installed)"
 apt-get install -qq swarmd >/dev/null
 is "the package beside Docker CE" "containerd.io docker-ce docker-ce-cli jq swarmd" "$(installed)"
+is "Docker's client after our installation" "Docker's client" "$(<"$DPKG_ROOT/usr/bin/docker")"
+
+# The package provides a docker command only while there is no other.
+provides_docker() { cmp -s "$root/Scripts/package.d/docker" "$DPKG_ROOT/usr/bin/docker"; }
+apt-get remove -qq docker-ce-cli >/dev/null
+provides_docker || fail "no docker command after Docker's client was removed"
+apt-get install -qq --reinstall swarmd >/dev/null
+provides_docker || fail "no docker command after an upgrade"
+apt-get install -qq docker-ce-cli >/dev/null
+apt-get remove -qq swarmd >/dev/null
+is "Docker's client, installed later, after our removal" "Docker's client" "$(<"$DPKG_ROOT/usr/bin/docker")"
+host swarmd
+provides_docker || fail "no docker command on a host with only our package"
+install -D /dev/stdin "$CLUSTER_DIR/snap/docker" <<<$'#!/bin/sh\necho "snap $1"'
+is "a client later in PATH" "snap a b" "$(PATH=$DPKG_ROOT/usr/bin:$CLUSTER_DIR/snap "$DPKG_ROOT/usr/bin/docker" "a b")"
+apt-get remove -qq swarmd >/dev/null
+[ ! -e "$DPKG_ROOT/usr/bin/docker" ] || fail "our docker command outlived the package"
 
 host containerd.io
 "$root/Scripts/install-dependencies" --run-only
