@@ -34,12 +34,10 @@ extension ServiceSpec {
         guard ["", "any", "on-failure", "none"].contains(condition) else {
             throw Rejection.engine("invalid RestartCondition: \"\(condition)\"")
         }
-        for (config, actions) in [
-            (updateConfig, ["", "pause", "continue", "rollback"]),
-            (rollbackConfig, ["", "pause", "continue"]),
-        ] {
+        // Docker takes `rollback` for a rollback, too. A rollback that fails is then paused.
+        for config in [updateConfig, rollbackConfig] {
             let (action, order) = (config?.failureAction ?? "", config?.order ?? "")
-            guard actions.contains(action) else {
+            guard ["", "pause", "continue", "rollback"].contains(action) else {
                 throw Rejection.engine("unrecognized update failure action \(action)")
             }
             guard ["", "stop-first", "start-first"].contains(order) else {
