@@ -8,6 +8,8 @@ package struct Project: Sendable {
     package var warnings: [Diagnostic]
     /// What is wrong with the files; empty after `StackLoader.load`.
     package var errors: [Diagnostic] = []
+    /// Which variables came from `.env` files; names only.
+    package var notices: [String] = []
 
     /// What the specification calls the stack's name among a file's variables.
     static let nameVariable = "COMPOSE_PROJECT_NAME"

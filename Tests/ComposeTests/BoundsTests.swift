@@ -105,7 +105,7 @@ import Testing
         var tree: [String: String] = [:]
         for number in 0..<30 { tree["/p/i\(number).yml"] = "include: [i\(number + 1).yml, i\(number + 1).yml]" }
         tree["/p/i30.yml"] = "services: {}"
-        #expect(refusal("include: [i0.yml]", files: tree).contains("more than 200 files are named"))
+        #expect(refusal("include: [i0.yml]", files: tree).contains("files are included more than 1000 times"))
     }
 
     @Test func `a long chain of dependencies is no recursion`() {
@@ -142,9 +142,10 @@ import Testing
     @Test func `a secret and a config as large as may be`() throws {
         let text = "services: {a: {image: x}}\nsecrets: {s: {file: s}}\nconfigs: {c: {file: c}}"
         let fits = [
-            "/p/s": String(repeating: "s", count: 500 << 10), "/p/c": String(repeating: "c", count: 1000 << 10),
+            "/p/s": String(repeating: "s", count: SecretSpec.maximumDataBytes - 1),
+            "/p/c": String(repeating: "c", count: ConfigSpec.maximumDataBytes - 1),
         ]
-        #expect(try specs(text, files: fits).secrets[0].data?.count == ((500 << 10) + 2) / 3 * 4)
+        #expect(try specs(text, files: fits).secrets[0].data?.count == ((500 << 10) + 1) / 3 * 4)
         for path in ["/p/s", "/p/c"] {
             var files = fits
             files[path]? += "x"

@@ -91,17 +91,6 @@ import Testing
         #expect(try load("x-\(text)", .docker, files: ["/p/.env": env]).document["x-x"]?.list?.first?.string == "")
     }
 
-    @Test func `a .env that is none is refused at its line`() {
-        #expect(
-            errors("services: {}", files: ["/p/.env": "A=1\nB=\"x\n"]) == [
-                "/p/.env:2:1: the quotes that begin here are never closed"
-            ])
-        #expect(
-            errors("services: {}", files: ["/p/.env": "A B=1\n"]) == [
-                "/p/.env:1:1: variable 'A' contains whitespaces"
-            ])
-    }
-
     @Test func `keys are not interpolated, and nothing is when asked so`() throws {
         let text = "x-a: {$V: $V}"
         #expect(try load(text).document["x-a"]?["$V"]?.string == "val")

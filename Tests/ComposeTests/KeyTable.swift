@@ -248,6 +248,7 @@ enum KeyTable {
         !services.a.models | [m] | strict
         !services.a.oom_kill_disable | true | maybe
         !services.a.post_start | [{command: x}] | strict
+        !services.a.pre_start | [{command: x}] | strict
         !services.a.pre_stop | [{command: x}] | strict
         !services.a.provider | {type: x} | strict
         !services.a.pull_policy | always | [1]

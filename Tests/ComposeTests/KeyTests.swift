@@ -108,7 +108,8 @@ import Testing
         case .extends: return object(FormShapes.extends, prefix)
         case .includes: return object(FormShapes.include, prefix + ".0")
         case .anything, .string, .boolean, .literalBoolean, .integer, .number, .truncated, .duration, .size, .cpus,
-            .fileMode, .choice, .text, .strings, .words, .test, .keyValues, .options, .hosts, .expose:
+            .fileMode, .choice, .text, .strings, .words, .test, .keyValues, .options, .hosts, .expose, .publishedPort,
+            .device:
             return []
         }
     }

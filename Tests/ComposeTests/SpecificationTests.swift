@@ -221,7 +221,7 @@ import Testing
     @Test func `names that lead nowhere are told with their places`() {
         let text = """
             services:
-              a: {image: x, networks: [n], volumes: ["vol:/v"], secrets: [s], configs: [{source: c}], depends_on: [b]}
+              a: {image: x, networks: [n], volumes: ["vol:/v"], secrets: [s], configs: [{source: c}], depends_on: {b: {}}}
             secrets: {t: {file: x, content: y}, u: {}}
             """
         #expect(
@@ -238,7 +238,7 @@ import Testing
 
     @Test func `a circle of dependencies is told whole`() {
         let text =
-            "services: {a: {image: x, depends_on: [b]}, b: {image: x, depends_on: [c]}, c: {image: x, depends_on: [a]}}"
+            "services: {a: {image: x, depends_on: [b]}, b: {image: x, depends_on: [c]}, c: {image: x, depends_on: {a: {}}}}"
         #expect(errors(text) == ["stack.yml:1:103: services.c.depends_on: dependency cycle: a -> b -> c -> a"])
     }
 

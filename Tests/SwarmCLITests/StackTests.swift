@@ -59,6 +59,19 @@ import Testing
         #expect(raw.output.contains("image: x:${TAG:-1}"))
     }
 
+    @Test func `stack config prints warnings on standard error, also before an error`() async throws {
+        let folder = try Folder([
+            "a.yml": "services: {web: {image: \"x:$TAG\", security_opt: [o], env_file: /dev/null}}", ".env": "TAG=2",
+            "b.yml": "services: {web: {volumes: [\"$DATA:/data\"]}}",
+        ])
+        let read = try await run(["stack", "config", "-c", "\(folder.path)/a.yml"])
+        #expect(read.status == 0 && read.output.hasPrefix("services:") && read.output.contains("image: x:2"))
+        #expect(read.errors.contains("using TAG from") && read.errors.contains("services.web.security_opt"))
+        #expect(try await run(["stack", "config", "--strict", "-c", "\(folder.path)/a.yml"]).errors == "")
+        let refused = try await run(["stack", "config", "-c", "\(folder.path)/b.yml"])
+        #expect(refused.status == 1 && refused.errors.contains("the variable DATA is not set"))
+    }
+
     @Test func `a file's errors are told with places, all at once`() async throws {
         let folder = try Folder(["a.yml": "services:\n  web: {image: 1, wrong: 2}\n  db: {ports: [x]}\n"])
         let refused = try await run(["stack", "config", "-c", "\(folder.path)/a.yml"])

@@ -49,6 +49,8 @@ package struct StackRollout: Sendable {
     }
 
     private var steps: [Step]
+    /// Whether `started` means that tasks run. If not, it is enough that the service has been created or updated.
+    private var waitsForTasks = true
     private var stages: [String: Stage] = [:]
     private var progress: [String: ServiceProgress] = [:]
 
@@ -180,6 +182,7 @@ package struct StackRollout: Sendable {
         case .waiting, .applying: return false
         case .failed: return !dependency.isRequired
         case .rolling, .settled:
+            if dependency.condition == .started && !waitsForTasks { return true }
             guard let seen = progress[dependency.service] else { return false }
             return switch dependency.condition {
             // A job is not there to stay: having run is having started.
@@ -203,19 +206,29 @@ extension StackService.Dependency.Condition {
 extension StackRollout {
     /// The steps that a plan's services make.
     ///
-    /// - Parameter awaitsAll: whether services that do not change have to be as asked for, too.
+    /// - Parameter awaitsAll: whether services that do not change have to be as asked for, too. If not, the deployment
+    ///   is detached, and waits for nothing that Docker's client can express.
     package init(_ specs: StackSpecs, _ plan: StackPlan, over state: StackState, awaitsAll: Bool = false) {
         let touched = Set(plan.touchedServices)
         let old = Dictionary(state.services.map { ($0.spec.name, $0.spec) }) { first, _ in first }
+        let secrets = (specs.secrets + state.secrets.map(\.spec)).filter { $0.labels?[StackLabel.versionOf] != nil }
+        let configs = (specs.configs + state.configs.map(\.spec)).filter { $0.labels?[StackLabel.versionOf] != nil }
+        let versions = Set(secrets.map { "secret \($0.name)" } + configs.map { "config \($0.name)" })
+        let ordered = specs.servicesInOrder
+        var later = Set(ordered.map(\.key))
         self.init(
-            specs.servicesInOrder.map { service in
-                let before = old[service.spec.name]
+            ordered.map { service in
+                let name = service.spec.name
+                let changedFiles = old[name]?.fileNames.symmetricDifference(plan.services[name]?.fileNames ?? []) ?? []
+                // A dependency on a later service closes a cycle.
+                let dependencies = service.dependencies.filter { !later.contains($0.service) }
+                later.remove(service.key)
                 return Step(
-                    key: service.key, isChanged: touched.contains(service.spec.name), isAwaited: awaitsAll,
-                    goesAlone: before.map { $0.fileNames != plan.services[service.spec.name]?.fileNames }
-                        ?? false,
-                    dependencies: service.dependencies)
+                    key: service.key, isChanged: touched.contains(name), isAwaited: awaitsAll,
+                    goesAlone: awaitsAll ? !changedFiles.isEmpty : !changedFiles.isDisjoint(with: versions),
+                    dependencies: dependencies)
             })
+        waitsForTasks = awaitsAll
     }
 }
 

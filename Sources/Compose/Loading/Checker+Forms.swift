@@ -9,7 +9,11 @@ extension Checker {
     mutating func words(_ value: Value, _ path: Path) -> Value? {
         if let text = value.string {
             do throws(ShellWords.Problem) {
-                return Value(.list(try ShellWords.split(text).map { make($0, value) }), at: value.position)
+                let (words, hasComment) = try ShellWords.scan(text)
+                if hasComment {
+                    warn(value, path, "the text from # to the end of its line is dropped; quote the # to keep it")
+                }
+                return Value(.list(words.map { make($0, value) }), at: value.position)
             } catch {
                 refuse(value, path, error.message)
                 return nil
@@ -32,6 +36,7 @@ extension Checker {
         var places: [String: Int] = [:]
         func set(_ entry: Value.Entry) {
             if let place = places[entry.key] {
+                warn(entry.value, path, "\(entry.key) is given more than once; the last one counts")
                 result[place] = entry
             } else {
                 places[entry.key] = result.count
@@ -39,7 +44,7 @@ extension Checker {
             }
         }
         if value.list != nil {
-            for item in list(value, .string, isUnique: true, path)?.list ?? [] {
+            for item in list(value, .string, isUnique: isDocker, path)?.list ?? [] {
                 let parts = (item.string ?? "").split(
                     separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 let text = parts.count == 2 ? String(parts[1]) : nil
@@ -71,6 +76,7 @@ extension Checker {
             mustBe([.string, .number, .null], value, path)
             return nil
         }
+        warnOfSpelling(item, path)
         return Value(.string(text), at: item.position, directive: item.directive)
     }
 
@@ -88,6 +94,7 @@ extension Checker {
             if item.isNull && (allowsNull || !isDocker) {
                 entry.value = make("", item)
             } else if let text = item.text, !(isDocker && item.bool != nil) {
+                warnOfSpelling(item, place)
                 entry.value = Value(.string(text), at: item.position, directive: item.directive)
             } else {
                 mustBe(allowsNull ? [.string, .number, .null] : [.string, .number], item, place)
@@ -121,6 +128,7 @@ extension Checker {
                 let place = path.key(entry.key)
                 let items = isDocker ? [entry.value] : entry.value.list ?? [entry.value]
                 for item in items {
+                    if item.isNull { warn(item, place, "has no address and is ignored") }
                     guard let item = keyValue(item, place), !item.isNull else { continue }
                     add(entry.key, item.text ?? "", item)
                 }
@@ -137,9 +145,8 @@ extension Checker {
             mustBe([.list], value, path)
             return nil
         }
-        checkUnique(items, value, path)
         var result: [Value] = []
-        for (index, item) in items.enumerated() {
+        for (index, item) in distinct(items, path) {
             guard let item = check(item, .anything, path.item(index)) else { continue }
             guard let text = item.text, item.bool == nil else {
                 mustBe([.string, .number], item, path.item(index))
@@ -155,27 +162,18 @@ extension Checker {
             mustBe([.list], value, path)
             return nil
         }
-        checkUnique(items, value, path)
         var result: [Value] = []
-        for (index, item) in items.enumerated() {
+        for (index, item) in distinct(items, path) {
             let place = path.item(index)
             if item.entries != nil {
-                if !isDocker, let range = item["published"], range.string?.contains("-") == true {
-                    refuse(
-                        range, place.key("published"),
-                        "a port of a service is published as one port, not as any of a range; 8000-8002:80-82 "
-                            + "publishes several")
-                    continue
-                }
                 guard let port = check(item, .object(FormShapes.port), place) else { continue }
                 result.append(longPort(port, place))
-                continue
-            }
-            guard let item = check(item, .anything, place) else { continue }
-            if let text = item.text, item.bool == nil {
-                result += shortPorts(text, item, place)
-            } else {
-                mustBe(isDocker ? [.number] : [.number, .string, .mapping], item, place)
+            } else if let item = check(item, .anything, place) {
+                if let text = item.text, item.bool == nil {
+                    result += shortPorts(text, item, place)
+                } else {
+                    mustBe(isDocker ? [.number] : [.number, .string, .mapping], item, place)
+                }
             }
             guard result.count <= StackLimits.portsMax else {
                 refuse(item, path, "more than \(StackLimits.portsMax) ports")
@@ -183,6 +181,19 @@ extension Checker {
             }
         }
         return Value(.list(result), at: value.position)
+    }
+
+    /// The `published` of a long port, after interpolation.
+    mutating func publishedPort(_ value: Value, _ path: Path) -> Value? {
+        guard !isDocker, let text = value.string else { return integer(value, path) }
+        // The swarm then chooses a port.
+        if text.isEmpty { return nil }
+        guard let range = PortNotation.range(text[...]), text.contains("-") else { return integer(value, path) }
+        if range.count == 1 { return Value(.integer(Int128(range.lowerBound)), at: value.position) }
+        refuse(
+            value, path,
+            "a port of a service is published as one port, not as any of a range; 8000-8002:80-82 publishes several")
+        return nil
     }
 
     private mutating func shortPorts(_ text: String, _ item: Value, _ path: Path) -> [Value] {
@@ -225,9 +236,8 @@ extension Checker {
             mustBe([.list], value, path)
             return nil
         }
-        if !isDocker { checkUnique(items, value, path) }
         var result: [Value] = []
-        for (index, item) in items.enumerated() {
+        for (index, item) in isDocker ? Array(items.enumerated()) : distinct(items, path) {
             let place = path.item(index)
             if item.entries != nil {
                 if let mount = check(item, .object(FormShapes.mount), place) {
@@ -251,6 +261,7 @@ extension Checker {
             refuse(item, path, error.message)
             return nil
         }
+        for option in notation.ignoredOptions { warn(item, path, "the option \(option) has no effect") }
         var entries = [entry("type", .string(notation.type), item)]
         if !notation.source.isEmpty { entries.append(entry("source", .string(notation.source), item)) }
         entries.append(entry("target", .string(notation.target), item))

@@ -11,9 +11,8 @@ extension Checker {
             mustBe([.list], value, path)
             return nil
         }
-        if !isDocker { checkUnique(items, value, path) }
         var result: [Value] = []
-        for (index, item) in items.enumerated() {
+        for (index, item) in isDocker ? Array(items.enumerated()) : distinct(items, path) {
             let place = path.item(index)
             if item.entries != nil {
                 if let reference = check(item, .object(FormShapes.fileReference), place) {
@@ -68,7 +67,9 @@ extension Checker {
                     file["path"] = Value(.string(resolve(text)), at: name.position)
                 }
                 result.append(file)
-            } else if let name = check(item, .string, place), let text = name.string {
+            } else if let name = value.list == nil ? string(item, place) : check(item, .string, place),
+                let text = name.string
+            {
                 result.append(Value(.string(resolve(text)), at: name.position))
             }
         }

@@ -4,11 +4,21 @@ extension Checker {
         if value.string != nil { return value }
         // What an unquoted number or boolean says as text is what it was written as, nearly always.
         if !isDocker, let text = value.text {
-            warn(value, path, "\(value.kindName) is taken as the text \"\(text)\"; put it in quotes")
+            warn(value, path, "\(value.kindName) is taken as text; put it in quotes")
+            warnOfSpelling(value, path)
             return Value(.string(text), at: value.position)
         }
         mustBe([.string], value, path)
         return nil
+    }
+
+    /// Warns that YAML changes an unquoted value that is used as text. The value may be a password and is not shown.
+    mutating func warnOfSpelling(_ value: Value, _ path: Path) {
+        guard value.spelling != nil else { return }
+        warn(
+            value, path,
+            "YAML reads this as \(value.kindName), which changes how it is written (1.10 becomes 1.1, 010 becomes 8); "
+                + "put it in quotes")
     }
 
     mutating func text(_ value: Value, _ path: Path) -> Value? {
@@ -78,6 +88,10 @@ extension Checker {
     /// Docker takes text only, the specification a number of bytes as well; a mount's tmpfs is the other way round.
     mutating func size(_ value: Value, _ path: Path) -> Value? {
         let isTmpfs = path.keys.suffix(2).first == "tmpfs"
+        // Compose files use -1 for no limit.
+        if !isDocker, path.keys.last == "mem_limit", value.text == "-1" {
+            return Value(.string("0"), at: value.position)
+        }
         if isTmpfs || !isDocker, let bytes = value.wholeNumber {
             guard bytes >= 0 && bytes <= Int128(Int64.max) else {
                 refuse(value, path, "must be greater than or equal to 0")
@@ -108,16 +122,28 @@ extension Checker {
     /// `0440` in YAML is octal already; as a text of three or four octal digits it is read as such.
     mutating func fileMode(_ value: Value, _ path: Path) -> Value? {
         if let number = value.wholeNumber, UInt32(exactly: number) != nil {
+            if value.spelling == nil, Self.looksOctal(number) {
+                warn(value, path, "\(number) is decimal and means 0\(String(number, radix: 8)); write 0\(number)")
+            }
             return Value(.integer(number), at: value.position)
         }
         if !isDocker, let text = value.string {
             if (3...4).contains(text.utf8.count), let mode = Int128(text, radix: 8) {
                 return Value(.integer(mode), at: value.position)
             }
+            if text.hasPrefix("0o"), let mode = UInt32(text.dropFirst(2), radix: 8) {
+                return Value(.integer(Int128(mode)), at: value.position)
+            }
             if let mode = UInt32(text) { return Value(.integer(Int128(mode)), at: value.position) }
         }
         mustBe([.number], value, path)
         return nil
+    }
+
+    /// Whether a decimal number is a common mode without its leading zero, and an unlikely one as it is.
+    private static func looksOctal(_ number: Int128) -> Bool {
+        let isCommon = [400, 440, 444, 500, 550, 555].contains(number)
+        return isCommon || (Int128(String(number), radix: 8) != nil && (600...777).contains(number % 1000))
     }
 
     mutating func choice(_ value: Value, _ choices: [String], _ path: Path) -> Value? {
@@ -140,25 +166,26 @@ extension Checker {
             mustBe([.list], value, path)
             return nil
         }
-        if isUnique { checkUnique(items, value, path) }
         var result: [Value] = []
-        for (index, item) in items.enumerated() {
+        for (index, item) in isUnique ? distinct(items, path) : Array(items.enumerated()) {
             if item.isNull && !isDocker { continue }
             if let item = check(item, inner, path.item(index)) { result.append(item) }
         }
         return Value(.list(result), at: value.position)
     }
 
-    mutating func checkUnique(_ items: [Value], _ value: Value, _ path: Path) {
+    /// The items with their indices. A repeated item is an error for Docker; docker compose drops it.
+    mutating func distinct(_ items: [Value], _ path: Path) -> [(offset: Int, element: Value)] {
         var places: [String: Int] = [:]
-        for (index, item) in items.enumerated() {
+        return items.enumerated().filter { index, item in
             let print = item.fingerprint
-            if let first = places[print] {
-                findings.error(
-                    at: item.position, path: "\(path)", "array items[\(first),\(index)] must be unique")
-            } else {
+            guard let first = places[print] else {
                 places[print] = index
+                return true
             }
+            if isDocker { refuse(item, path, "array items[\(first),\(index)] must be unique") }
+            warn(item, path.item(index), "repeats item \(first) and is ignored")
+            return isDocker
         }
     }
 

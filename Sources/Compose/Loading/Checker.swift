@@ -12,6 +12,10 @@ struct Checker {
     let home: String
     let interpolates: Bool
     var interpolation: Interpolation
+    /// Docker's rules, to warn where they give another value.
+    private var dockerInterpolation: Interpolation
+    /// The variables whose values were used.
+    private(set) var usedVariables: Set<String> = []
     var findings = Findings()
     /// What Docker names in its two lines of warnings.
     var ignoredOptions: Set<String> = []
@@ -29,6 +33,7 @@ struct Checker {
         home = options.home
         interpolates = options.interpolates
         interpolation = Interpolation(options.dialect, variables)
+        dockerInterpolation = Interpolation(.docker, variables)
     }
 
     var isDocker: Bool { dialect == .docker }
@@ -56,7 +61,7 @@ struct Checker {
     private mutating func canonical(_ value: Value, _ shape: Shape, _ path: Path) -> Value? {
         switch shape {
         case .anything: return anything(value, path)
-        case .orNull(let inner): return value.isNull ? value : check(value, inner, path)
+        case .orNull(let inner): return value.isNull ? value : canonical(value, inner, path)
         case .string: return string(value, path)
         case .text: return text(value, path)
         case .boolean, .literalBoolean: return boolean(value, path)
@@ -78,6 +83,8 @@ struct Checker {
         case .options(let allowsNull): return options(value, allowsNull: allowsNull, path)
         case .hosts: return hosts(value, path)
         case .expose: return expose(value, path)
+        case .publishedPort: return publishedPort(value, path)
+        case .device: return isDocker || value.entries == nil ? string(value, path) : anything(value, path)
         case .ports: return ports(value, path)
         case .mounts: return mounts(value, path)
         case .fileReferences: return fileReferences(value, path)
@@ -122,13 +129,13 @@ struct Checker {
         guard interpolates, let text = value.string else { return value }
         var value = value
         do throws(Interpolation.Problem) {
-            let substituted = try interpolation.substitute(text)
-            noteUnset(value, path)
+            let substituted = try substitute(text, value, path)
             guard substituted != text else { return value }
             value.content = .string(substituted)
         } catch {
             let place = isDocker ? path.withBrackets : "\(path)"
-            let message = MountOptionList.redacted(error.message)
+            let isSensitive = !isDocker && path.keys.contains { Self.sensitiveKeys.contains($0) }
+            let message = isSensitive ? error.withoutText : MountOptionList.redacted(error.message)
             let quoted = message.contains("\"") ? message : "\"\(message)\""
             findings.error(
                 at: value.position, path: isDocker ? "" : place,
@@ -142,17 +149,45 @@ struct Checker {
         return cast(value, shape, path)
     }
 
-    private mutating func noteUnset(_ value: Value, _ path: Path) {
-        guard !isDocker else { return }
-        for name in interpolation.unset where toldUnset.insert(name).inserted {
-            warn(value, path, "the variable \(name) is not set; it stands for an empty text")
+    /// Keys below which users put passwords.
+    private static let sensitiveKeys: Set = [
+        "environment", "content", "command", "entrypoint", "test", "labels", "options", "driver_opts", "args",
+    ]
+
+    private mutating func substitute(
+        _ text: String, _ value: Value, _ path: Path
+    ) throws(Interpolation.Problem) -> String {
+        guard !isDocker else { return try interpolation.substitute(text) }
+        let byDocker = try? dockerInterpolation.substitute(text)
+        let result: String
+        do throws(Interpolation.Problem) {
+            result = try interpolation.substitute(text)
+        } catch {
+            guard error.isSyntax, let byDocker else { throw error }
+            warn(value, path, "a default has an unbalanced brace; it ends at the first }, as in docker stack deploy")
+            noteVariables(of: dockerInterpolation, value, path)
+            return byDocker
         }
+        noteVariables(of: interpolation, value, path)
         if let name = interpolation.unbraced {
             warn(
                 value, path,
                 "docker stack deploy takes what follows $\(name) for a default; write ${\(name)} to be clear")
+        } else if let byDocker, byDocker != result {
+            warn(
+                value, path,
+                "docker stack deploy reads this value differently (a $ or } in a default, or a - after ?). The rules "
+                    + "of docker compose apply here; use --strict for Docker's")
         }
         if interpolation.hasLoneDollar { warn(value, path, "a lone $ is kept as it is; write $$ to be clear") }
+        return result
+    }
+
+    private mutating func noteVariables(of interpolation: Interpolation, _ value: Value, _ path: Path) {
+        usedVariables.formUnion(interpolation.used)
+        for name in interpolation.unset where toldUnset.insert(name).inserted {
+            warn(value, path, "the variable \(name) is not set; it stands for an empty text")
+        }
     }
 
     /// Docker makes numbers and booleans only of texts that interpolation changed.
@@ -167,7 +202,7 @@ struct Checker {
             return nil
         }
         switch shape {
-        case .integer(isCast: true), .truncated(isCast: true), .fileMode:
+        case .integer(isCast: true), .truncated(isCast: true), .fileMode, .publishedPort:
             guard let number = Int64(text) else {
                 return refused("strconv.Atoi: parsing \"\(text)\": invalid syntax")
             }

@@ -8,6 +8,21 @@ enum EnvironmentFile {
         var message: String
     }
 
+    /// What the `.env` grammar makes of a file. No message contains a value.
+    struct Reading {
+        var entries: [Entry] = []
+        /// Lines that were skipped.
+        var problems: [Problem] = []
+        var warnings: [Problem] = []
+        /// Variables that the values were made from.
+        var used: Set<String> = []
+    }
+
+    /// The file as UTF-8, with line feeds if it has only carriage returns; nil if it is invalid UTF-16.
+    static func normalized(_ bytes: [UInt8]) -> [UInt8]? {
+        TextEncoding.utf8(bytes).map { text in text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 } }
+    }
+
     /// `NAME=value` lines without quotes or variables; `NAME` alone is looked up by the caller.
     static func plain(_ bytes: [UInt8]) throws(Problem) -> [Entry] {
         var entries: [Entry] = []
@@ -38,28 +53,34 @@ enum EnvironmentFile {
 
     /// The grammar of `.env`: `export`, comments, quotes over several lines, escapes, and variables of the
     /// environment and of lines above.
-    static func dotenv(_ bytes: [UInt8], variables: [String: String]) throws(Problem) -> [Entry] {
-        guard var text = String(validating: bytes, as: UTF8.self) else {
-            throw Problem(line: 1, message: "is not UTF-8 text")
+    static func dotenv(_ bytes: [UInt8], variables: [String: String]) -> Reading {
+        guard let bytes = normalized(bytes) else {
+            return Reading(problems: [Problem(line: 1, message: "is not UTF-8 text")])
         }
-        if text.unicodeScalars.first == "\u{feff}" { text.unicodeScalars.removeFirst() }
-        var reader = DotenvReader(text: Array(text.unicodeScalars), known: variables)
-        return try reader.entries()
+        var reader = DotenvReader(bytes, variables: variables)
+        return reader.read()
     }
 }
 
 /// Reads `.env` text.
 private struct DotenvReader {
-    let text: [UnicodeScalar]
-    /// What a variable may refer to.
-    var known: [String: String]
+    private let text: [UnicodeScalar]
+    /// If not, U+FFFD stands for the invalid bytes.
+    private let isUTF8: Bool
+    /// Holds the variables that a value may refer to.
+    private var interpolation: Interpolation
     /// What no line changes: the environment's.
     private let given: Set<String>
+    private var reading = EnvironmentFile.Reading()
+    /// Quotes for which the rest of the file has been searched in vain.
+    private var unclosed: Set<UnicodeScalar> = []
     private var index = 0
     private var line = 1
 
-    init(text: [UnicodeScalar], known: [String: String]) {
-        (self.text, self.known, given) = (text, known, Set(known.keys))
+    init(_ bytes: [UInt8], variables: [String: String]) {
+        text = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
+        isUTF8 = String(validating: bytes, as: UTF8.self) != nil
+        (interpolation, given) = (Interpolation(.specification, variables), Set(variables.keys))
     }
 
     private var here: UnicodeScalar? { index < text.count ? text[index] : nil }
@@ -73,37 +94,39 @@ private struct DotenvReader {
 
     private mutating func skipLine() { while here != nil && here != "\n" { advance() } }
 
-    mutating func entries() throws(EnvironmentFile.Problem) -> [EnvironmentFile.Entry] {
-        var result: [EnvironmentFile.Entry] = []
+    mutating func read() -> EnvironmentFile.Reading {
         while here != nil {
             skipBlanks()
-            if here == "\n" || here == "#" || here == nil {
-                skipLine()
-                advance()
-                continue
+            do throws(EnvironmentFile.Problem) {
+                if here != "\n" && here != "#" && here != nil { reading.entries.append(try entry()) }
+            } catch {
+                reading.problems.append(error)
             }
-            var name = word()
-            if name == "export", here == " " || here == "\t" {
-                skipBlanks()
-                name = word()
-            }
-            guard !name.isEmpty else { throw problem("a variable's name is expected") }
-            skipBlanks()
-            guard here == "=" || here == ":" else {
-                guard here == nil || here == "\n" || here == "#" else {
-                    throw problem("variable '\(name)' contains whitespaces")
-                }
-                skipLine()
-                result.append((name, nil))
-                continue
-            }
+            skipLine()
             advance()
-            skipBlanks()
-            let value = try value()
-            if !given.contains(name) { known[name] = value }
-            result.append((name, value))
         }
-        return result
+        return reading
+    }
+
+    private mutating func entry() throws(EnvironmentFile.Problem) -> EnvironmentFile.Entry {
+        var name = word()
+        if name == "export", here == " " || here == "\t" {
+            skipBlanks()
+            name = word()
+        }
+        guard !name.isEmpty else { throw problem("a variable's name is expected") }
+        skipBlanks()
+        guard here == "=" || here == ":" else {
+            guard here == nil || here == "\n" || here == "#" else { throw problem("NAME=VALUE is expected") }
+            return (name, nil)
+        }
+        advance()
+        let value = try value(of: name)
+        guard isUTF8 || !(name + value).unicodeScalars.contains("\u{fffd}") else {
+            throw problem("the value of \(name) is not UTF-8 text")
+        }
+        if !given.contains(name) { interpolation.variables[name] = value }
+        return (name, value)
     }
 
     private func problem(_ message: String) -> EnvironmentFile.Problem {
@@ -113,8 +136,7 @@ private struct DotenvReader {
     private mutating func word() -> String {
         var word = ""
         while let scalar = here,
-            scalar == "_" || scalar == "." || scalar == "-" || scalar.properties.isAlphabetic
-                || ("0"..."9").contains(scalar)
+            "_.-[]".unicodeScalars.contains(scalar) || scalar.properties.isAlphabetic || ("0"..."9").contains(scalar)
         {
             word.unicodeScalars.append(scalar)
             advance()
@@ -122,36 +144,55 @@ private struct DotenvReader {
         return word
     }
 
-    private mutating func value() throws(EnvironmentFile.Problem) -> String {
+    private mutating func value(of name: String) throws(EnvironmentFile.Problem) -> String {
+        skipBlanks()
         guard let quote = here, quote == "\"" || quote == "'" else {
             var raw = ""
             while let scalar = here, scalar != "\n" {
-                if scalar == "#" && (raw.isEmpty || raw.last?.isWhitespace == true) { break }
+                if scalar == "#" && text[index - 1].properties.isWhitespace { break }
                 raw.unicodeScalars.append(scalar)
                 advance()
             }
-            skipLine()
             while raw.last?.isWhitespace == true { raw.removeLast() }
-            return try substitute(raw)
+            return try substitute(raw, of: name)
         }
-        let start = line
+        let start = (index, line)
+        // Compose reads \' as a quote. In 'C:\dir\' it ends the value, which shows in what follows on the line.
+        var raw = quoted(by: quote, escapes: quote == "\"")
+        if quote == "'", raw?.hasSuffix("\\") == true, !isAtValueEnd {
+            (index, line) = start
+            raw = quoted(by: quote, escapes: true)
+        }
+        guard let raw else {
+            (index, line) = start
+            throw problem("the quotes that begin here are never closed")
+        }
+        if !isAtValueEnd { reading.warnings.append(problem("the text after the closing quote of \(name) is ignored")) }
+        return quote == "'" ? raw : try substitute(raw, of: name)
+    }
+
+    private var isAtValueEnd: Bool {
+        let next = text[min(index, text.count)...].first { $0 != " " && $0 != "\t" && $0 != "\r" }
+        return next == nil || next == "\n" || next == "#"
+    }
+
+    /// Reads from an opening quote to behind the closing one; nil if there is none.
+    private mutating func quoted(by quote: UnicodeScalar, escapes: Bool) -> String? {
+        guard !unclosed.contains(quote) else { return nil }
         advance()
         var raw = ""
-        while let scalar = here, scalar != quote {
+        while let scalar = here {
             advance()
-            if scalar == "\\" && quote == "\"", let escaped = here {
-                raw += Self.unescaped(escaped)
+            if scalar == quote { return raw }
+            if scalar == "\\" && escapes, let escaped = here, quote == "\"" || escaped == quote {
+                raw += quote == "'" ? "'" : Self.unescaped(escaped)
                 advance()
             } else {
                 raw.unicodeScalars.append(scalar)
             }
         }
-        guard here == quote else {
-            throw EnvironmentFile.Problem(line: start, message: "the quotes that begin here are never closed")
-        }
-        advance()
-        skipLine()
-        return quote == "'" ? raw : try substitute(raw)
+        unclosed.insert(quote)
+        return nil
     }
 
     private static func unescaped(_ scalar: UnicodeScalar) -> String {
@@ -166,12 +207,20 @@ private struct DotenvReader {
         }
     }
 
-    private func substitute(_ raw: String) throws(EnvironmentFile.Problem) -> String {
-        var interpolation = Interpolation(.specification, known)
+    private mutating func substitute(_ raw: String, of name: String) throws(EnvironmentFile.Problem) -> String {
+        let value: String
         do throws(Interpolation.Problem) {
-            return try interpolation.substitute(raw)
+            value = try interpolation.substitute(raw)
         } catch {
-            throw problem(error.message)
+            throw problem("the value of \(name)\(error.isSyntax ? "" : ":") \(error.withoutText)")
         }
+        reading.used.formUnion(interpolation.used)
+        for unset in interpolation.unset {
+            reading.warnings.append(
+                problem(
+                    "the variable \(unset) is not set, so it is left out of \(name); put the value in single quotes "
+                        + "to keep the $"))
+        }
+        return value
     }
 }

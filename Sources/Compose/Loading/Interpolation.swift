@@ -1,17 +1,28 @@
 /// Puts the values of variables into texts.
 struct Interpolation {
     let dialect: Dialect
-    let variables: [String: String]
+    var variables: [String: String]
     /// What is left of `StackLimits.interpolatedTotalBytesMax`.
     private var bytesLeft = StackLimits.interpolatedTotalBytesMax
     /// Variables that were asked for, have no value and no default; in the order of appearance.
     private(set) var unset: [String] = []
+    /// Variables whose value decided the text at hand.
+    private(set) var used: [String] = []
     /// Whether a lone `$` was kept in the text at hand.
     private(set) var hasLoneDollar = false
     /// A name without braces in the text at hand that Docker's client would read a default after.
     private(set) var unbraced: String?
 
-    struct Problem: Error { var message: String }
+    struct Problem: Error {
+        var message: String
+        /// Whether the text is malformed. The message then quotes a part of it.
+        var isSyntax = false
+
+        /// The message for a text that may be a password.
+        var withoutText: String {
+            isSyntax ? "has a ${ that is no variable such as ${NAME} or ${NAME:-default}; write $$ for a $" : message
+        }
+    }
 
     init(_ dialect: Dialect, _ variables: [String: String]) {
         (self.dialect, self.variables) = (dialect, variables)
@@ -19,7 +30,7 @@ struct Interpolation {
 
     mutating func substitute(_ text: String) throws(Problem) -> String {
         // What was found in the text before is no news of this one.
-        (hasLoneDollar, unbraced, unset) = (false, nil, [])
+        (hasLoneDollar, unbraced, unset, used) = (false, nil, [], [])
         guard text.utf8.contains(UInt8(ascii: "$")) else { return text }
         let bytes = Array(text.utf8)
         let result =
@@ -27,13 +38,18 @@ struct Interpolation {
             case .docker: try docker(bytes, text)
             case .specification: try specification(bytes[...], depth: 0)
             }
+        bytesLeft -= result.count
+        guard bytesLeft >= 0 else {
+            throw Problem(
+                message: "interpolation yields more than \(StackLimits.interpolatedTotalBytesMax) bytes in one file")
+        }
         return String(decoding: result, as: UTF8.self)
     }
 
-    private mutating func append(_ more: some Collection<UInt8>, to result: inout [UInt8]) throws(Problem) {
-        bytesLeft -= more.count
-        guard bytesLeft >= 0 && result.count + more.count <= StackLimits.interpolatedBytesMax else {
-            throw Problem(message: "interpolation yields too much text")
+    private func append(_ more: some Collection<UInt8>, to result: inout [UInt8]) throws(Problem) {
+        guard result.count + more.count <= StackLimits.interpolatedBytesMax else {
+            throw Problem(
+                message: "interpolation yields more than \(StackLimits.interpolatedBytesMax) bytes in one value")
         }
         result += more
     }
@@ -66,7 +82,7 @@ struct Interpolation {
                 index += 2
             } else if next == UInt8(ascii: "{") {
                 guard let end = Self.closingBrace(bytes, from: index + 1) else {
-                    throw Problem(message: "\"\(Self.text(bytes[index...]))\" has no closing brace")
+                    throw Problem(message: "\"\(Self.text(bytes[index...]))\" has no closing brace", isSyntax: true)
                 }
                 try append(try expression(bytes[(index + 2)..<end], depth: depth), to: &result)
                 index = end + 1
@@ -98,16 +114,19 @@ struct Interpolation {
     }
 
     private mutating func value(_ name: String) -> String {
-        if let value = variables[name] { return value }
-        unset.append(name)
-        return ""
+        guard let value = variables[name] else {
+            unset.append(name)
+            return ""
+        }
+        used.append(name)
+        return value
     }
 
     /// `NAME`, or `NAME` with one of `:-` `-` `:?` `?` `:+` `+` and a word.
     private mutating func expression(_ bytes: ArraySlice<UInt8>, depth: Int) throws(Problem) -> [UInt8] {
         let nameBytes = bytes.prefix(while: Self.isName)
         guard let first = nameBytes.first, Self.isNameStart(first) else {
-            throw Problem(message: "\"${\(Self.text(bytes))}\" names no variable")
+            throw Problem(message: "\"${\(Self.text(bytes))}\" names no variable", isSyntax: true)
         }
         let name = Self.text(nameBytes)
         var rest = bytes[nameBytes.endIndex...]
@@ -117,6 +136,7 @@ struct Interpolation {
         let word = rest.dropFirst()
         let found = variables[name]
         let isPresent = found != nil && !(isStrict && found == "")
+        if isPresent { used.append(name) }
         switch rest.first {
         case UInt8(ascii: "-"):
             return isPresent ? Array((found ?? "").utf8) : try specification(word, depth: depth + 1)
@@ -126,7 +146,7 @@ struct Interpolation {
             let reason = Self.text(try specification(word, depth: depth + 1))
             throw Problem(
                 message: "required variable \(name) is missing a value" + (reason.isEmpty ? "" : ": \(reason)"))
-        default: throw Problem(message: "\"${\(Self.text(bytes))}\" is no form of a variable")
+        default: throw Problem(message: "\"${\(Self.text(bytes))}\" is no form of a variable", isSyntax: true)
         }
     }
 
@@ -168,11 +188,11 @@ struct Interpolation {
             guard let (name, word) = Self.split(expression, at: mark) else { continue }
             let found = variables[name]
             let isPresent = found != nil && !(mark.hasPrefix(":") && found == "")
-            if isPresent { return found ?? "" }
+            if isPresent { return value(name) }
             if mark.hasSuffix("-") { return word }
             throw Problem(message: "required variable \(name) is missing a value: \(word)")
         }
-        return variables[expression] ?? ""
+        return value(expression)
     }
 
     private static func split(_ text: String, at mark: String) -> (String, String)? {

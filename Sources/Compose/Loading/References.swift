@@ -29,6 +29,13 @@ enum References {
                 guard profiles != nil || !names.services.contains(dependency.key),
                     dependency.value["required"]?.bool != false
                 else { continue }
+                // Docker ignores the list form, and people name services of other stacks in it.
+                guard profiles != nil || service.value["depends_on"]?.list == nil else {
+                    findings.warn(
+                        at: dependency.keyPosition, path: "\(path).depends_on",
+                        "service \"\(dependency.key)\" is not in this stack and is not waited for")
+                    continue
+                }
                 findings.error(
                     at: dependency.keyPosition, path: "\(path).depends_on",
                     profiles.map { "service \"\(dependency.key)\" is part of the stack only with --profile \($0)" }
@@ -90,6 +97,7 @@ enum References {
         for service in services {
             edges[service.key] = service.value["depends_on"].map(Dependencies.mapping)?.entries ?? []
         }
+        let hasConditions = Set(services.filter { $0.value["depends_on"]?.entries != nil }.map(\.key))
         enum Mark { case open, done }
         var marks: [String: Mark] = [:]
         for service in services where marks[service.key] == nil {
@@ -107,9 +115,13 @@ enum References {
                 switch marks[edge.key] {
                 case .open:
                     let cycle = stack.map(\.name).drop { $0 != edge.key } + [edge.key]
-                    findings.error(
-                        at: edge.keyPosition, path: "services.\(name).depends_on",
-                        "dependency cycle: \(cycle.joined(separator: " -> "))")
+                    // Docker deploys a cycle of the list form.
+                    let isError = cycle.contains(where: hasConditions.contains)
+                    let message = "dependency cycle: \(cycle.joined(separator: " -> "))"
+                    findings.add(
+                        Diagnostic(
+                            isError ? .error : .warning, at: edge.keyPosition, path: "services.\(name).depends_on",
+                            isError ? message : message + "; one of these services starts without waiting"))
                 case .done: continue
                 case nil:
                     marks[edge.key] = .open

@@ -126,8 +126,14 @@ extension StackLoader {
         let names = include["path"]?.list ?? []
         let paths = names.map { FilePath.resolve($0.string ?? "", from: context.directory, home: options.home) }
         guard let first = paths.first else { return nil }
-        var inner = FileContext(
-            directory: FilePath.directory(of: first), variables: context.variables, chain: context.chain + [path])
+        includesLeft -= paths.count
+        guard includesLeft >= 0 else {
+            findings.error(
+                at: include.position, path: place, "files are included more than \(StackLimits.includesMax) times")
+            return nil
+        }
+        var inner = context
+        (inner.directory, inner.chain) = (FilePath.directory(of: first), context.chain + [path])
         if let directory = include["project_directory"]?.string {
             inner.directory = FilePath.resolve(directory, from: context.directory, home: options.home)
         }
@@ -139,9 +145,7 @@ extension StackLoader {
                 return nil
             }
         }
-        inner.variables = variables(
-            context.variables, envFile: include["env_file"]?.list, from: context.directory,
-            directory: inner.directory)
+        addVariables(to: &inner, envFile: include["env_file"]?.list, from: context.directory)
         var merged: Value?
         for (name, path) in zip(names, paths) {
             guard let tree = tree(path, shownAs: name.string ?? path, at: name.position, inner) else { return nil }

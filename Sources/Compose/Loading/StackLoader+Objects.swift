@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// What a file says of networks, volumes, secrets and configs, and of variables.
 extension StackLoader {
     /// One of a file's networks, volumes, secrets or configs.
@@ -93,7 +95,7 @@ extension StackLoader {
             return false
         }
         if let old = external["name"]?.string, !old.isEmpty {
-            if !(object["name"]?.isZero(.string) ?? true) {
+            if !(object["name"]?.isZero(.string) ?? true), isDocker || object["name"]?.string != old {
                 findings.error(
                     at: external.position, path: isDocker ? "" : path,
                     "\(kind) \(name): \(kind).external.name and \(kind).name conflict; only use \(kind).name")
@@ -111,35 +113,75 @@ extension StackLoader {
 
     // MARK: Variables
 
-    /// The process's environment, over what `.env` says where the specification reads it.
+    /// Adds the variables of `.env` to a context, below those that it has.
     ///
     /// - Parameters:
     ///   - envFile: the files to read in place of the directory's `.env`.
     ///   - base: where their relative paths start.
-    mutating func variables(
-        _ environment: [String: String], envFile: [Value]? = nil, from base: String = "", directory: String
-    ) -> [String: String] {
-        guard !isDocker else { return environment }
-        var result: [String: String] = [:]
+    mutating func addVariables(to context: inout FileContext, envFile: [Value]? = nil, from base: String = "") {
+        guard !isDocker else { return }
+        let given = context.variables
         let named: [(path: String, position: Position?)] =
             envFile?.compactMap { file in
                 file.string.map { (FilePath.resolve($0, from: base, home: options.home), file.position) }
-            } ?? [(FilePath.join(directory, ".env"), nil)]
+            } ?? [(FilePath.join(context.directory, ".env"), nil)]
         for (path, position) in named {
-            // A `.env` that nobody named need not be there.
-            if position == nil && (try? files.read(path, atMost: 0)) == nil { continue }
-            guard let bytes = bytes(path, shownAs: path, at: position) else { continue }
-            for (name, value) in dotenv(bytes, path, result.merging(environment) { $1 }) {
-                if let value { result[name] = value }
+            guard let bytes = position == nil ? implicitDotenv(path) : variableBytes(path, shownAs: path, at: position)
+            else { continue }
+            let reading = EnvironmentFile.dotenv(bytes, variables: context.variables)
+            // Docker reads no `.env`, so one that nobody named must not stop a deployment.
+            findings.add(
+                position == nil
+                    ? VariableFile.diagnostics(.warning, reading.problems, path: path, prefix: "line skipped: ")
+                    : VariableFile.diagnostics(.error, reading.problems, path: path))
+            findings.add(VariableFile.diagnostics(.warning, reading.warnings, path: path))
+            for case (let name, let value?) in reading.entries where given[name] == nil {
+                (context.variables[name], context.origins[name]) = (value, path)
             }
         }
-        return result.merging(environment) { _, process in process }
+    }
+
+    /// A `.env` that nobody named need not be there, and may be a directory such as a Python environment.
+    private mutating func implicitDotenv(_ path: String) -> [UInt8]? {
+        if let known = variableFileBytes[path] { return known }
+        do throws(SwarmError) {
+            guard try files.read(path, atMost: StackLimits.fileBytesMax).count > StackLimits.fileBytesMax else {
+                return variableBytes(path, shownAs: path, at: nil)
+            }
+            findings.warn(at: nil, "\(path) is not read: it is larger than \(StackLimits.fileBytesMax) bytes")
+        } catch {
+            if error.code != .notFound && !error.message.hasSuffix("is a directory") {
+                findings.warn(at: nil, "\(error.description); its variables are not used")
+            }
+        }
+        return nil
+    }
+
+    /// The bytes of a file of variables, which is read and counted once.
+    private mutating func variableBytes(
+        _ path: String, shownAs name: String, at position: Position?, _ place: String = ""
+    ) -> [UInt8]? {
+        if let known = variableFileBytes[path] { return known }
+        variableFileBytes[path] = bytes(path, shownAs: name, at: position, place)
+        return variableFileBytes[path]
+    }
+
+    /// Records which of these variables came from a `.env` file.
+    mutating func noteUse(of names: some Sequence<String>, _ context: FileContext) {
+        guard !context.origins.isEmpty else { return }
+        for name in names {
+            if let path = context.origins[name] { usedFromFiles[path, default: []].insert(name) }
+        }
     }
 
     /// Gives files the stack's name as the specification's variable: what was asked for, what the environment says, the
     /// last file's `name`.
-    func nameProject(_ files: [Value], _ variables: inout [String: String]) {
+    mutating func nameProject(_ files: [Value], _ context: inout FileContext) {
         guard !isDocker else { return }
+        var variables = context.variables
+        defer { context.variables = variables }
+        if options.stack == nil { noteUse(of: [Project.nameVariable], context) }
+        context.origins[Project.nameVariable] = nil
         if let stack = options.stack {
             variables[Project.nameVariable] = stack
         } else if (variables[Project.nameVariable] ?? "").isEmpty,
@@ -148,17 +190,6 @@ extension StackLoader {
             var interpolation = Interpolation(.specification, variables)
             // What is wrong with it is told where the file is checked.
             variables[Project.nameVariable] = options.interpolates ? try? interpolation.substitute(name) : name
-        }
-    }
-
-    private mutating func dotenv(
-        _ bytes: [UInt8], _ path: String, _ variables: [String: String]
-    ) -> [EnvironmentFile.Entry] {
-        do throws(EnvironmentFile.Problem) {
-            return try EnvironmentFile.dotenv(bytes, variables: variables)
-        } catch {
-            findings.error(at: Position(file: path, line: error.line), error.message)
-            return []
         }
     }
 
@@ -189,6 +220,7 @@ extension StackLoader {
         }
         for file in service["env_file"]?.list ?? [] {
             for (name, value) in envFile(file, "\(path).env_file", context) {
+                if value == nil { noteUse(of: [name], context) }
                 guard let value = value ?? context.variables[name] else { continue }
                 set(
                     Value.Entry(
@@ -201,6 +233,12 @@ extension StackLoader {
             let isOpen = entry.value.isNull || (isDocker && entry.value.string == "")
             if isOpen, entry.value.directive == nil, let value = context.variables[entry.key] {
                 entry.value.content = .string(value)
+                noteUse(of: [entry.key], context)
+            } else if !isDocker, entry.value.string == "", options.environment[entry.key]?.isEmpty == false {
+                findings.warn(
+                    at: entry.keyPosition, path: "\(path).environment.\(entry.key)",
+                    "stays empty, where docker stack deploy takes the value from the shell; write ${\(entry.key)} "
+                        + "for that")
             }
             set(entry)
         }
@@ -213,30 +251,39 @@ extension StackLoader {
         guard let name = file.string ?? file["path"]?.string else { return [] }
         let full = FilePath.resolve(name, from: context.directory, home: options.home)
         if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }
-        guard let bytes = bytes(full, shownAs: name, at: file.position, isDocker ? "" : path) else { return [] }
-        let isLong = file.entries != nil
-        if isLong && file["format"]?.string != "raw" { return dotenv(bytes, full, context.variables) }
-        do throws(EnvironmentFile.Problem) {
-            let entries = try EnvironmentFile.plain(bytes)
-            if !isDocker { warnOfQuotes(entries, file, path) }
-            return entries
-        } catch {
-            // What Docker's plain grammar refuses may be the specification's richer one.
-            if !isDocker && !isLong { return dotenv(bytes, full, context.variables) }
-            findings.error(
-                at: Position(file: full, line: error.line), "invalid env file (\(full)): \(error.message)")
-            return []
+        guard let bytes = variableBytes(full, shownAs: name, at: file.position, isDocker ? "" : path) else { return [] }
+        let format: VariableFile.Format =
+            file.entries == nil ? .automatic : file["format"]?.string == "raw" ? .raw : .dotenv
+        // An included service has been resolved already, with the variables of its own project.
+        let use = "\(path) \(file.position) \(full)"
+        if let known = includedVariables[use], known.depth > context.chain.count { return known.entries }
+        var isWithinLimits: Bool {
+            fileVariables.bytes <= StackLimits.fileVariableBytesMax
+                && fileVariables.count <= StackLimits.fileVariablesMax
         }
-    }
-
-    /// A plain file's quotes are part of the value, as Docker has it, which may surprise.
-    private mutating func warnOfQuotes(_ entries: [EnvironmentFile.Entry], _ file: Value, _ path: String) {
-        let quoted = entries.filter { $0.value?.hasPrefix("\"") == true || $0.value?.hasPrefix("'") == true }
-        guard let first = quoted.first else { return }
-        findings.warn(
-            at: file.position, path: path,
-            "the quotes around \(first.name) are part of its value, as in docker stack deploy; name the file by "
-                + "`path:` to have quotes, escapes and variables understood")
+        guard isWithinLimits else { return [] }
+        let key = "\(format) \(full)"
+        let read: VariableFile
+        if let known = variableFiles[key], known.variables == context.variables {
+            read = known.file
+        } else {
+            read = VariableFile(
+                bytes, path: full, format: format, dialect: options.dialect, variables: context.variables)
+            variableFiles[key] = (context.variables, read)
+            findings.add(read.diagnostics)
+            if let remark = read.remark { findings.warn(at: file.position, path: path, remark) }
+        }
+        noteUse(of: read.used, context)
+        if !context.chain.isEmpty { includedVariables[use] = (context.chain.count, read.entries) }
+        fileVariables.count += read.entries.count
+        fileVariables.bytes += read.entries.reduce(0) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) }
+        if !isWithinLimits {
+            findings.error(
+                at: file.position, path: path,
+                "the services together get more than \(StackLimits.fileVariablesMax) variables or "
+                    + "\(StackLimits.fileVariableBytesMax) bytes from files")
+        }
+        return read.entries
     }
 
     /// Labels of files stand below those of `labels`.

@@ -9,8 +9,19 @@ package struct StackLoader {
     var findings = Findings()
     var ignoredOptions: Set<String> = []
     var deprecatedOptions: [String: String] = [:]
-    private var filesLeft = StackLimits.filesMax
-    private var bytesLeft = StackLimits.fileBytesMax * 4
+    private var pathsRead: Set<String> = []
+    private var bytesLeft = StackLimits.totalBytesMax
+    var includesLeft = StackLimits.includesMax
+    /// The contents of files of variables, by path.
+    var variableFileBytes: [String: [UInt8]] = [:]
+    /// The same files parsed, by format and path, with the variables that they could refer to.
+    var variableFiles: [String: (variables: [String: String], file: VariableFile)] = [:]
+    /// What a service of an included file got from a file of variables, and how deep it was included.
+    var includedVariables: [String: (depth: Int, entries: [EnvironmentFile.Entry])] = [:]
+    /// What services have got from files of variables so far.
+    var fileVariables = (count: 0, bytes: 0)
+    /// The variables that were used, by the path of the `.env` file that they came from.
+    var usedFromFiles: [String: Set<String>] = [:]
     /// What the files name, section by section, usable or not; nil once a file could not be read, whose names nobody
     /// knows.
     var names: [String: Set<String>]? = [:]
@@ -56,9 +67,9 @@ package struct StackLoader {
             let path = name == "-" ? name : FilePath.join(absolute: working, name)
             return loader.parsed(path, shownAs: name, at: nil).map { (path: path, value: $0) }
         }
-        var variables = loader.variables(options.environment, directory: directory)
-        loader.nameProject(raw.map(\.value), &variables)
-        let context = FileContext(directory: directory, variables: variables, chain: [])
+        var context = FileContext(directory: directory, variables: options.environment, chain: [])
+        loader.addVariables(to: &context)
+        loader.nameProject(raw.map(\.value), &context)
         var merged: Value?
         var minor: Int?
         for file in raw {
@@ -72,12 +83,19 @@ package struct StackLoader {
         }
         if !loader.isDocker {
             loader.findings.isFollowing = true
-            document = loader.finished(document, variables)
+            document = loader.finished(document, context)
         }
         loader.noteOptions()
         return Project(
-            document: document, dialect: options.dialect, variables: variables, warnings: loader.findings.warnings,
-            errors: loader.findings.errors)
+            document: document, dialect: options.dialect, variables: context.variables,
+            warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices)
+    }
+
+    private var notices: [String] {
+        usedFromFiles.sorted { $0.key < $1.key }.map { path, names in
+            "using \(names.sorted().joined(separator: ", ")) from \(path) (docker stack deploy and --strict do not "
+                + "read this file)"
+        }
     }
 
     // MARK: Files
@@ -88,14 +106,16 @@ package struct StackLoader {
         var variables: [String: String]
         /// The files that led here, for cycles.
         var chain: [String]
+        /// The `.env` file that a variable came from, by its name.
+        var origins: [String: String] = [:]
     }
 
     /// The bytes of a file; nil when it cannot be read, which is noted.
     mutating func bytes(_ path: String, shownAs name: String, at position: Position?, _ place: String = "")
         -> [UInt8]?
     {
-        filesLeft -= 1
-        guard filesLeft >= 0 else {
+        pathsRead.insert(path)
+        guard pathsRead.count <= StackLimits.filesMax else {
             findings.error(at: position, path: place, "more than \(StackLimits.filesMax) files are named")
             return nil
         }
@@ -106,10 +126,10 @@ package struct StackLoader {
             findings.error(at: position, path: place, error.description)
             return nil
         }
-        bytesLeft -= bytes.count
+        if bytes.count <= StackLimits.fileBytesMax { bytesLeft -= bytes.count }
         guard bytes.count <= StackLimits.fileBytesMax, bytesLeft >= 0 else {
             let limit = bytesLeft < 0 ? "the files together" : "the file \(name)"
-            let most = bytesLeft < 0 ? StackLimits.fileBytesMax * 4 : StackLimits.fileBytesMax
+            let most = bytesLeft < 0 ? StackLimits.totalBytesMax : StackLimits.fileBytesMax
             findings.error(at: position, path: place, "\(limit) is too large: at most \(most) bytes are read")
             return nil
         }
@@ -146,8 +166,9 @@ package struct StackLoader {
     private mutating func document(_ path: String, shownAs name: String, at position: Position?) -> Value? {
         guard let bytes = bytes(path, shownAs: name, at: position) else { return nil }
         do throws(YAMLProblem) {
-            let (document, duplicates) = try YAMLReader.read(bytes, file: name)
-            for duplicate in duplicates { findings.error(at: duplicate.position, duplicate.message) }
+            let (document, reader) = try YAMLReader.parse(bytes, file: name, allowsRepeatedMerges: !isDocker)
+            for duplicate in reader.duplicates { findings.error(at: duplicate.position, duplicate.message) }
+            for warning in reader.warnings where !isDocker { findings.warn(at: warning.position, warning.message) }
             guard let document, document.entries != nil else {
                 findings.error(
                     at: document?.position ?? Position(file: name), "top-level object must be a mapping")
@@ -168,6 +189,7 @@ package struct StackLoader {
             variables: context.variables)
         let tree = checker.check(raw, .object(TopShape.object), Path())
         findings.add(checker.findings.diagnostics)
+        noteUse(of: checker.usedVariables, context)
         ignoredOptions.formUnion(checker.ignoredOptions)
         deprecatedOptions.merge(checker.deprecatedOptions) { first, _ in first }
         guard var tree else { return nil }
@@ -220,11 +242,14 @@ package struct StackLoader {
     // MARK: The specification's last steps
 
     /// What is done once with all files merged.
-    private mutating func finished(_ document: Value, _ variables: [String: String]) -> Value {
+    private mutating func finished(_ document: Value, _ context: FileContext) -> Value {
         var document = document.withoutDirectives
         finishObjects(&document)
-        let dropped = selectProfiles(&document, variables)
-        resolveEnvironment(&document, FileContext(directory: directory, variables: variables, chain: []))
+        let dropped = selectProfiles(&document, context.variables)
+        if options.profiles == nil { noteUse(of: ["COMPOSE_PROFILES"], context) }
+        let contents = ["secrets", "configs"].flatMap { document[$0]?.entries ?? [] }
+        noteUse(of: contents.compactMap { $0.value["environment"]?.string }, context)
+        resolveEnvironment(&document, context)
         References.check(document, dropped, named: findings.hasErrors ? names : [:], &findings)
         return document
     }

@@ -1,7 +1,7 @@
 /// The long forms of what a service lists.
 enum FormShapes {
     static let port = ObjectShape([
-        .key("mode", .string), .key("target", .integer(isCast: true)), .key("published", .integer(isCast: true)),
+        .key("mode", .string), .key("target", .integer(isCast: true)), .key("published", .publishedPort),
         .key("protocol", .string),
         .newer("name", .string), .newer("host_ip", .string),
         .newer("app_protocol", .string, meaningless: "the routing mesh does not look into connections"),
@@ -67,7 +67,7 @@ enum FormShapes {
     ])
 
     static let envFile = ObjectShape(
-        [.newer("path", .string), .newer("required", .boolean), .newer("format", .choice(["raw"]))],
+        [.newer("path", .string), .newer("required", .boolean), .newer("format", .choice(["raw", ""]))],
         required: ["path"])
 
     static let ulimit = ObjectShape(

@@ -52,7 +52,7 @@ enum ServiceShape {
             key: "container_name", shape: .string,
             docker: .deprecated("Setting the container name is not supported."),
             meaningless: "each task's container has a name of its own; reach the service by its name"),
-        .ignored("devices", .list(.string, isUnique: true), "a service's containers cannot be given devices"),
+        .ignored("devices", .list(.device, isUnique: true), "a service's containers cannot be given devices"),
         .ignored("domainname", .string, "put the domain into hostname"),
         Row(
             key: "expose", shape: .expose,
@@ -67,7 +67,9 @@ enum ServiceShape {
         .ignored("network_mode", .string, "name a network in networks instead"),
         .ignored("pid", .orNull(.string), "a task has a PID namespace of its own"),
         .ignored("privileged", .boolean, "a service's containers cannot be privileged; see cap_add"),
-        .ignored("security_opt", .list(.string, isUnique: true), "the node decides the security profile"),
+        .ignored(
+            "security_opt", .list(.string, isUnique: true),
+            "it is not applied, as in docker stack deploy; the task has the default seccomp and AppArmor profiles"),
         .ignored("shm_size", .text, "mount a tmpfs of the wanted size at /dev/shm in volumes"),
         .ignored("userns_mode", .string, "the node decides the user namespace"),
         forbidden(
@@ -116,6 +118,7 @@ enum ServiceShape {
         .newer("models", .anything, meaningless: "a swarm has no model runner"),
         .newer("oom_kill_disable", .boolean, meaningless: "the node decides; see oom_score_adj"),
         .newer("post_start", .anything, meaningless: "put it into the image's entrypoint"),
+        .newer("pre_start", .anything, meaningless: "make it a job and name that in depends_on"),
         .newer("pre_stop", .anything, meaningless: "handle stop_signal in the container"),
         .newer("provider", .anything, meaningless: "a swarm runs containers only"),
         .newer("pull_policy", .string, meaningless: "an image is pulled by the digest found out when deploying"),

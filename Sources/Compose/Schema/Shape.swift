@@ -41,6 +41,10 @@ indirect enum Shape: Sendable {
     case hosts
     case expose
     case ports
+    /// The `published` of a long port.
+    case publishedPort
+    /// An item of `devices`: text, or the specification's mapping.
+    case device
     case mounts
     /// A service's `secrets` or `configs`.
     case fileReferences

@@ -47,7 +47,7 @@ package struct StackService: Sendable, Equatable {
 extension StackSpecs {
     /// The services in an order in which each comes after those that it depends on; by name where that leaves a choice.
     ///
-    /// A cycle, which loading refuses but strict loading does not, is broken where it begins.
+    /// A cycle is broken where it begins.
     package var servicesInOrder: [StackService] {
         let byKey = Dictionary(services.map { ($0.key, $0) }) { first, _ in first }
         var ordered: [StackService] = []

@@ -41,6 +41,10 @@ extension Translation {
 
     mutating func checkByEngine(_ spec: NetworkSpec, _ value: Value?, _ path: String) {
         guard !isDocker else { return }
+        if let subnet = spec.ipamOptions?.configs?.compactMap(\.subnet).first(where: { $0.contains(":") }) {
+            return findings.error(
+                at: value?.position, path: path, "\(spec.name): networks are IPv4 only; remove the subnet \(subnet)")
+        }
         do throws(SwarmError) {
             try spec.validate()
             try spec.checkLimits()
@@ -71,7 +75,8 @@ extension Translation {
             try spec.checkLimits()
         } catch {
             let reason = Self.words(error)
-            let known = Self.places.first { reason.contains($0.words) }?.path
+            var known = Self.places.first { reason.contains($0.words) }?.path
+            if Self.isRollbackAtFault(spec, reason) { known = known?.replacing("update_", with: "rollback_") }
             let keys = (known ?? "").split(separator: ".").map(String.init)
             var position = entry.keyPosition
             var value: Value? = entry.value
@@ -83,6 +88,18 @@ extension Translation {
             let path = (["services", entry.key] + keys).joined(separator: ".")
             findings.error(
                 at: position, path: path, reason.hasPrefix("name must") ? "\(spec.name): \(reason)" : reason)
+        }
+    }
+
+    /// The engine reports a bad `rollback_config` in the words of `update_config`.
+    private static func isRollbackAtFault(_ spec: ServiceSpec, _ reason: String) -> Bool {
+        var spec = spec
+        spec.rollbackConfig = nil
+        do throws(SwarmError) {
+            try spec.validate()
+            return true
+        } catch {
+            return words(error) != reason
         }
     }
 
@@ -106,8 +123,8 @@ extension Translation {
         for service in sorted("services") {
             for (index, port) in (service.value["ports"]?.list ?? []).enumerated() {
                 guard let published = port["published"]?.integer, published != 0 else { continue }
-                let key = "\(published)/\(port["protocol"]?.string ?? "tcp")"
-                let isHost = port["mode"]?.string == "host"
+                let key = "\(published)/\(port["protocol"]?.string?.lowercased() ?? "tcp")"
+                let isHost = port["mode"]?.string?.lowercased() == "host"
                 guard let holder = holders[key] else {
                     holders[key] = (service.key, isHost)
                     continue

@@ -88,10 +88,11 @@ extension Translation {
         let mode = value["deploy"]?["endpoint_mode"]?.string?.lowercased()
         var ports: [PortConfig] = (value["ports"]?.list ?? []).map { port in
             PortConfig(
-                name: port["name"]?.string, proto: port["protocol"]?.string.flatMap { $0.isEmpty ? nil : $0 },
+                name: port["name"]?.string,
+                proto: port["protocol"]?.string.flatMap { $0.isEmpty ? nil : $0.lowercased() },
                 targetPort: port["target"]?.integer.flatMap { UInt32(exactly: $0) },
                 publishedPort: port["published"]?.integer.flatMap { $0 == 0 ? nil : UInt32(exactly: $0) },
-                publishMode: port["mode"]?.string)
+                publishMode: port["mode"]?.string?.lowercased())
         }
         // Stable: ports without a published one keep the file's order.
         ports = ports.enumerated().sorted {

@@ -37,6 +37,7 @@ struct Translation {
         }
         if !isDocker { checkTotals(of: specs.services.map(\.spec)) }
         if !isDocker { checkPorts() }
+        if !isDocker { findings.add(IneffectiveKeys.warnings(project.document)) }
         specs.services.sort { $0.spec.name < $1.spec.name }
         specs.warnings = findings.warnings
         let errors = project.errors + findings.errors
@@ -149,7 +150,9 @@ struct Translation {
                 continue
             }
             var spec = SecretSpec(name: name(entry.value, key: entry.key), labels: labels(entry.value["labels"]))
-            spec.driver = driver(entry.value["driver"], entry.value["driver_opts"])
+            if entry.value["driver"]?.string?.isEmpty == false {
+                spec.driver = driver(entry.value["driver"], entry.value["driver_opts"])
+            }
             spec.templating = driver(entry.value["template_driver"], nil)
             if spec.driver == nil {
                 spec.data = content(entry, "secrets", limit: StackLimits.secretBytesMax)

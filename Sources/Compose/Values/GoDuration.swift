@@ -75,7 +75,7 @@ enum GoDuration {
 enum ByteSize {
     /// Bytes; nil when the text is no size or too large for 64 bits.
     static func parse(_ text: String) -> Int64? {
-        let number = text.prefix { ($0.isASCII && $0.isNumber) || $0 == "." }
+        let number = text.prefix { ($0.isASCII && $0.isNumber) || ".eE+".contains($0) }
         var unit = text.dropFirst(number.count).lowercased()
         if unit.hasPrefix(" ") { unit.removeFirst() }
         var power = 0
@@ -95,11 +95,11 @@ enum ByteSize {
 enum ShellWords {
     struct Problem: Error { var message: String }
 
-    static func split(_ text: String) throws(Problem) -> [String] {
+    static func scan(_ text: String) throws(Problem) -> (words: [String], hasComment: Bool) {
         var words: [String] = []
         var word: String?
         var quote: Character?
-        var (isEscaped, isComment) = (false, false)
+        var (isEscaped, isComment, hasComment) = (false, false, false)
         for character in text.unicodeScalars.map(Character.init) {
             let isSpace = [" ", "\t", "\n", "\r"].contains(character)
             if isComment {
@@ -119,7 +119,7 @@ enum ShellWords {
                 if let finished = word { words.append(finished) }
                 word = nil
             } else if character == "#" && word == nil {
-                isComment = true
+                (isComment, hasComment) = (true, true)
             } else {
                 word = (word ?? "") + String(character)
             }
@@ -127,6 +127,6 @@ enum ShellWords {
         if isEscaped { throw Problem(message: "EOF found after escape character") }
         if quote != nil { throw Problem(message: "EOF found when expecting closing quote") }
         if let finished = word { words.append(finished) }
-        return words
+        return (words, hasComment)
     }
 }

@@ -66,6 +66,8 @@ struct MountNotation {
     var isReadOnly = false
     var isNoCopy = false
     var propagation: String?
+    /// Such as `z` or `cached`.
+    var ignoredOptions: [String] = []
 
     struct Problem: Error { var message: String }
 
@@ -105,7 +107,7 @@ struct MountNotation {
             case "rw": isReadOnly = false
             case "nocopy": isNoCopy = true
             case "private", "rprivate", "shared", "rshared", "slave", "rslave": propagation = String(option)
-            default: continue
+            default: ignoredOptions.append(String(option))
             }
         }
         if !source.isEmpty && Self.isFile(source) { type = "bind" }

@@ -2,12 +2,20 @@
 package enum StackLimits {
     /// Of one file.
     package static let fileBytesMax = 4 << 20
-    /// Of one file, after its aliases are put in; a "billion laughs" file ends here.
+    /// Of all files together. A YAML file counts each time that it is included, a file of variables once.
+    package static let totalBytesMax = 16 << 20
+    /// Of one file, not counting keys, after its aliases are put in; a "billion laughs" file ends here.
     package static let valuesMax = 200_000
     /// Of collections within collections.
     package static let depthMax = 100
-    /// Of all files that `-c`, `include`, `extends` and `env_file` name.
-    package static let filesMax = 200
+    /// Of different files that `-c`, `include`, `extends`, `env_file` and `label_file` name.
+    package static let filesMax = 10_000
+    /// Of the times that a file is included.
+    package static let includesMax = 1000
+    /// Of the variables and labels that all services together get from files.
+    package static let fileVariablesMax = 1_000_000
+    /// Of the size of those variables and labels.
+    package static let fileVariableBytesMax = 64 << 20
     /// Of `include` and `extends` chains.
     package static let chainMax = 32
     /// Of `${A:-${B:-…}}`.
@@ -23,7 +31,7 @@ package enum StackLimits {
     /// Of ports that one service may publish: what is loaded, printed and planned within a second.
     package static let portsMax = 16_384
     /// Of one config's data, in bytes, as the engine has it.
-    package static let configBytesMax = 1000 << 10
+    package static let configBytesMax = (1000 << 10) - 1
     /// Of one secret's data, in bytes, as the engine has it.
-    package static let secretBytesMax = 500 << 10
+    package static let secretBytesMax = (500 << 10) - 1
 }

@@ -89,7 +89,7 @@ enum Tag {
         switch name {
         case "!reset": value.directive = .reset
         case "!override": value.directive = .override
-        case "!", "!!map", "!!seq": break
+        case "!", "!!map", "!!seq", "!!merge": break
         case "!!str":
             guard let text = plain ?? value.string else { throw refuse(name) }
             value.content = .string(text)

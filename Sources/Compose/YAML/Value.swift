@@ -40,6 +40,8 @@ package struct Value: Sendable {
     package var content: Content
     package var position: Position
     package var directive: Directive?
+    /// An unquoted number or boolean as it was written, if that differs from `text`: `1.10`, `007`, `True`.
+    var spelling: String?
 
     package init(_ content: Content, at position: Position, directive: Directive? = nil) {
         (self.content, self.position, self.directive) = (content, position, directive)

@@ -11,8 +11,8 @@ extension YAMLReader {
         (index, line, column, valueCount) = (mark.index, mark.line, mark.column, mark.valueCount)
     }
 
-    /// Longest key that may stand before its colon without `?`, in bytes; as in YAML.
-    private static let implicitKeyBytesMax = 1024
+    /// Longest key that may stand before its colon without `?`, in characters; as in YAML.
+    private static let implicitKeyLengthMax = 1024
 
     private func isIndicator(_ character: Character) -> Bool {
         character.asciiValue == peek() && !isAtEnd && isSpace(1)
@@ -20,7 +20,7 @@ extension YAMLReader {
 
     /// Whether nothing but a comment is left on this line.
     private var isLineDone: Bool {
-        isAtLineEnd || (peek() == UInt8(ascii: "#") && (index == 0 || isSpace(-1)))
+        isAtLineEnd || peek() == UInt8(ascii: "#")
     }
 
     /// Reads the node that begins here.
@@ -28,11 +28,10 @@ extension YAMLReader {
     ///   - parentIndent: the column of the collection around it, -1 for none.
     ///   - allowsCollection: whether a mapping or sequence may begin at this place of the line.
     ///   - isMappingValue: whether a sequence may stand as far left as its parent.
+    ///   - propertyLines: how many lines above hold only an anchor or a tag of this node.
     mutating func blockNode(
-        parentIndent: Int, allowsCollection: Bool, isMappingValue: Bool = false
+        parentIndent: Int, allowsCollection: Bool, isMappingValue: Bool = false, propertyLines: Int = 0
     ) throws(YAMLProblem) -> Value {
-        try enter()
-        defer { leave() }
         let counted = valueCount
         let start = position
         if isIndicator("-") {
@@ -48,8 +47,10 @@ extension YAMLReader {
         }
         let properties = try properties()
         if isLineDone && !properties.isEmpty {
+            guard propertyLines < 2 else { throw problem("a value has at most one anchor and one tag", at: start) }
             let value = try blockValueBelow(
-                parentIndent: parentIndent, isMappingValue: isMappingValue, start: start)
+                parentIndent: parentIndent, isMappingValue: isMappingValue, start: start,
+                propertyLines: propertyLines + 1)
             return try finish(value, properties, countedFrom: counted, plain: value.isNull ? "" : nil)
         }
         return try inlineNode(properties, parentIndent: parentIndent, start: start, counted: counted)
@@ -57,12 +58,14 @@ extension YAMLReader {
 
     /// Reads what stands below a key, a dash or a lone tag; null when nothing does.
     private mutating func blockValueBelow(
-        parentIndent: Int, isMappingValue: Bool, start: Position
+        parentIndent: Int, isMappingValue: Bool, start: Position, propertyLines: Int = 0
     ) throws(YAMLProblem) -> Value {
         try skipToContent()
         if isAtEnd || isAtDocumentMark { return try make(.null, at: start) }
-        if column > parentIndent {
-            return try blockNode(parentIndent: parentIndent, allowsCollection: true, isMappingValue: isMappingValue)
+        if column > parentIndent || (column == parentIndent && "|>".utf8.contains(peek())) {
+            return try blockNode(
+                parentIndent: parentIndent, allowsCollection: true, isMappingValue: isMappingValue,
+                propertyLines: propertyLines)
         }
         if isMappingValue && column == parentIndent && isIndicator("-") { return try blockSequence(indent: column) }
         return try make(.null, at: start)
@@ -124,7 +127,8 @@ extension YAMLReader {
         while !isAtEnd && column == indent && !isAtDocumentMark {
             let keyPosition = position
             var key: Key
-            if isIndicator("?") {
+            let isExplicit = isIndicator("?")
+            if isExplicit {
                 advance()
                 try skipToContent()
                 key = try explicitKey(parentIndent: indent)
@@ -145,7 +149,7 @@ extension YAMLReader {
             let value =
                 isLineDone
                 ? try blockValueBelow(parentIndent: indent, isMappingValue: true, start: colon)
-                : try blockNode(parentIndent: indent, allowsCollection: false, isMappingValue: true)
+                : try blockNode(parentIndent: indent, allowsCollection: isExplicit, isMappingValue: true)
             builder.add(key, at: keyPosition, value)
             try skipToContent()
         }
@@ -157,14 +161,23 @@ extension YAMLReader {
     mutating func finish(_ builder: inout MappingBuilder, at start: Position) throws(YAMLProblem) -> Value {
         let entries = try builder.finish()
         duplicates += builder.duplicates
+        if allowsRepeatedMerges {
+            warnings += builder.repeatedMerges.map {
+                problem("\($0.message); the later one wins. Write <<: [*later, *earlier]", at: $0.position)
+            }
+        } else {
+            duplicates += builder.repeatedMerges
+        }
         return try make(.map(entries), at: start)
     }
 
     private mutating func explicitKey(parentIndent: Int) throws(YAMLProblem) -> Key {
         let place = position
+        let (isPlain, counted) = (canStartPlain, valueCount)
         let value = try blockNode(parentIndent: parentIndent, allowsCollection: true)
         guard let text = value.string else { throw problem(Key.notText(value), at: place) }
-        return Key(text: text, isMerge: false)
+        valueCount = counted
+        return Key(text: text, isMerge: isPlain && text == "<<")
     }
 
     /// Whether a key with its colon begins here.
@@ -195,12 +208,14 @@ extension YAMLReader {
             }
         }
         skipBlanks()
-        guard let found = value, isIndicator(":"), index - here.index <= Self.implicitKeyBytesMax else {
+        guard let found = value, isIndicator(":"), column - here.column <= Self.implicitKeyLengthMax else {
             restore(here)
             return nil
         }
         let finished = try finish(found, properties, countedFrom: counted, plain: plain)
-        if plain == "<<" && properties.tag == nil { return Key(text: "<<", isMerge: true) }
+        // A key does not count as a value.
+        valueCount = counted
+        if plain == "<<" && (properties.tag ?? "!!merge") == "!!merge" { return Key(text: "<<", isMerge: true) }
         guard let text = finished.string else { throw problem(Key.notText(finished), at: start) }
         return Key(text: text, isMerge: false)
     }
@@ -224,30 +239,29 @@ struct MappingBuilder {
     private var places: [String: Int] = [:]
     private var merges: [Value] = []
     private(set) var duplicates: [YAMLProblem] = []
+    private(set) var repeatedMerges: [YAMLProblem] = []
     private var mergePosition: Position?
 
     mutating func add(_ key: Key, at position: Position, _ value: Value) {
         if key.isMerge {
-            if let mergePosition { return note("<<", at: position, first: mergePosition) }
+            if let mergePosition { repeatedMerges.append(Self.duplicate("<<", at: position, first: mergePosition)) }
             mergePosition = position
             merges.append(value)
         } else if let place = places[key.text] {
-            note(key.text, at: position, first: entries[place].keyPosition)
+            duplicates.append(Self.duplicate(key.text, at: position, first: entries[place].keyPosition))
         } else {
             places[key.text] = entries.count
             entries.append(Value.Entry(key: key.text, keyPosition: position, value: value))
         }
     }
 
-    private mutating func note(_ key: String, at position: Position, first: Position) {
-        duplicates.append(
-            YAMLProblem(position: position, message: "mapping key \"\(key)\" already defined at line \(first.line)")
-        )
+    private static func duplicate(_ key: String, at position: Position, first: Position) -> YAMLProblem {
+        YAMLProblem(position: position, message: "mapping key \"\(key)\" already defined at line \(first.line)")
     }
 
     /// The entries, with those that merge keys bring where the mapping has none of its own.
     mutating func finish() throws(YAMLProblem) -> [Value.Entry] {
-        for merge in merges {
+        for merge in merges.reversed() {
             for source in merge.list ?? [merge] {
                 guard let brought = source.entries else {
                     throw YAMLProblem(

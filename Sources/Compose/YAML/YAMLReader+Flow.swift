@@ -4,11 +4,14 @@ extension YAMLReader {
     mutating func flowNode() throws(YAMLProblem) -> Value {
         try enter()
         flowDepth += 1
+        let wasInSequence = isInFlowSequence
+        isInFlowSequence = peek() == UInt8(ascii: "[")
         defer {
+            isInFlowSequence = wasInSequence
             flowDepth -= 1
             leave()
         }
-        return peek() == UInt8(ascii: "[") ? try flowSequence() : try flowMapping()
+        return isInFlowSequence ? try flowSequence() : try flowMapping()
     }
 
     private mutating func flowSequence() throws(YAMLProblem) -> Value {
@@ -111,7 +114,9 @@ extension YAMLReader {
     /// Whether a colon here is the first character of a plain scalar.
     private var isPlainColon: Bool { !isSpace(1) && !",[]{}".utf8.contains(peek(1)) }
 
-    private func flowKey(_ value: Value, isMerge: Bool) throws(YAMLProblem) -> Key {
+    private mutating func flowKey(_ value: Value, isMerge: Bool) throws(YAMLProblem) -> Key {
+        // A key does not count as a value.
+        valueCount -= 1
         if isMerge { return Key(text: "<<", isMerge: true) }
         guard let text = value.string else { throw problem(Key.notText(value), at: value.position) }
         return Key(text: text, isMerge: false)

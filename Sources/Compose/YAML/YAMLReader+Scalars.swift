@@ -13,15 +13,18 @@ extension YAMLReader {
         }
     }
 
+    /// Whether the colon here ends a key. In `[host:, port]` it is part of the text, as in go-yaml.
+    private var isKeyEnd: Bool {
+        isSpace(1) || (flowDepth > 0 && (isInFlowSequence ? "[{}" : ",[]{}").utf8.contains(peek(1)))
+    }
+
     /// Reads a plain scalar to the end of its part on this line.
     mutating func plainLine() -> String {
         let start = index
         var end = index
         while !isAtLineEnd {
             let byte = peek()
-            if byte == UInt8(ascii: ":") && (isSpace(1) || (flowDepth > 0 && ",[]{}".utf8.contains(peek(1)))) {
-                break
-            }
+            if byte == UInt8(ascii: ":") && isKeyEnd { break }
             if byte == UInt8(ascii: "#") && index > start && isSpace(-1) { break }
             if flowDepth > 0 && ",[]{}".utf8.contains(byte) { break }
             advance()
@@ -115,6 +118,11 @@ extension YAMLReader {
                 if Self.isBreak(peek()) {
                     skipBreak()
                     skipBlanks()
+                    while Self.isBreak(peek()) {
+                        text.append(0x0a)
+                        skipBreak()
+                        skipBlanks()
+                    }
                 } else {
                     text += Array(String(try escape()).utf8)
                 }
@@ -149,7 +157,7 @@ extension YAMLReader {
             UInt8(ascii: "f"): "\u{0c}", UInt8(ascii: "r"): "\r", UInt8(ascii: "e"): "\u{1b}",
             0x20: " ", UInt8(ascii: "\""): "\"", UInt8(ascii: "/"): "/", UInt8(ascii: "\\"): "\\",
             UInt8(ascii: "N"): "\u{85}", UInt8(ascii: "_"): "\u{a0}", UInt8(ascii: "L"): "\u{2028}",
-            UInt8(ascii: "P"): "\u{2029}",
+            UInt8(ascii: "P"): "\u{2029}", UInt8(ascii: "'"): "'",
         ]
         let start = position
         let byte = peek()
@@ -195,7 +203,7 @@ extension YAMLReader {
             advance()
         }
         skipBlanks()
-        if peek() == UInt8(ascii: "#") && isSpace(-1) { while !isAtLineEnd { advance() } }
+        if peek() == UInt8(ascii: "#") { while !isAtLineEnd { advance() } }
         guard isAtLineEnd else { throw problem("did not find expected comment or line break") }
         if !isAtEnd { skipBreak() }
         return header

@@ -20,24 +20,59 @@ struct YAMLReader {
     var valueCount = 0
     /// How many flow collections are open.
     var flowDepth = 0
+    /// Whether the innermost flow collection is a sequence.
+    var isInFlowSequence = false
     var anchors: [String: (value: Value, size: Int)] = [:]
     var duplicates: [YAMLProblem] = []
+    /// Whether a mapping may have several `<<` keys, as docker-compose 1 allows.
+    let allowsRepeatedMerges: Bool
+    var warnings: [YAMLProblem] = []
 
-    private init(file: String, bytes: [UInt8]) { (self.file, self.bytes) = (file, bytes) }
+    private init(file: String, bytes: [UInt8], allowsRepeatedMerges: Bool) {
+        (self.file, self.bytes, self.allowsRepeatedMerges) = (file, bytes, allowsRepeatedMerges)
+    }
 
     /// The first document, nil when there is none but comments; and keys that stand twice in one mapping.
     static func read(
         _ bytes: [UInt8], file: String
     ) throws(YAMLProblem) -> (document: Value?, duplicates: [YAMLProblem]) {
+        let (document, reader) = try parse(bytes, file: file, allowsRepeatedMerges: false)
+        return (document, reader.duplicates)
+    }
+
+    /// The first document, and the reader with the duplicates and warnings that it collected.
+    static func parse(
+        _ bytes: [UInt8], file: String, allowsRepeatedMerges: Bool
+    ) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
         guard bytes.count <= StackLimits.fileBytesMax else {
             throw YAMLProblem(
                 position: Position(file: file),
                 message: "the file has \(bytes.count) bytes; at most \(StackLimits.fileBytesMax) are read")
         }
-        var reader = YAMLReader(file: file, bytes: bytes)
-        try reader.checkText()
-        let document = try reader.document()
-        return (document, reader.duplicates)
+        guard let text = TextEncoding.utf8(bytes) else {
+            throw YAMLProblem(position: Position(file: file), message: "invalid UTF-16: save the file as UTF-8")
+        }
+        func attempt(_ bytes: [UInt8]) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
+            var reader = YAMLReader(file: file, bytes: bytes, allowsRepeatedMerges: allowsRepeatedMerges)
+            try reader.checkText()
+            do throws(YAMLProblem) {
+                let document = try reader.document()
+                return (document, reader)
+            } catch {
+                throw YAMLProblem(position: error.position, message: error.message + reader.noBreakSpaceHint)
+            }
+        }
+        let usual = TextEncoding.withLineFeeds(text, includingSeparators: false)
+        let separated = TextEncoding.withLineFeeds(text, includingSeparators: true)
+        if usual != separated, let result = try? attempt(usual), result.document?.entries != nil { return result }
+        return try attempt(separated)
+    }
+
+    /// Text from web pages has no-break spaces, which look like spaces. YAML fails on their line or on the next.
+    private var noBreakSpaceHint: String {
+        let lines = bytes.split(separator: 0x0a, maxSplits: line, omittingEmptySubsequences: false).prefix(line)
+        guard let found = lines.suffix(2).firstIndex(where: { $0.contains([0xc2, 0xa0]) }) else { return "" }
+        return "; line \(found + 1) has a no-break space (U+00A0): replace it with a space"
     }
 
     // MARK: Characters
@@ -98,7 +133,7 @@ struct YAMLReader {
                 }
             } else if Self.isBreak(byte) {
                 skipBreak()
-            } else if byte == UInt8(ascii: "#") && (index == 0 || isSpace(-1)) {
+            } else if byte == UInt8(ascii: "#") {
                 while !isAtLineEnd { advance() }
             } else {
                 return
@@ -130,11 +165,10 @@ struct YAMLReader {
             Position(file: file, line: 1 + bytes[..<index].count { $0 == 0x0a })
         }
         if String(validating: bytes, as: UTF8.self) == nil {
-            throw problem("invalid UTF-8", at: line(of: validPrefix))
+            throw problem("invalid UTF-8: save the file as UTF-8", at: line(of: validPrefix))
         }
         let control = bytes.firstIndex { $0 < 0x20 && $0 != 0x09 && $0 != 0x0a && $0 != 0x0d || $0 == 0x7f }
         if let control { throw problem("control characters are not allowed", at: line(of: control)) }
-        if bytes.starts(with: [0xef, 0xbb, 0xbf]) { index = 3 }
     }
 
     /// How many bytes are text before the first that is not.
@@ -165,7 +199,20 @@ struct YAMLReader {
         let value = try blockNode(parentIndent: -1, allowsCollection: true)
         try skipToContent()
         guard isAtEnd || isAtDocumentMark else { throw problem("did not find expected <document start>") }
+        warnOfFurtherDocuments()
         return value
+    }
+
+    private mutating func warnOfFurtherDocuments() {
+        while isAtDocumentMark {
+            advance(3)
+            try? skipToContent(isFlow: true)
+        }
+        guard !isAtEnd else { return }
+        warnings.append(
+            problem(
+                "only the first YAML document is read, as in docker stack deploy; put this one in a file of its own "
+                    + "and add it with -c"))
     }
 
     private mutating func restOfLine() -> String {
@@ -192,6 +239,10 @@ struct YAMLReader {
 
     mutating func enter() throws(YAMLProblem) {
         depth += 1
+        try checkDepth(depth)
+    }
+
+    private func checkDepth(_ depth: Int) throws(YAMLProblem) {
         guard depth <= StackLimits.depthMax else {
             throw problem("exceeded max depth: collections are nested more than \(StackLimits.depthMax) deep")
         }
@@ -246,7 +297,17 @@ struct YAMLReader {
             throw problem("unknown anchor '\(name)' referenced", at: start)
         }
         try count(size, at: start)
+        try checkDepth(depth + Self.height(of: value))
         return value
+    }
+
+    /// How many collections are nested in a value, itself included.
+    private static func height(of value: Value) -> Int {
+        switch value.content {
+        case .list(let items): 1 + items.reduce(0) { max($0, height(of: $1)) }
+        case .map(let entries): 1 + entries.reduce(0) { max($0, height(of: $1.value)) }
+        default: 0
+        }
     }
 
     /// Remembers a node that has an anchor, and makes what its tag says of it.
@@ -255,6 +316,7 @@ struct YAMLReader {
     ) throws(YAMLProblem) -> Value {
         var value = value
         if let tag = properties.tag { value = try Tag.apply(tag, to: value, plain: plain) }
+        if let plain, value.string == nil, !value.isNull, value.text != plain { value.spelling = plain }
         if let anchor = properties.anchor { anchors[anchor] = (value, valueCount - countedFrom) }
         return value
     }

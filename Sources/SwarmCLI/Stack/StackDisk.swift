@@ -16,6 +16,8 @@ struct StackDisk: StackFiles {
     init() {}
 
     func read(_ path: String, atMost limit: Int) throws(SwarmError) -> [UInt8] {
+        // A common default for an optional file: `env_file: ${EXTRA:-/dev/null}`.
+        if path == "/dev/null" { return [] }
         let isInput = path == "-"
         let descriptor = isInput ? STDIN_FILENO : try open(path)
         defer { if !isInput { close(descriptor) } }

@@ -37,8 +37,10 @@ struct StackIntent {
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         try await StackImages.pin(&resolved, over: snapshot.state, invocation)
-        return try make(
+        let intent = try make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
+        try await StackPreflight.run(intent, invocation)
+        return intent
     }
 
     static func make(

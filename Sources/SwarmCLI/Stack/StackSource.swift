@@ -32,9 +32,13 @@ enum StackSource {
         if !profiles.isEmpty { options.profiles = Set(profiles) }
         options.stack = invocation.arguments.first
         do throws(StackFileErrors) {
-            return isTranslated
-                ? try StackLoader.read(names, options, from: StackDisk())
-                : try StackLoader.load(names, options, from: StackDisk())
+            let project = try StackLoader.read(names, options, from: StackDisk())
+            // Warnings come first: an unset variable often explains an error. Docker's `stack config` prints none.
+            if isTranslated || options.dialect != .docker {
+                for line in project.notices + project.warnings.map(\.description) { invocation.console.complain(line) }
+            }
+            guard isTranslated || project.errors.isEmpty else { throw StackFileErrors(project.errors) }
+            return project
         } catch {
             throw failure(error, options.dialect)
         }
@@ -48,7 +52,7 @@ enum StackSource {
         } catch {
             throw failure(error, project.dialect)
         }
-        for warning in project.warnings + specs.warnings { invocation.console.complain(warning.description) }
+        for warning in specs.warnings { invocation.console.complain(warning.description) }
         return specs
     }
 
@@ -63,7 +67,10 @@ enum StackSource {
     }
 
     private static func failure(_ errors: StackFileErrors, _ dialect: Dialect) -> CommandFailure {
-        guard dialect == .docker else { return CommandFailure(errors.description) }
+        guard dialect == .docker else {
+            let isOutside = errors.diagnostics.contains { $0.message.contains("outside the project's directory") }
+            return CommandFailure(errors.description + (isOutside ? "\nUse --allow-outside to read such files." : ""))
+        }
         return CommandFailure(errors.diagnostics.map(\.dockerText).joined(separator: "\n"))
     }
 

@@ -140,6 +140,27 @@ is "the secret's versions" "stock_s stock_s.2" "$(docker secret ls --format '{{.
 status 0 "docker stack rm" docker stack rm stock
 eventually 20 "nothing of it to be left" gone stock
 
+echo "== what no node provides"
+cat >"$CLUSTER_DIR/pending.yml" <<'YML'
+services:
+  app: {image: "busybox:latest", depends_on: [db, elsewhere], logging: {driver: nosuchlog}}
+  db: {image: "busybox:latest", volumes: ["data:/data"], deploy: {rollback_config: {failure_action: rollback}}}
+volumes: {data: {driver: nosuchvolume}}
+YML
+status 2 "the plan with missing drivers" stack plan -c "$CLUSTER_DIR/pending.yml" --resolve-image never pending
+said 'pending_app: no available node has the log driver nosuchlog'
+status 0 "a detached deployment" stack deploy -c "$CLUSTER_DIR/pending.yml" --resolve-image never --timeout 20s pending
+said 'pending_db: no available node has the volume driver nosuchvolume'
+is "its services" "pending_app pending_db" "$(stack services --format '{{.Name}}' pending | sort | xargs)"
+status 0 "it is removed" stack rm --wait --timeout 60s pending
+cat >"$CLUSTER_DIR/driver.yml" <<'YML'
+services: {app: {image: "busybox:latest", networks: [first, second]}}
+networks: {first: , second: {driver: nosuchnetwork}}
+YML
+status 1 "a network that cannot be created" stack deploy -c "$CLUSTER_DIR/driver.yml" --resolve-image never driver
+said 'network driver_second: .*nosuchnetwork'
+gone driver || fail "something was created: $(left driver)"
+
 echo "== half a deployment"
 docker service create -d --name holder -p 8082:80 busybox:latest sleep 10000 >/dev/null 2>&1
 cat >"$CLUSTER_DIR/half.yml" <<'YML'

@@ -85,6 +85,7 @@ extension StackVerbs {
         }
         let intent = try StackIntent.make(
             revision.specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
+        try await StackPreflight.run(intent, invocation)
         guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
         try await deployment.run()

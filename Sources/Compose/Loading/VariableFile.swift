@@ -1,0 +1,83 @@
+/// An `env_file` or `label_file`: chooses its grammar, and reports where the other grammar gives other values.
+struct VariableFile {
+    enum Format {
+        /// Named by a plain string: Docker's grammar if the file fits it, else that of `.env`.
+        case automatic
+        /// Docker's grammar: no quotes, comments after values or variables.
+        case raw
+        case dotenv
+    }
+
+    /// Of the diagnostics for one file, and of the names in one diagnostic.
+    private static let reportedMax = 10
+
+    private(set) var entries: [EnvironmentFile.Entry] = []
+    private(set) var diagnostics: [Diagnostic] = []
+    /// A warning for the first place that names the file.
+    private(set) var remark: String?
+    /// Variables that the values were made from.
+    private(set) var used: Set<String> = []
+
+    init(_ bytes: [UInt8], path: String, format: Format, dialect: Dialect, variables: [String: String]) {
+        var refusedLine: Int?
+        if format != .dotenv {
+            let text = dialect == .docker ? bytes : EnvironmentFile.normalized(bytes) ?? bytes
+            do throws(EnvironmentFile.Problem) {
+                entries = try EnvironmentFile.plain(text)
+                if dialect != .docker && format == .automatic { remark = Self.remark(on: entries) }
+                if dialect != .docker, !bytes.contains(0x0a), text.dropLast().contains(0x0a) {
+                    let words = "carriage returns are read as line ends; docker stack deploy reads all as one line"
+                    diagnostics = [Diagnostic(.warning, at: Position(file: path), words)]
+                }
+                return
+            } catch {
+                guard dialect != .docker && format == .automatic else {
+                    // Docker's message quotes the line.
+                    let reason = dialect == .docker ? error.message : "a line of UTF-8 text, NAME=VALUE, is expected"
+                    let position = Position(file: path, line: error.line)
+                    diagnostics = [Diagnostic(.error, at: position, "invalid env file (\(path)): \(reason)")]
+                    return
+                }
+                refusedLine = error.line
+            }
+        }
+        let reading = EnvironmentFile.dotenv(bytes, variables: variables)
+        (entries, used) = (reading.entries, reading.used)
+        diagnostics = Self.diagnostics(.error, reading.problems, path: path)
+        diagnostics += Self.diagnostics(.warning, reading.warnings, path: path)
+        if let refusedLine, reading.problems.isEmpty {
+            remark =
+                "docker stack deploy refuses line \(refusedLine) of \(path), so the whole file is read as docker "
+                + "compose reads it: quotes and comments are removed, and $NAME is replaced. Name the file by `path:` "
+                + "to choose this, or write every line as NAME=VALUE to keep values as they are"
+        }
+    }
+
+    /// The first problems of a file, and a count of the rest.
+    static func diagnostics(
+        _ severity: Diagnostic.Severity, _ problems: [EnvironmentFile.Problem], path: String, prefix: String = ""
+    ) -> [Diagnostic] {
+        var result = problems.prefix(reportedMax).map {
+            Diagnostic(severity, at: Position(file: path, line: $0.line), prefix + $0.message)
+        }
+        if let next = problems.dropFirst(reportedMax).first {
+            let position = Position(file: path, line: next.line)
+            result.append(Diagnostic(severity, at: position, "and \(problems.count - reportedMax) more like these"))
+        }
+        return result
+    }
+
+    /// Names the values that look as if they were written for docker compose.
+    private static func remark(on entries: [EnvironmentFile.Entry]) -> String? {
+        let names = entries.filter { entry in
+            guard let value = entry.value, !value.isEmpty else { return false }
+            return value.hasPrefix("\"") || value.hasPrefix("'") || value.contains("${") || value.contains(" #")
+                || value.first?.isWhitespace == true || value.last?.isWhitespace == true
+        }.map(\.name)
+        guard !names.isEmpty else { return nil }
+        let more = names.count > reportedMax ? " and \(names.count - reportedMax) more" : ""
+        return "quotes, spaces, comments and ${…} are part of the value of "
+            + "\(names.prefix(reportedMax).joined(separator: ", "))\(more), as in docker stack deploy; name the file "
+            + "by `path:` to have them read as docker compose does"
+    }
+}

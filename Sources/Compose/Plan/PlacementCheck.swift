@@ -1,0 +1,96 @@
+package import SwarmModel
+
+/// Finds what a stack's services need and no node provides.
+///
+/// These are warnings: as in Docker, the tasks stay pending until a node that fits joins or gets the label or plugin.
+/// Load is left out, because it changes while the stack is deployed.
+package enum PlacementCheck {
+    private struct Requirement {
+        /// Completes "no available node …".
+        var words: String
+        var isMet: (Node) -> Bool
+    }
+
+    /// One line for each unmet requirement of each service.
+    package static func warnings(_ specs: StackSpecs, nodes: [Node]) -> [String] {
+        let available = nodes.filter { $0.status.state == "ready" && $0.spec.availability == "active" }
+        let services = specs.services.map(\.spec).filter { $0.mode.replicated?.replicas != 0 }
+        guard !available.isEmpty else {
+            return services.isEmpty ? [] : ["no node is ready and active, so no task of the stack can start"]
+        }
+        return services.flatMap { spec in problems(of: spec, on: available).map { "service \(spec.name): \($0)" } }
+    }
+
+    private static func problems(of spec: ServiceSpec, on nodes: [Node]) -> [String] {
+        let requirements = requirements(of: spec.taskTemplate)
+        let fitting = nodes.count { node in requirements.allSatisfy { $0.isMet(node) } }
+        guard fitting > 0 else {
+            var unmet = requirements.filter { !nodes.contains(where: $0.isMet) }.map(\.words)
+            if unmet.isEmpty {
+                let scarce = requirements.filter { !nodes.allSatisfy($0.isMet) }
+                unmet = ["both " + scarce.map(\.words).joined(separator: " and ")]
+            }
+            return unmet.map { "no available node \($0); its tasks cannot start until one does" }
+        }
+        guard let replicas = spec.mode.replicated?.replicas else { return [] }
+        let hostPort = spec.endpointSpec?.ports?.first { $0.isHostMode && ($0.publishedPort ?? 0) != 0 }
+        let perNode = hostPort == nil ? spec.taskTemplate.maxReplicasPerNode : 1
+        guard perNode > 0, perNode < replicas, perNode * UInt64(fitting) < replicas else { return [] }
+        let reason = hostPort?.publishedPort.map { "the host-mode port \($0)" } ?? "max_replicas_per_node"
+        return [
+            "only \(perNode * UInt64(fitting)) of \(replicas) replicas can start: \(reason) allows \(perNode) on "
+                + (fitting == 1 ? "the one node that fits" : "each of the \(fitting) nodes that fit")
+        ]
+    }
+
+    private static func requirements(of task: TaskSpec) -> [Requirement] {
+        var result: [Requirement] = []
+        // Docker's nodes do not list the log driver `none`.
+        if let name = task.logDriver?.name, !name.isEmpty, name != "none" { result.append(plugin("Log", name)) }
+        let drivers = (task.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig?.name)
+        result += Set(drivers).subtracting([""]).sorted().map { plugin("Volume", $0) }
+        for text in task.placement?.constraints ?? [] {
+            guard let constraint = try? PlacementConstraint(text) else { continue }
+            result.append(Requirement(words: "meets the constraint \(text)", isMet: constraint.matches))
+        }
+        if let platforms = task.placement?.platforms, !platforms.isEmpty {
+            let names = platforms.map { [$0.os, $0.architecture].compactMap(\.self).joined(separator: "/") }
+            result.append(
+                Requirement(words: "runs the platform \(names.joined(separator: " or "))") {
+                    $0.satisfies(Placement(platforms: platforms))
+                })
+        }
+        return result + requirements(of: task.reservedResources)
+    }
+
+    private static func requirements(of reserved: Resources) -> [Requirement] {
+        var result: [Requirement] = []
+        if let cpus = reserved.nanoCPUs {
+            result.append(
+                Requirement(words: "has \(GoNumber.format(Double(cpus) / 1e9)) CPUs to reserve") {
+                    $0.description.resources.nanoCPUs ?? 0 >= cpus
+                })
+        }
+        if let bytes = reserved.memoryBytes {
+            result.append(
+                Requirement(words: "has \(bytes >> 20) MiB of memory to reserve") {
+                    $0.description.resources.memoryBytes ?? 0 >= bytes
+                })
+        }
+        for (kind, count) in reserved.genericCounts.sorted(by: { $0.key < $1.key }) {
+            result.append(
+                Requirement(words: "has \(count) of the generic resource \(kind)") {
+                    $0.description.resources.genericCounts[kind] ?? 0 >= count
+                })
+        }
+        return result
+    }
+
+    private static func plugin(_ type: String, _ name: String) -> Requirement {
+        Requirement(words: "has the \(type.lowercased()) driver \(name)") { node in
+            (node.description.engine.plugins ?? EnginePlugin.builtIn).contains {
+                $0.type == type && ($0.name == name || $0.name == name + ":latest")
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+import Compose
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Compares a deployment with what the swarm can provide, before anything is changed.
+enum StackPreflight {
+    private struct EngineVersion: Decodable {
+        var platform: [String: String]?
+
+        enum CodingKeys: String, CodingKey { case platform = "Platform" }
+    }
+
+    /// Warns of services that cannot be placed, and fails if an object cannot be created.
+    static func run(_ intent: StackIntent, _ invocation: Invocation) async throws {
+        let nodes = try await invocation.client.nodes()
+        for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
+        let errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
+        guard !errors.isEmpty else { return }
+        // Docker Engine has drivers that swarmd lacks, and decides for itself.
+        let version: EngineVersion = try await invocation.client.get("/version")
+        guard version.platform?["Name"] == "swarmd" else { return }
+        throw CommandFailure((errors + ["Nothing was changed."]).joined(separator: "\n"))
+    }
+}
