@@ -44,6 +44,8 @@ let modules: [Module] = [
     // Pure
     Module("GoTemplate", .pure),
     Module("LogGathering", .pure, ["SwarmCore", "SwarmModel", "Ports"]),
+    Module("NameMatching", .pure),
+    Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
     // Stack files; the CLI's alone, never swarmd's
     Module("Compose", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Membership", .pure, ["SwarmCore"], collections),
@@ -83,9 +85,10 @@ let modules: [Module] = [
         "ContainerdRuntime", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
+            "LogDrivers", "CZlib",
         ],
-        grpc + [
-            logging, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
+        grpc + nio + [
+            nioTLS, nioSSL, logging, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
         ]),
     Module(
         "LinuxNetwork", .adapter,
@@ -96,7 +99,10 @@ let modules: [Module] = [
     Module("EngineHTTP", .adapter, [], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
-        ["SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "EngineHTTP"],
+        [
+            "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
+            "Dispatching", "EngineHTTP",
+        ],
         nio + [nioHTTP, logging]),
     Module(
         "SwarmWire", .adapter,
@@ -115,6 +121,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
+            "LogDrivers",
         ],
         nio + [nioHTTP, nioSSL, httpClient, logging]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -146,7 +153,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ),
         (
             "ContainerdRuntimeTests",
-            ["ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports"],
+            ["ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers"],
             grpc + [logging]
         ),
         (
@@ -206,6 +213,7 @@ let systemLibraries: [Target] = [
     .systemLibrary(name: "CNFTables", pkgConfig: "libnftables", providers: [.apt(["libnftables-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     .target(name: "CLinux"),
     .target(name: "CBuildInfo"),
 ]

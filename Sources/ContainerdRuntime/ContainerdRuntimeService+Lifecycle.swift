@@ -92,12 +92,12 @@ extension ContainerdRuntimeService {
             (record.limits, record.reservations) = (request.limits, request.reservations)
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone
+            try LogStore.check(record)
+            logStore.open(record)
             try await createContainer(request.id, image: image, specification)
             if request.standalone == nil {
                 try await appArmor.prepare(specification.process.apparmorProfile)
                 try await createTask(request, mounts: mounts.proto)
-            } else if record.isLogged {
-                logFiles[request.id] = LogFile(path: directory + "/log", options: request.logOptions)
             }
             try makeDirectory(privateDirectory(of: request.id))
             try record.writePrivate(to: privateFile(of: request.id))
@@ -151,10 +151,7 @@ extension ContainerdRuntimeService {
     ) async throws(SwarmError) {
         let (id, hasTerminal) = (request.id, request.spec.tty == true)
         let isLogged = request.logDriver != "none" || hasTerminal
-        let pipes =
-            isLogged
-            ? try openPipes(of: id, hasTerminal: hasTerminal, logOptions: request.logOptions)
-            : (stdout: "", stderr: "")
+        let pipes = isLogged ? try openPipes(of: id, hasTerminal: hasTerminal) : (stdout: "", stderr: "")
         do {
             try await containerdOnce("Tasks.Create") {
                 _ = try await client.tasks.create(
@@ -357,7 +354,7 @@ extension ContainerdRuntimeService {
         for session in execs.removeAll(of: id) { await session.discard() }
         pump.remove(containerID: id)
         await inputs.removeValue(forKey: id)?.exited()
-        logFiles.removeValue(forKey: id)?.finish()
+        logStore.remove(id)
         releaseVolumes((records[id]?.mounts ?? []).map(\.name), of: id)
         removeVolumes(records[id]?.anonymousVolumes ?? [], of: id)
         let code = records[id]?.exitCode ?? (records[id]?.startedAt == nil ? 0 : 137)

@@ -95,11 +95,8 @@ extension ContainerdRuntimeService {
         defer { endSharing(of: record) }
         try openInput(of: record)
         let hasTerminal = record.spec.tty == true
-        // Not the one that the last run has finished.
-        logFiles[id] =
-            record.isLogged
-            ? LogFile(path: directory(of: id) + "/log", options: record.logOptions ?? [:]) : LogFile.nowhere
-        let pipes = try openPipes(of: id, hasTerminal: hasTerminal, logOptions: record.logOptions ?? [:])
+        logStore.open(record)
+        let pipes = try openPipes(of: id, hasTerminal: hasTerminal)
         let input = inputs[id] == nil ? "" : inputBase(of: id) + "-stdin"
         do {
             try await containerdOnce("Tasks.Create") {
@@ -264,11 +261,6 @@ extension ContainerdRuntimeService {
             throw error
         }
     }
-}
-
-extension LogFile {
-    /// Output that nobody keeps; clients can still be attached to it.
-    static var nowhere: LogFile { LogFile(path: "/dev/null", bytesMax: .max, filesMax: 1) }
 }
 
 /// The handle of one attached client.

@@ -91,7 +91,7 @@ package actor ContainerdRuntimeService {
     /// Starts of processes that are under way, by container, and who waits for their end.
     var launches: [String: Int] = [:]
     var launchWaiters: [String: [CheckedContinuation<Void, Never>]] = [:]
-    var logFiles: [String: LogFile] = [:]
+    var logStore: LogStore
     var pending: [String: [PendingPipe]] = [:]
     /// Standard input of standalone containers that take any.
     var inputs: [String: ExecSession] = [:]
@@ -108,6 +108,7 @@ package actor ContainerdRuntimeService {
     package init(configuration: RuntimeConfiguration, logger: Logger) throws(SwarmError) {
         self.configuration = configuration
         self.logger = logger
+        logStore = LogStore(dataDirectory: configuration.dataDirectory, logger: logger)
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
         let supervisor: ContainerdSupervisor? =
             configuration.containerdSocket == nil
@@ -143,6 +144,7 @@ package actor ContainerdRuntimeService {
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
         listener = Task { await self.listen() }
         try await adopt()
+        logStore.forwarders.recoverBuffers()
         isAdopted = true
         await sweep()
     }
@@ -163,6 +165,8 @@ package actor ContainerdRuntimeService {
     /// Containers stay; `everything` removes them and ends containerd.
     package func shutdown(everything: Bool) async {
         if everything { for id in records.keys.sorted() { await discard(id) } }
+        pump.writeUnfinishedLines()
+        logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
         for (_, subscriber) in subscribers { subscriber.finish() }
         for waiter in removalWaiters.values.flatMap(\.values) { waiter.finish() }
@@ -196,11 +200,7 @@ package actor ContainerdRuntimeService {
                 continue
             }
             records[id] = record
-            if record.isLogged {
-                logFiles[id] = LogFile(path: base + "/\(id)/log", options: record.logOptions ?? [:])
-            } else if record.standalone != nil {
-                logFiles[id] = .nowhere
-            }
+            logStore.open(record)
             states[id] = Self.state(running[id])
             let isEarly = states[id]?.state == .exited && record.startedAt == nil
             if record.standalone != nil, states[id]?.state == .created || isEarly {
@@ -208,7 +208,7 @@ package actor ContainerdRuntimeService {
             } else if states[id]?.state == .exited {
                 settle(id, exit: running[id])
                 if running[id] != nil { endedTasks.insert(id) }
-                logFiles[id]?.finish()
+                logStore[id]?.finish()
             } else {
                 if record.isLogged || record.standalone != nil { try reopenPipes(of: id) }
                 try openInput(of: record)
@@ -238,7 +238,7 @@ package actor ContainerdRuntimeService {
         states[id] = LiveState(state: hasRun ? .exited : .created)
         if hasRun {
             settle(id, exit: nil)
-            logFiles[id]?.finish()
+            logStore[id]?.finish()
         }
     }
 
@@ -267,9 +267,7 @@ package actor ContainerdRuntimeService {
     }
 
     private func reopenPipes(of id: String) throws(SwarmError) {
-        let record = records[id]
-        _ = try openPipes(
-            of: id, hasTerminal: record?.spec.tty == true, logOptions: record?.logOptions ?? [:])
+        _ = try openPipes(of: id, hasTerminal: records[id]?.spec.tty == true)
         attachPipes(of: id)
     }
 
@@ -378,7 +376,7 @@ package actor ContainerdRuntimeService {
         keepExit(record)
         stepHealth(of: id, .suspended)
         endedTasks.insert(id)
-        logFiles[id]?.finish()
+        logStore[id]?.finish()
         endAttachments(of: id)
         let exit = ContainerEvent.exited(
             containerID: id, exitCode: code, oomKilled: record.oomKilled, at: time)
@@ -467,10 +465,7 @@ package actor ContainerdRuntimeService {
         _ containerID: String, _ options: LogOptions
     ) async throws(SwarmError) -> AsyncThrowingStream<LogLine, any Error> {
         guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        guard record.isLogged, let file = logFiles[containerID] else {
-            throw SwarmError(.unimplemented, "configured logging driver does not support reading")
-        }
-        return file.lines(options)
+        return try logStore.readableFile(of: record).lines(options)
     }
 
     package func readLog(
@@ -479,9 +474,7 @@ package actor ContainerdRuntimeService {
         guard let record = records[containerID], record.labels["com.docker.swarm.task.id"] == task else {
             throw Self.noSuchContainer(containerID)
         }
-        guard record.isLogged, let file = logFiles[containerID] else {
-            throw SwarmError(.unimplemented, "configured logging driver does not support reading")
-        }
+        let file = try logStore.readableFile(of: record)
         // Not here: others are not to wait for the disk.
         return await Self.piece(of: file, options, position, bytesMax)
     }
@@ -493,7 +486,7 @@ package actor ContainerdRuntimeService {
     }
 
     package func waitForLog(_ containerID: String, beyond position: LogPosition) async {
-        guard let file = logFiles[containerID] else { return }
+        guard let file = logStore[containerID] else { return }
         await file.wait(beyond: position)
     }
 }

@@ -1,3 +1,4 @@
+import LogDrivers
 import Ports
 import Store
 import SwarmCore
@@ -87,6 +88,8 @@ struct ContainerDocuments {
     /// - Parameter dataDirectory: swarmd's; the container's own files are under it.
     func detail(dataDirectory: String) -> JSONDocument {
         let files = "\(dataDirectory)/containers/\(info.id)"
+        let writesJSON = LogDriver(name: info.request?.logDriver ?? "") == .jsonFile
+        let logPath = writesJSON ? files + "/" + LogDriver.jsonFileName(containerID: info.id) : ""
         let execs: JSONDocument = info.execIDs.isEmpty ? .null : .strings(info.execIDs)
         var members: JSONMembers = [
             "Id": .string(info.id), "Created": .time(info.createdAt),
@@ -94,7 +97,7 @@ struct ContainerDocuments {
             "Args": .strings(Array(info.arguments.dropFirst())), "State": state,
             "Image": .string(info.imageID), "ResolvConfPath": .string(files + "/resolv.conf"),
             "HostnamePath": .string(files + "/hostname"), "HostsPath": .string(files + "/hosts"),
-            "LogPath": .string(files + "/log"), "Name": .string("/" + info.name),
+            "LogPath": .string(logPath), "Name": .string("/" + info.name),
             "RestartCount": .integer(Int64(standalone?.restartCount ?? 0)),
             "Driver": "overlayfs", "Platform": "linux", "MountLabel": "", "ProcessLabel": "",
             "AppArmorProfile": .string(info.appArmorProfile), "ExecIDs": execs, "HostConfig": hostConfiguration,

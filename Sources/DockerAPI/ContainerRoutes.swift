@@ -1,6 +1,8 @@
 import EngineHTTP
+import LogDrivers
 import NIOCore
 import NIOHTTP1
+import NameMatching
 import Ports
 import Store
 import SwarmCore
@@ -61,18 +63,18 @@ extension EngineRoutes {
                 throw SwarmError(.invalidArgument, "Bad parameters: you must choose at least one stream")
             }
             let lines = try await node.runtime.logs(info.id, try LogFormat.options(request, now: node.now()))
-            let format = LogFormat(
-                request,
-                attributes: LogFormat.attributes(
-                    info.request?.logOptions, environment: info.request?.spec.env, labels: info.shownLabels))
+            let origin = LogOrigin(info, hostname: node.facts.hostname)
+            let format = LogFormat(request, attributes: (try? origin.details(info.request?.logOptions ?? [:])) ?? [:])
             // A terminal's output is not framed: clients print it as it is.
             let isTTY = info.request?.spec.tty == true
             return Response(
                 .ok, headers: ExecFraming.headers(request, isTTY: isTTY),
                 body: .stream { writer in
                     var batch = ByteBuffer()
+                    var unfinished: Set<LogLine.Stream> = []
                     for try await line in lines {
-                        var frame = format.frame(line, of: nil)
+                        var frame = format.frame(line, of: nil, continuesLine: unfinished.remove(line.stream) != nil)
+                        if line.isContinued { unfinished.insert(line.stream) }
                         if isTTY { frame.moveReaderIndex(forwardBy: LogFormat.frameHeaderBytes) }
                         batch.writeImmutableBuffer(frame)
                         if line.isFollowedAtOnce && batch.readableBytes < Self.logBatchBytes { continue }

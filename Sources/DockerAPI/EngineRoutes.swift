@@ -1,5 +1,6 @@
 package import EngineHTTP
 import FoundationEssentials
+import LogDrivers
 import NIOCore
 import NIOHTTP1
 import Ports
@@ -121,7 +122,7 @@ package struct EngineRoutes: Sendable {
             "Images": .integer(Int64(images)), "Driver": "overlayfs", "DriverStatus": [],
             "Plugins": [
                 "Volume": ["local"], "Network": ["bridge", "host", "macvlan", "null", "overlay"], "Authorization": nil,
-                "Log": ["json-file"],
+                "Log": .strings(LogDriver.allCases.map(\.rawValue)),
             ],
             // What containers can be limited in; older clients warn of what is not said to be there.
             "MemoryLimit": true, "CpuCfsPeriod": true, "CpuCfsQuota": true, "CPUShares": true, "CPUSet": true,

@@ -12,7 +12,7 @@ struct LogFormat: Sendable {
     /// Attributes before and after those of the swarm, for all are sorted by name.
     private let (first, last): (String, String)
 
-    /// - Parameter attributes: see ``attributes(_:environment:labels:)``.
+    /// `attributes` are shown before every line if the request asks for details.
     init(_ request: Request, attributes: [String: String] = [:]) {
         self.init(
             showsTime: request.flag("timestamps"), showsDetails: request.flag("details"), attributes: attributes)
@@ -26,22 +26,6 @@ struct LogFormat: Sendable {
         }
         let split = sorted.firstIndex { $0.key > "com.docker.swarm." } ?? sorted.count
         (first, last) = (words(sorted[..<split]), words(sorted[split...]))
-    }
-
-    /// What `--log-opt env=A,B` and `labels=C` add to every line that is shown with details.
-    static func attributes(
-        _ options: [String: String]?, environment: [String]?, labels: [String: String]?
-    ) -> [String: String] {
-        func wanted(_ option: String) -> Set<String> {
-            Set((options?[option] ?? "").split(separator: ",").map(String.init))
-        }
-        var result = (labels ?? [:]).filter { wanted("labels").contains($0.key) }
-        let variables = wanted("env")
-        for entry in environment ?? [] {
-            let parts = entry.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-            if variables.contains(parts[0]) { result[parts[0]] = parts.count > 1 ? parts[1] : "" }
-        }
-        return result
     }
 
     /// As Go's `url.QueryEscape`.
@@ -105,8 +89,9 @@ struct LogFormat: Sendable {
     }
 
     /// - Parameter source: whose line it is; nil for a container that is no task.
-    func frame(_ line: LogLine, of source: GatheredLine?) -> ByteBuffer {
-        let text = head(line, of: source)
+    /// - Parameter continuesLine: the previous frame of the stream was a fragment of the same line.
+    func frame(_ line: LogLine, of source: GatheredLine?, continuesLine: Bool = false) -> ByteBuffer {
+        let text = continuesLine ? "" : head(line, of: source)
         let newline = line.isPartial ? 0 : 1
         var buffer = ByteBuffer()
         buffer.writeBytes([line.stream.rawValue, 0, 0, 0])

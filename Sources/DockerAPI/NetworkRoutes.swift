@@ -1,5 +1,6 @@
 import EngineHTTP
 import NIOHTTP1
+import NameMatching
 import Ports
 import Store
 import SwarmCore

@@ -114,26 +114,20 @@ extension EngineRoutes {
             throw SwarmError(.unknown, "Bad parameters: you must choose at least one stream")
         }
         let options = try LogFormat.options(request, now: self.node.now())
-        let container = spec.containerSpec
-        let hasTerminal = container?.tty == true
-        let format = LogFormat(
-            request,
-            attributes: LogFormat.attributes(
-                spec.logDriver?.options, environment: container?.env, labels: container?.labels))
+        let hasTerminal = spec.containerSpec?.tty == true
         let node = self.node
-        // A terminal's output is not framed: clients print it as it is.
+        let framer = TaskLogFramer(
+            showsTime: request.flag("timestamps"), showsDetails: request.flag("details"), hasTerminal: hasTerminal)
         return Response(
             .ok, headers: ExecFraming.headers(request, isTTY: hasTerminal),
             body: .stream { writer in
                 try await node.gatherLogs(scope, options) { lines in
-                    var frames = ByteBuffer()
-                    for line in lines {
-                        var frame = format.frame(line.line, of: line)
-                        if hasTerminal { frame.moveReaderIndex(forwardBy: LogFormat.frameHeaderBytes) }
-                        frames.writeBuffer(&frame)
-                    }
-                    try await writer.write(frames)
+                    if framer.lacksDetails(of: lines) { framer.loadDetails(of: lines, from: await node.snapshot()) }
+                    let frames = framer.frames(lines)
+                    if frames.readableBytes > 0 { try await writer.write(frames) }
                 }
+                let rest = framer.unfinishedFrames()
+                if rest.readableBytes > 0 { try await writer.write(rest) }
             })
     }
 }

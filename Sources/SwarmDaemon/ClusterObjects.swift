@@ -1,5 +1,6 @@
 import ClusterSecurity
 import LibCrypto
+import LogDrivers
 import Store
 import SwarmCore
 import SwarmModel
@@ -52,6 +53,8 @@ extension NodeFacts {
         let pairs = labels.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false) }
         let engineLabels = Dictionary(
             pairs.map { (String($0[0]), $0.count == 2 ? String($0[1]) : "") }, uniquingKeysWith: { _, last in last })
+        let collectors = LogDriver.allCases.filter(\.hasCollector).map { EnginePlugin(type: "Log", name: $0.rawValue) }
+        let plugins = (EnginePlugin.builtIn + collectors).sorted { ($0.type, $0.name) < ($1.type, $1.name) }
         return NodeDescription(
             hostname: hostname, platform: Platform(architecture: architecture, os: "linux"),
             resources: Resources(
@@ -59,7 +62,7 @@ extension NodeFacts {
                 genericResources: genericResources.isEmpty ? nil : genericResources),
             engine: EngineDescription(
                 engineVersion: version, labels: engineLabels.isEmpty ? nil : engineLabels,
-                plugins: EnginePlugin.builtIn), tlsInfo: tlsInfo)
+                plugins: plugins), tlsInfo: tlsInfo)
     }
 }
 

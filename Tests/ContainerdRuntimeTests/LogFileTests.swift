@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import LogDrivers
 import Ports
 import SwarmCore
 import SwarmModel
@@ -15,7 +16,11 @@ import Testing
         let base = "/tmp/swarm-log-\(getpid())-\(UInt32.random(in: 0 ... .max))"
         try FileManager.default.createDirectory(atPath: base, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: base) }
-        try await body(LogFile(path: base + "/log", bytesMax: bytesMax, filesMax: filesMax), base)
+        try await body(open(base, bytesMax: bytesMax, filesMax: filesMax), base)
+    }
+
+    static func open(_ base: String, bytesMax: Int = 64 * 1024, filesMax: Int = 2) -> LogFile {
+        LogFile(path: base + "/log", format: .text, retention: LogRetention(bytesMax: bytesMax, filesMax: filesMax))
     }
 
     static func append(_ log: LogFile, _ text: String, _ stream: LogLine.Stream = .stdout) {
@@ -129,12 +134,5 @@ import Testing
             Self.append(log, "better")
             #expect(try await Self.read(log) == ["good", "better"])
         }
-    }
-
-    @Test func `sizes are written as for Docker`() {
-        #expect(LogFile.bytes("10m") == 10 << 20)
-        #expect(LogFile.bytes("512") == 512)
-        #expect(LogFile.bytes("1G") == 1 << 30)
-        #expect(LogFile.bytes("x") == nil && LogFile.bytes("-1") == nil && LogFile.bytes("") == nil)
     }
 }

@@ -52,7 +52,7 @@ import Testing
             let first = log.piece(LogOptions(), from: position, bytesMax: 1)
             #expect(Self.texts(first) == ["0"] && first.hasMore)
             position = first.position
-            let again = LogFile(path: base + "/log", bytesMax: 64 * 1024, filesMax: 2)
+            let again = LogFileTests.open(base)
             #expect(Self.drain(again, from: &position).flatMap(Self.texts) == (1..<10).map(String.init))
             let filler = String(repeating: "x", count: 1000)
             for number in 10..<80 { LogFileTests.append(again, "\(number) \(filler)") }
@@ -148,7 +148,7 @@ import Testing
             let handle = try #require(FileHandle(forWritingAtPath: base + "/log"))
             try handle.seekToEnd()
             try handle.write(contentsOf: Data("1700000000 1 F cut of".utf8))
-            let again = LogFile(path: base + "/log", bytesMax: 64 * 1024, filesMax: 2)
+            let again = LogFileTests.open(base)
             LogFileTests.append(again, "better")
             let found = Self.texts(again.piece(LogOptions(), from: .beginning, bytesMax: 1 << 20))
             #expect(found == ["good", "cut of", "better"])

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import LogDrivers
 import Ports
 import Synchronization
 import SwarmCore
@@ -15,7 +16,16 @@ final class LogPump: @unchecked Sendable {
         var containerID: String
         var stream: LogLine.Stream
         var writer: LogFile
-        var partial: [UInt8] = []
+        var splitter = LineSplitter()
+
+        mutating func write(_ bytes: ArraySlice<UInt8>) {
+            splitter.split(bytes) { [writer, stream] lines, isPartial in writer.append(stream, lines, isPartial) }
+        }
+
+        mutating func writeUnfinishedLine() {
+            let rest = splitter.takeUnfinishedLine()
+            if !rest.isEmpty { writer.append(stream, [rest[...]], true) }
+        }
     }
 
     private struct State {
@@ -30,10 +40,10 @@ final class LogPump: @unchecked Sendable {
 
     private let state = Mutex(State())
     private let poll: Int32
-    /// Only the thread uses it.
+    /// Used only under the lock.
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
-    /// The longest line kept whole; longer ones are split and marked as partial (Docker: 16 KiB).
-    static let lineBytesMax = 16 * 1024
+    /// Enough reads to empty a pipe of the largest default size, 1 MiB.
+    private static let finalReadsMax = 16
 
     init() {
         poll = clinux_epoll_create()
@@ -62,7 +72,14 @@ final class LogPump: @unchecked Sendable {
     func remove(containerID: String) {
         let (own, taps) = state.withLock { state in
             let own = state.sources.filter { $0.value.containerID == containerID }
-            for descriptor in own.keys {
+            for (descriptor, var source) in own {
+                // A collector still gets the last lines of a container that is removed as soon as it ends.
+                for _ in 0..<Self.finalReadsMax {
+                    let count = unsafe read(descriptor, &buffer, buffer.count)
+                    guard count > 0 else { break }
+                    source.write(buffer.prefix(count))
+                }
+                source.writeUnfinishedLine()
                 state.sources[descriptor] = nil
                 state.parked.remove(descriptor)
                 close(descriptor)
@@ -71,6 +88,13 @@ final class LogPump: @unchecked Sendable {
         }
         for source in own.values { source.writer.sourceClosed() }
         for tap in taps { tap.end() }
+    }
+
+    /// Writes the output that still waits for its newline, which would be lost with this process.
+    func writeUnfinishedLines() {
+        state.withLock { state in
+            for descriptor in Array(state.sources.keys) { state.sources[descriptor]?.writeUnfinishedLine() }
+        }
     }
 
     // MARK: Attached clients
@@ -128,13 +152,10 @@ final class LogPump: @unchecked Sendable {
                 for tap in state.taps[source.containerID] ?? [] {
                     tap.put(source.stream, Array(buffer.prefix(count)))
                 }
-                source.partial += buffer.prefix(count)
-                split(&source)
+                source.write(buffer.prefix(count))
                 state.sources[descriptor] = source
             } else if count == 0 || (errno != EAGAIN && errno != EINTR) {
-                if !source.partial.isEmpty {
-                    source.writer.append(source.stream, [source.partial[...]], false)
-                }
+                source.writeUnfinishedLine()
                 state.sources[descriptor] = nil
                 close(descriptor)
                 let isLast = !state.sources.values.contains { $0.containerID == source.containerID }
@@ -144,27 +165,5 @@ final class LogPump: @unchecked Sendable {
         }
         ended?.sourceClosed()
         for tap in taps { tap.end() }
-    }
-
-    private func split(_ source: inout Source) {
-        var start = source.partial.startIndex
-        var lines: [ArraySlice<UInt8>] = []
-        while start < source.partial.endIndex {
-            let rest = source.partial[start...]
-            if let end = rest.prefix(Self.lineBytesMax).firstIndex(of: UInt8(ascii: "\n")) {
-                lines.append(rest[..<end])
-                start = end + 1
-            } else if rest.count >= Self.lineBytesMax {
-                source.writer.append(source.stream, lines, false)
-                lines = []
-                source.writer.append(source.stream, [rest.prefix(Self.lineBytesMax)], true)
-                start += Self.lineBytesMax
-            } else {
-                break
-            }
-        }
-        source.writer.append(source.stream, lines, false)
-        // A new array: the old one would keep the capacity of the largest burst for as long as the container runs.
-        if start > source.partial.startIndex { source.partial = Array(source.partial[start...]) }
     }
 }

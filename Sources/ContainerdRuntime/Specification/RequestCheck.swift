@@ -1,3 +1,4 @@
+import LogDrivers
 import Ports
 import SwarmCore
 import SwarmModel
@@ -53,30 +54,16 @@ enum RequestCheck {
         }
     }
 
-    /// Drivers that keep logs here, by the options that each takes.
-    private static let loggingOptions: [String: Set<String>] = [
-        "json-file": [
-            "max-file", "max-size", "compress", "labels", "labels-regex", "env", "env-regex", "tag", "mode",
-            "max-buffer-size", "cache-disabled", "cache-max-file", "cache-max-size", "cache-compress",
-        ],
-        "local": ["max-file", "max-size", "compress", "mode", "max-buffer-size"],
-    ]
+    private static func checkLogging(_ name: String, _ options: [String: String]) throws(SwarmError) {
+        guard name != "none" else { return }
+        let driver = try LogOptionCheck.check(driver: name, options: options)
+        do throws(SwarmError) {
+            _ = try LogRetention(driver: driver, options: options)
+        } catch { throw loggingFailure(error) }
+    }
 
-    private static func checkLogging(_ asked: String, _ options: [String: String]) throws(SwarmError) {
-        let driver = asked.isEmpty ? "json-file" : asked
-        guard driver != "none" else { return }
-        guard let known = loggingOptions[driver] else {
-            throw refusal("logger: no log driver named '\(driver)' is registered")
-        }
-        for name in options.keys.sorted() where !known.contains(name) {
-            throw refusal("unknown log opt '\(name)' for \(driver) log driver")
-        }
-        if let size = options["max-size"], LogFile.bytes(size) == nil {
-            throw startFailure("failed to initialize logging driver: invalid size: '\(size)'")
-        }
-        if let count = options["max-file"], (Int(count) ?? 0) < 1 {
-            throw startFailure("failed to initialize logging driver: max-file cannot be less than 1")
-        }
+    static func loggingFailure(_ error: SwarmError) -> SwarmError {
+        startFailure("failed to initialize logging driver: \(error)")
     }
 
     private static func refusal(_ words: String) -> SwarmError { SwarmError(.invalidArgument, words) }

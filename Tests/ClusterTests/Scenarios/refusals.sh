@@ -28,7 +28,7 @@ ends added Rejected 'invalid CapAdd: unknown capability: "CAP_NOPE"' --cap-add N
 ends dropped Rejected 'invalid CapDrop: unknown capability: "CAP_NOPE"' --cap-drop NOPE busybox:latest sleep 10
 ends option Rejected "unknown log opt 'nope' for json-file log driver" --log-driver json-file --log-opt nope=1 busybox:latest true
 ends size Failed "failed to initialize logging driver: invalid size: 'x'" --log-driver json-file --log-opt max-size=x busybox:latest true
-ends logger Pending 'no suitable node (missing plugin on 1 node)' --log-driver journald busybox:latest true
+ends logger Pending 'no suitable node (missing plugin on 1 node)' --log-driver awslogs busybox:latest true
 ends cpus Rejected "range of CPUs is from 0.01 to $(nproc).00, as there are only $(nproc) CPUs available" --limit-cpu 500 busybox:latest true
 ends workdir Rejected "the working directory 'rel' is invalid, it needs to be an absolute path" --workdir rel busybox:latest true
 ends command Failed 'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: "nosuch": executable file not found in $PATH: unknown' busybox:latest nosuch

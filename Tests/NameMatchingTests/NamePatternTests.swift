@@ -1,8 +1,5 @@
-import Ports
-import SwarmCore
+import NameMatching
 import Testing
-
-@testable import DockerAPI
 
 @Suite struct NamePatternTests {
     @Test(
@@ -22,20 +19,5 @@ import Testing
         let nested = String(repeating: "(a?", count: 30) + String(repeating: ")*", count: 30)
         #expect(!NamePattern("^" + nested + "$").matches(name))
         #expect(!NamePattern(String(repeating: "(", count: NamePattern.lengthMax)).matches(name))
-    }
-}
-
-@Suite struct LogFormatTests {
-    private func head(_ attributes: [String: String]) -> String {
-        LogFormat(showsTime: false, showsDetails: true, attributes: attributes)
-            .head(LogLine(time: .zero, stream: .stdout, text: []), of: nil)
-    }
-
-    @Test func `details are what the log options name, escaped and in order`() {
-        let attributes = LogFormat.attributes(
-            ["env": "A,z", "labels": "l"], environment: ["A=1 2", "B=3", "z=a,b"], labels: ["l": "=", "m": "x"])
-        #expect(attributes == ["A": "1 2", "z": "a,b", "l": "="])
-        #expect(head(attributes) == "A=1+2,l=%3D,z=a%2Cb ")
-        #expect(head([:]) == " ")
     }
 }

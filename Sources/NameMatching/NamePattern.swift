@@ -4,9 +4,9 @@
 /// Known are characters, `.`, `[…]`, `*`, `+`, `?`, `|`, groups, `^`, `$` and `\`. All places in the pattern that a
 /// name can be at are followed at once (Thompson, 1968): the work grows with the pattern's length times the name's,
 /// whoever writes the pattern.
-struct NamePattern {
+package struct NamePattern {
     /// In bytes; a longer pattern is only compared as it stands.
-    static let lengthMax = 512
+    package static let lengthMax = 512
     private static let depthMax = 32
 
     private indirect enum Part {
@@ -29,7 +29,7 @@ struct NamePattern {
     /// Empty when the pattern cannot be read.
     private var steps: [Step] = []
 
-    init(_ text: String) {
+    package init(_ text: String) {
         self.text = text
         guard text.utf8.count <= Self.lengthMax else { return }
         var rest = Substring(text)
@@ -38,12 +38,14 @@ struct NamePattern {
         steps.append(.done)
     }
 
+    package var isValid: Bool { !steps.isEmpty }
+
     /// Whether any pattern fits a name; no pattern is no condition.
-    static func fits(_ name: String, _ patterns: [String]?) -> Bool {
+    package static func fits(_ name: String, _ patterns: [String]?) -> Bool {
         patterns.map { $0.contains { NamePattern($0).matches(name) } } ?? true
     }
 
-    func matches(_ name: String) -> Bool {
+    package func matches(_ name: String) -> Bool {
         if name == text { return true }
         guard !steps.isEmpty else { return false }
         let characters = Array(name)

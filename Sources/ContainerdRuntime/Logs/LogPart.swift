@@ -1,0 +1,90 @@
+import Glibc
+import LogDrivers
+import Ports
+
+/// One file of a log, open for reading. The reader closes its descriptor.
+struct LogPart: Sendable {
+    /// Grows by one with each rotation.
+    let generation: Int
+    let descriptor: Int32
+    /// The size before compression, at the time when the file was opened.
+    let size: Int
+    /// The time of the first record.
+    let birth: Int64
+    var compressed: CompressedLog?
+
+    static let chunkBytes = 64 * 1024
+
+    /// Returns fewer than `count` bytes only at the end of the file or of its intact part.
+    mutating func read(at offset: Int, count: Int) -> [UInt8] {
+        guard compressed != nil else { return FileBytes.read(descriptor, at: offset, count: count) }
+        var bytes: [UInt8] = []
+        while bytes.count < count,
+            let more = compressed?.read(descriptor, at: offset + bytes.count, count: count - bytes.count), !more.isEmpty
+        {
+            bytes += more
+        }
+        return bytes
+    }
+
+    /// Finds the start of the last `count` lines that `options` select. The fragments of a long line count once.
+    static func start(ofLast count: Int, in parts: [LogPart], _ options: LogOptions) -> (index: Int, offset: Int) {
+        var start = (index: max(parts.count - 1, 0), offset: parts.last?.size ?? 0)
+        guard count > 0 else { return start }
+        var (found, parser) = (0, LogRecordParser())
+        for (index, var part) in parts.enumerated().reversed() {
+            let reachedStart = part.visitBackwards { record, offset in
+                guard let line = parser.parse(record), options.includes(line.stream) else { return true }
+                if !line.isContinued || found == 0 { found += 1 }
+                if found <= count { start = (index, offset) }
+                return found <= count
+            }
+            if !reachedStart { break }
+        }
+        return start
+    }
+
+    /// Calls `visit` with each record and its offset until it returns false, and returns its last result.
+    private mutating func visitBackwards(_ visit: (ArraySlice<UInt8>, Int) -> Bool) -> Bool {
+        var end = size
+        // The start of a block belongs to a record that begins in the block before.
+        var rest: [UInt8] = []
+        while end > 0 {
+            let begin = max(0, end - Self.chunkBytes)
+            var block = read(at: begin, count: end - begin)
+            guard block.count == end - begin else { return true }
+            block += rest
+            var upper = block.count
+            while upper > 0 {
+                let newline = block[..<(upper - 1)].lastIndex(of: UInt8(ascii: "\n"))
+                guard newline != nil || begin == 0 else { break }
+                let lower = newline.map { $0 + 1 } ?? 0
+                guard visit(block[lower..<(upper - 1)], begin + lower) else { return false }
+                upper = lower
+            }
+            (rest, end) = (Array(block[..<upper]), begin)
+        }
+        return true
+    }
+}
+
+extension LogOptions {
+    func includes(_ stream: LogLine.Stream) -> Bool { (stream == .stdout && stdout) || (stream == .stderr && stderr) }
+}
+
+/// Reads and writes byte arrays on regular files.
+enum FileBytes {
+    /// Returns fewer than `count` bytes at the end of the file, and none after an error.
+    static func read(_ descriptor: Int32, at offset: Int, count: Int) -> [UInt8] {
+        unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+            filled = max(unsafe pread(descriptor, buffer.baseAddress, count, off_t(offset)), 0)
+        }
+    }
+
+    /// Returns whether every byte was written.
+    static func write(_ bytes: ArraySlice<UInt8>, to descriptor: Int32) -> Bool {
+        unsafe bytes.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) } == bytes.count
+    }
+
+    static func size(_ descriptor: Int32) -> Int { max(Int(lseek(descriptor, 0, SEEK_END)), 0) }
+}

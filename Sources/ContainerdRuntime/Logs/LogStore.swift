@@ -1,0 +1,105 @@
+import FoundationEssentials
+import Glibc
+import LogDrivers
+import Logging
+import Ports
+import SwarmCore
+import SwarmModel
+
+/// The logs of this node's containers: it opens each one where and how its log driver asks.
+struct LogStore {
+    let forwarders: LogForwarders
+    private let dataDirectory: String
+    private let logger: Logger
+    private var files: [String: LogFile] = [:]
+
+    init(dataDirectory: String, logger: Logger) {
+        (self.dataDirectory, self.logger) = (dataDirectory, logger)
+        forwarders = LogForwarders(directory: dataDirectory + "/log-buffers", logger: logger)
+    }
+
+    subscript(containerID: String) -> LogFile? { files[containerID] }
+
+    func readableFile(of record: ContainerRecord) throws(SwarmError) -> LogFile {
+        guard record.isLogged, let file = files[record.id],
+            LogOptionCheck.allowsReading(driver: record.logDriver ?? "", options: record.logOptions ?? [:])
+        else { throw SwarmError(.unimplemented, "configured logging driver does not support reading") }
+        return file
+    }
+
+    /// Checks the options that depend on the container or on files of this node.
+    static func check(_ record: ContainerRecord) throws(SwarmError) {
+        guard let driver = LogDriver(name: record.logDriver ?? ""), let options = record.logOptions, !options.isEmpty
+        else { return }
+        do throws(SwarmError) {
+            _ = try origin(of: record).details(options)
+            if let collector = try Collector(driver: driver, options: options), case .tls = collector.addresses.first {
+                _ = try StreamConnection.tlsContext(collector.tls)
+            }
+        } catch { throw RequestCheck.loggingFailure(error) }
+    }
+
+    /// Opens the log for the container's next run, or after a restart of swarmd.
+    ///
+    /// An earlier release accepted values that it did not use. Defaults replace them, so the container is adopted.
+    mutating func open(_ record: ContainerRecord) {
+        guard record.isLogged else {
+            if record.standalone != nil { files[record.id] = .nowhere }
+            return
+        }
+        // The output of a terminal is kept even with the driver `none`.
+        let driver = LogDriver(name: record.logDriver ?? "") ?? .local
+        let (options, origin) = (record.logOptions ?? [:], Self.origin(of: record))
+        let format: LogRecordEncoder.Format =
+            driver == .jsonFile ? .json(attributes: (try? origin.details(options)) ?? [:]) : .text
+        let directory = dataDirectory + "/containers/" + record.id
+        let name = driver == .jsonFile ? LogDriver.jsonFileName(containerID: record.id) : "local-logs/container.log"
+        let path = directory + "/" + name
+        if driver == .jsonFile { writeDescription(of: origin, logPath: path, to: directory + "/config.v2.json") }
+        if driver.hasCollector {
+            do throws(SwarmError) {
+                files[record.id] = try forwarders.start(
+                    LogEnvelope(driver: driver, options: options, origin: origin), containerID: record.id)
+            } catch {
+                logger.error(
+                    "failed to start the log driver; the container's output is not forwarded",
+                    metadata: ["container.id": "\(record.id)", "error": "\(error)"])
+            }
+        }
+        if let file = files[record.id] { return file.beginRun(format: format) }
+        if driver != .jsonFile { unsafe mkdir(directory + "/local-logs", 0o700) }
+        let retention = (try? LogRetention(driver: driver, options: options)) ?? .standard(for: driver)
+        files[record.id] = LogFile(path: path, formerPath: directory + "/log", format: format, retention: retention)
+    }
+
+    /// Ends the log of a container that is being removed. Lines that its collector still lacks are kept.
+    mutating func remove(_ containerID: String) {
+        let file = files.removeValue(forKey: containerID)
+        file?.closeFiles()
+        file?.finish()
+        forwarders.containerWasRemoved(containerID)
+    }
+
+    private static func origin(of record: ContainerRecord) -> LogOrigin {
+        var name = [UInt8](repeating: 0, count: 256)
+        unsafe gethostname(&name, name.count - 1)
+        let hostname = String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
+        return LogOrigin(record.info(state: .created, pid: nil), hostname: hostname)
+    }
+
+    /// Writes the part of Docker's `config.v2.json` from which shippers take a container's name, image and labels.
+    private func writeDescription(of origin: LogOrigin, logPath: String, to path: String) {
+        let container = JSONString.members([
+            "ID": origin.containerID, "Name": "/" + origin.name, "Created": origin.createdAt.description,
+            "Image": origin.imageID, "LogPath": logPath,
+        ])
+        let (image, labels) = (JSONString.quoted(origin.imageName), JSONString.members(origin.labels))
+        let text = #"{"Config":{"Image":\#(image),"Labels":{\#(labels)}},\#(container)}"# + "\n"
+        guard FileManager.default.contents(atPath: path) != Data(text.utf8) else { return }
+        // On a full disk, the log itself is lost too.
+        let descriptor = unsafe Glibc.open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        if FileBytes.write(Array(text.utf8)[...], to: descriptor) { unsafe rename(path + ".new", path) }
+    }
+}

@@ -1,0 +1,85 @@
+package import Ports
+package import SwarmCore
+
+/// Writes the records of a log file. Each record is one line of the file.
+package struct LogRecordEncoder: Sendable {
+    package enum Format: Sendable {
+        /// Docker's `json-file`: `{"log":"text\n","stream":"stdout","attrs":{…},"time":"…"}`.
+        case json(attributes: [String: String])
+        /// `<nanoseconds> <stream> <F|P> <text>`, which keeps every byte of the text.
+        case text
+    }
+
+    private static let head = Array(#"{"log":""#.utf8)
+    private static let tail = Array("Z\"}\n".utf8)
+
+    private let isJSON: Bool
+    private let attributes: String
+    /// Everything between the text and the fraction of the time. It is rebuilt when `middleKey` changes.
+    private var middle: [UInt8] = []
+    private var middleKey: (second: Int64, stream: LogLine.Stream, isPartial: Bool) = (.min, .system, false)
+
+    package init(_ format: Format) {
+        switch format {
+        case .text: (isJSON, attributes) = (false, "")
+        case .json(let pairs):
+            (isJSON, attributes) = (true, pairs.isEmpty ? "" : #","attrs":{\#(JSONString.members(pairs))}"#)
+        }
+    }
+
+    /// `text` has no newline. `isPartial` means that none followed it.
+    package mutating func append(
+        _ text: ArraySlice<UInt8>, stream: LogLine.Stream, time: Timestamp, isPartial: Bool, to output: inout [UInt8]
+    ) {
+        let key = (second: isJSON ? time.seconds : 0, stream: stream, isPartial: isPartial)
+        if key != middleKey {
+            (middleKey, middle) = (key, makeMiddle(stream: stream, time: time, isPartial: isPartial))
+        }
+        guard isJSON else {
+            output.appendDecimal(max(time.nanoseconds, 0))
+            output.append(contentsOf: middle)
+            output.append(contentsOf: text)
+            return output.append(UInt8(ascii: "\n"))
+        }
+        output.append(contentsOf: Self.head)
+        JSONString.escape(text, hasShortTab: false, to: &output)
+        output.append(contentsOf: middle)
+        output.appendFraction(time.fraction, digits: 9)
+        output.append(contentsOf: Self.tail)
+    }
+
+    private func makeMiddle(stream: LogLine.Stream, time: Timestamp, isPartial: Bool) -> [UInt8] {
+        guard isJSON else { return Array(" \(stream.rawValue) \(isPartial ? "P" : "F") ".utf8) }
+        let (newline, second) = (isPartial ? "" : #"\n"#, time.description.prefix(19))
+        return Array(#"\#(newline)","stream":"\#(stream.name)"\#(attributes),"time":"\#(second)"#.utf8)
+    }
+}
+
+extension LogLine.Stream {
+    var name: String { self == .stderr ? "stderr" : "stdout" }
+}
+
+extension [UInt8] {
+    /// Appends a number that is not negative, padded with zeros to `width` digits.
+    mutating func appendDecimal(_ number: Int64, width: Int = 1) {
+        var (rest, start) = (number, count)
+        while rest > 0 || count - start < width {
+            append(UInt8(ascii: "0") + UInt8(rest % 10))
+            rest /= 10
+        }
+        var end = count - 1
+        while start < end {
+            swapAt(start, end)
+            (start, end) = (start + 1, end - 1)
+        }
+    }
+
+    /// Appends a point and a fraction without its trailing zeros, or nothing if the fraction is zero.
+    mutating func appendFraction(_ fraction: Int64, digits: Int) {
+        guard fraction > 0 else { return }
+        var (rest, digits) = (fraction, digits)
+        while rest % 10 == 0 { (rest, digits) = (rest / 10, digits - 1) }
+        append(UInt8(ascii: "."))
+        appendDecimal(rest, width: digits)
+    }
+}
