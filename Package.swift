@@ -75,8 +75,10 @@ let modules: [Module] = [
     // Adapters
     Module("LibCrypto", .adapter, ["COpenSSL"]),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
+    Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
     Module(
-        "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto"], nio + [nioHTTP, nioSSL, httpClient, logging]),
+        "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "RegistryLogins"],
+        nio + [nioHTTP, nioSSL, httpClient, logging]),
     Module(
         "Persistence", .adapter,
         ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite"]),
@@ -118,7 +120,7 @@ let modules: [Module] = [
         "SwarmDaemon", .adapter,
         [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
-            "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService",
+            "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "LogDrivers",
@@ -127,7 +129,10 @@ let modules: [Module] = [
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
     Module(
         "SwarmCLI", .adapter,
-        ["SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection"],
+        [
+            "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
+            "RegistryLogins",
+        ],
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
@@ -145,7 +150,10 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ("ClusterTests", ["SwarmCore"], []),
         ("LibCryptoTests", ["LibCrypto"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
-        ("RegistryClientTests", ["RegistryClient", "SwarmCore", "SwarmModel", "LibCrypto"], nio + [nioHTTP, httpClient]),
+        (
+            "RegistryClientTests", ["RegistryClient", "RegistryLogins", "SwarmCore", "SwarmModel", "LibCrypto"],
+            nio + [nioHTTP, httpClient, logging]
+        ),
         ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose"], []),
         (
             "PersistenceTests",
@@ -153,7 +161,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ),
         (
             "ContainerdRuntimeTests",
-            ["ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers"],
+            ["ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient"],
             grpc + [logging]
         ),
         (
@@ -185,7 +193,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "SwarmDaemonTests",
             [
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
-                "LibCrypto", "LogGathering", "Ports", "NameService",
+                "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
             ],
             nio + [logging]
         ),

@@ -6,6 +6,12 @@
 /// other descriptor closed, no signal blocked or ignored. Returns 0 and sets `process`, or an errno value.
 int clinux_spawn_detached(
     const char *program, char *const arguments[], char *const environment[], const char *log_file, pid_t *process);
+/// Starts `program` with `input` on its standard input and a pipe as its standard output. It shares standard error and
+/// the terminal with the caller, and inherits no other descriptor and no blocked or ignored signal.
+/// Returns the reading end of the pipe, or minus an errno value: E2BIG if `input` does not fit into a pipe.
+int clinux_spawn_filter(
+    const char *program, char *const arguments[], char *const environment[], const void *input, size_t count,
+    pid_t *process);
 struct clinux_child_tracer;
 /// Until `clinux_unblock_children_end`, every program that `parent` starts begins with no signal blocked. Uses
 /// ptrace(2). Returns NULL with errno if `parent` cannot be traced.
