@@ -1,4 +1,5 @@
 import FoundationEssentials
+import RegistryLogins
 import SwarmClient
 package import SwarmCore
 
@@ -33,23 +34,33 @@ package struct LoginFile: Sendable {
         let pair = identityToken.isEmpty ? "\(username):\(password)" : "\(username):"
         var login = [JSONMember("auth", .string(Data(pair.utf8).base64EncodedString()))]
         if !identityToken.isEmpty { login.append(JSONMember("identitytoken", .string(identityToken))) }
+        try set(server, to: login)
+    }
+
+    /// Lists a server whose login a credential helper keeps, as Docker's client does.
+    func addWithoutCredentials(_ server: String) throws(SwarmError) { try set(server, to: []) }
+
+    private func set(_ server: String, to login: [JSONMember]) throws(SwarmError) {
         try change { logins in
             logins.removeAll { $0.key == server }
             logins.append(JSONMember(server, .object(login)))
         }
     }
 
+    /// Removes the login under every spelling of the server's name.
     /// - Returns: false when there was no such login.
     package func remove(_ server: String) throws(SwarmError) -> Bool {
-        guard try read()["auths"]?[server] != nil else { return false }
-        try change { $0.removeAll { $0.key == server } }
+        func matches(_ member: JSONMember) -> Bool { Login.host(of: member.key) == Login.host(of: server) }
+        guard try read()["auths"]?.members.contains(where: matches) == true else { return false }
+        try change { $0.removeAll(where: matches) }
         return true
     }
 
     private func read() throws(SwarmError) -> JSONValue {
         guard FileManager.default.fileExists(atPath: path) else { return .object([]) }
         do throws(SwarmError) {
-            return try JSONValue(parsing: try TextFile.bytes(path))
+            let bytes = try TextFile.bytes(path)
+            return bytes.contains { $0 > 0x20 } ? try JSONValue(parsing: bytes) : .object([])
         } catch {
             throw SwarmError(.invalidArgument, "\(path) cannot be read: \(error.message): mend or remove it")
         }

@@ -1,3 +1,4 @@
+import RegistryLogins
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -48,9 +49,18 @@ enum RegistryVerbs {
         let body = LoginRequest(username: username, password: password, serveraddress: server)
         let answer = try JSONValue(parsing: try await invocation.client.post("/auth", body: body))
         let file = LoginFile(environment: invocation.environment)
-        try file.add(
-            server, username: username, password: password, identityToken: answer["IdentityToken"]?.text ?? "")
-        console.complain("WARNING! Your credentials are stored unencrypted in '\(file.path)'.")
+        let token = answer["IdentityToken"]?.text ?? ""
+        if let helper = try RegistryLogin.helper(for: server, environment: invocation.environment) {
+            do throws(SwarmError) {
+                try helper.store(Login(username: username, password: password, identityToken: token), for: server)
+            } catch {
+                throw CommandFailure("Error saving credentials: \(error)")
+            }
+            try file.addWithoutCredentials(server)
+        } else {
+            try file.add(server, username: username, password: password, identityToken: token)
+            console.complain("WARNING! Your credentials are stored unencrypted in '\(file.path)'.")
+        }
         console.print(answer["Status"]?.text ?? "Login Succeeded")
     }
 
@@ -61,6 +71,12 @@ enum RegistryVerbs {
         let shown = invocation.arguments.first ?? server
         _ = try LoginFile(environment: invocation.environment).remove(server)
         invocation.console.print("Removing login credentials for \(shown)")
+        do throws(SwarmError) {
+            try RegistryLogin.helper(for: server, environment: invocation.environment)?.erase(server)
+        } catch {
+            // Docker's client exits with 0 too: some helpers fail for a login that they do not have.
+            invocation.console.complain("WARNING: could not erase credentials: \(error)")
+        }
     }
 
     private struct LoginRequest: Encodable, Sendable {
