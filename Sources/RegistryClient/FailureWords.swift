@@ -10,13 +10,17 @@ nonisolated(nonsending) func repeating<Value>(
 ) async throws(SwarmError) -> Value {
     var backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(2))
     var generator = SystemRandomNumberGenerator()
+    var retryAfter = RetryAfter()
     while true {
         do throws(TransferFailure) {
             return try await body()
         } catch {
-            guard error.mayRetry, backoff.attempts + 1 < exchangesMax else { throw error.error }
+            let limit = error.retryAfter == nil ? exchangesMax : throttledExchangesMax
+            guard error.mayRetry, backoff.attempts + 1 < limit,
+                let delay = retryAfter.delay(demanded: error.retryAfter, backoff: backoff.next(using: &generator))
+            else { throw error.error }
             // Cancellation is looked at next.
-            try? await Task.sleep(for: backoff.next(using: &generator))
+            try? await Task.sleep(for: delay)
             guard !Task.isCancelled else { throw error.error }
         }
     }
@@ -24,6 +28,8 @@ nonisolated(nonsending) func repeating<Value>(
 
 /// How often an exchange is made before a server's failure counts.
 private let exchangesMax = 3
+/// The same for a server that sends `Retry-After`.
+private let throttledExchangesMax = 5
 
 /// Says why an exchange with a registry failed, in words that tell what to do.
 enum FailureWords {
@@ -69,6 +75,12 @@ enum FailureWords {
             return TransferFailure(
                 SwarmError(.unavailable, "\(what): the registry closed the connection: unexpected EOF"),
                 mayRetry: true)
+        case .proxyAuthenticationRequired:
+            let text = "Proxy Authentication Required: check the user and password in the proxy's URL"
+            return TransferFailure(SwarmError(.unavailable, "\(what): \(text)"), mayRetry: false)
+        case .invalidProxyResponse, .httpProxyHandshakeTimeout:
+            let text = "the proxy did not open a tunnel: check that it allows this host, or add the host to NO_PROXY"
+            return TransferFailure(SwarmError(.unavailable, "\(what): \(text)"), mayRetry: true)
         case .cancelled:
             return TransferFailure(SwarmError(.unavailable, "\(what): cancelled"), mayRetry: false)
         default:

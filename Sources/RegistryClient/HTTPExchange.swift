@@ -9,6 +9,8 @@ import SwarmCore
 struct TransferFailure: Error {
     var error: SwarmError
     var mayRetry: Bool
+    /// The wait that the server demands before the next attempt.
+    var retryAfter: Duration?
 
     init(_ error: SwarmError, mayRetry: Bool) { (self.error, self.mayRetry) = (error, mayRetry) }
 }
@@ -43,23 +45,6 @@ package typealias BlobSource = @Sendable () -> AsyncThrowingStream<[UInt8], any 
 
 /// One HTTP request and the head of its answer, redirects followed.
 struct HTTPExchange: Sendable {
-    /// Connections are kept and shared by all registries; the client lives as long as the process.
-    private static let client: HTTPClient = {
-        var configuration = HTTPClient.Configuration()
-        // Redirects are followed here, where it is known which hosts may see credentials.
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout.connect = connectTimeout
-        configuration.timeout.read = idleTimeout
-        configuration.timeout.write = idleTimeout
-        configuration.httpVersion = .http1Only
-        // The first failure is the one that explains most; whether to try again is decided by the caller.
-        configuration.connectionPool.retryConnectionEstablishment = false
-        return HTTPClient(eventLoopGroup: HTTPClient.defaultEventLoopGroup, configuration: configuration)
-    }()
-
-    private static let connectTimeout = TimeAmount.seconds(15)
-    /// How long a peer may be silent in the middle of an answer, or take nothing of what is sent.
-    private static let idleTimeout = TimeAmount.seconds(60)
     /// How long the head of an answer may take.
     private static let headTimeout = TimeAmount.seconds(60)
     private static let redirectsMax = 5
@@ -69,6 +54,11 @@ struct HTTPExchange: Sendable {
 
     let insecure: InsecureRegistries
     let trust: TrustStore
+    let proxy: ProxySettings
+
+    init(_ settings: RegistrySettings) {
+        (insecure, trust, proxy) = (settings.insecure, settings.trust, settings.proxy)
+    }
 
     /// Sends a request and follows where it is redirected to; another host never sees the Authorization header.
     /// - Parameter verifies: false where the registry's certificate does not matter.
@@ -116,21 +106,25 @@ struct HTTPExchange: Sendable {
             request.headers.replaceOrAdd(name: "content-type", value: content.type)
             request.body = content.body
         }
-        if origin.scheme == "https" {
-            do {
+        let route: RegistryRoute
+        do {
+            route = RegistryRoute(
+                proxy: try proxy.server(scheme: origin.scheme, address: origin.address), scheme: origin.scheme)
+            if origin.scheme == "https" {
                 request.tlsConfiguration = try trust.configuration(
                     for: origin.address, verifies: !insecure.contains(origin.address))
-            } catch {
-                throw TransferFailure(error, mayRetry: false)
             }
+        } catch {
+            throw TransferFailure(error, mayRetry: false)
         }
         do {
             // The answer to a blob comes after all of it; until then only silence counts.
             var deadline = NIODeadline.now() + Self.headTimeout
             if case .blob? = content { deadline = .distantFuture }
-            return try await Self.client.execute(request, deadline: deadline)
+            return try await route.execute(request, to: origin.address, deadline: deadline)
         } catch {
-            throw FailureWords.describe(error, Self.shown(method, url), origin.address)
+            let through = route.proxy.map { " through the proxy \($0)" } ?? ""
+            throw FailureWords.describe(error, Self.shown(method, url) + through, origin.address)
         }
     }
 

@@ -67,7 +67,7 @@ package struct RegistryFront: Sendable {
         guard let address = RegistryAddress(host), !word.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(term)")
         }
-        let exchange = HTTPExchange(insecure: settings.insecure, trust: settings.trust)
+        let exchange = HTTPExchange(settings)
         var headers: HTTPHeaders = [:]
         if let credentials, credentials.isBasic {
             headers.add(name: "authorization", value: credentials.basicAuthorization)

@@ -23,18 +23,23 @@ extension Repository {
         var backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(5))
         var generator = SystemRandomNumberGenerator()
         var attempts = 0
+        var retryAfter = RetryAfter()
         while received < blob.size || attempts == 0 {
             let before = received
             attempts += 1
             do throws(TransferFailure) {
                 try await receive(blob, hasher, &received, deliver)
             } catch {
-                if received > before { backoff.reset() }
+                if received > before {
+                    backoff.reset()
+                    retryAfter = RetryAfter()
+                }
                 guard error.mayRetry, !Task.isCancelled, attempts < Self.attemptsMax,
-                    backoff.attempts + 1 < Self.fruitlessAttemptsMax
+                    backoff.attempts + 1 < Self.fruitlessAttemptsMax,
+                    let delay = retryAfter.delay(demanded: error.retryAfter, backoff: backoff.next(using: &generator))
                 else { throw error.error }
                 // Cancellation is noticed by the next attempt.
-                try? await Task.sleep(for: backoff.next(using: &generator))
+                try? await Task.sleep(for: delay)
             }
         }
         let digest = hasher.finishAsDigest()

@@ -12,7 +12,10 @@ extension Repository {
         try await repeating { () async throws(TransferFailure) in
             let known = try await request(.HEAD, "blobs/\(blob.digest)", [])
             if known.status == .ok { return false }
-            guard known.status == .notFound else { throw await failure(of: known, .upload) }
+            // A response to HEAD has no body, so the next request gets the reason for a denial.
+            guard [.notFound, .unauthorized, .forbidden].contains(known.status) else {
+                throw await failure(of: known, .upload)
+            }
             let place = try await uploadPlace(for: blob)
             let response = try await request(.PUT, at: place, [], content: .blob(size: blob.size, read: read))
             guard response.status == .created else { throw await failure(of: response, .upload) }

@@ -10,6 +10,11 @@ package import SwarmModel
 package struct RegistrySettings: Sendable {
     package var insecure: InsecureRegistries
     package var trust: TrustStore
+    package var proxy = ProxySettings()
+    package var mirrors: [RegistryMirror] = []
+    package var logins: NodeLogins?
+    /// Tasks use a local tag without querying its registry.
+    package var prefersOfflineImages = false
 
     package init(insecure: InsecureRegistries = .init(), trust: TrustStore = .init()) {
         (self.insecure, self.trust) = (insecure, trust)
@@ -30,6 +35,7 @@ package actor Repository {
     nonisolated let exchange: HTTPExchange
     let credentials: RegistryCredentials?
     private nonisolated let purpose: Purpose
+    private nonisolated let mirror: RegistryMirror?
 
     /// `https://host:port`, once the registry has answered there.
     private var base: String?
@@ -50,16 +56,16 @@ package actor Repository {
 
     package init(
         _ reference: ImageReference, for purpose: Purpose = .pull, credentials: RegistryCredentials?,
-        settings: RegistrySettings
+        settings: RegistrySettings, mirror: RegistryMirror? = nil
     ) throws(SwarmError) {
-        guard let address = RegistryAddress(domain: reference.domain) else {
+        guard let address = mirror?.address ?? RegistryAddress(domain: reference.domain) else {
             throw SwarmError(
                 .invalidArgument, "invalid reference format: \(reference): no registry \(reference.domain)")
         }
-        (self.reference, self.purpose) = (reference, purpose)
+        (self.reference, self.purpose, self.mirror) = (reference, purpose, mirror)
         self.address = address
         self.credentials = credentials
-        exchange = HTTPExchange(insecure: settings.insecure, trust: settings.trust)
+        exchange = HTTPExchange(settings)
     }
 
     // MARK: Manifests
@@ -67,7 +73,8 @@ package actor Repository {
     /// What the reference names now. Asks without fetching, which registries with quotas do not count.
     package func resolve() async throws(SwarmError) -> BlobDescriptor {
         let name = reference.digest ?? reference.effectiveTag ?? ImageReference.defaultTag
-        let response = try await manifestExchange(.HEAD, name)
+        let (response, method) = try await manifestExchange(.HEAD, name)
+        if method == .GET { return try await read(response, name, expected: reference.digest) }
         let type = response.headers.first(name: "content-type") ?? ""
         let digest = response.headers.first(name: "docker-content-digest") ?? reference.digest ?? ""
         let size = response.headers.first(name: "content-length").flatMap { Int64($0) }
@@ -89,7 +96,12 @@ package actor Repository {
     }
 
     private func get(_ name: String, expected: String?) async throws(SwarmError) -> BlobDescriptor {
-        let response = try await manifestExchange(.GET, name)
+        try await read(manifestExchange(.GET, name).response, name, expected: expected)
+    }
+
+    private func read(
+        _ response: HTTPClientResponse, _ name: String, expected: String?
+    ) async throws(SwarmError) -> BlobDescriptor {
         let what = HTTPExchange.shown(.GET, "\(base ?? "")/v2/\(reference.path)/manifests/\(name)")
         let bytes: [UInt8]
         do {
@@ -107,14 +119,21 @@ package actor Repository {
         return BlobDescriptor(mediaType: String(type), digest: digest, size: Int64(bytes.count))
     }
 
-    private func manifestExchange(_ method: HTTPMethod, _ name: String) async throws(SwarmError) -> HTTPClientResponse {
-        try await repeating { () async throws(TransferFailure) in
-            let response = try await request(
-                method, "manifests/\(name)", [("accept", MediaType.manifests.joined(separator: ", "))])
-            if response.status == .ok { return response }
-            // Some registries answer HEAD with nothing useful.
-            if method == .HEAD && response.status == .methodNotAllowed { return response }
-            throw await failure(of: response, .manifest)
+    /// A failed HEAD is repeated as GET: only that response explains the failure, and some registries reject HEAD.
+    private func manifestExchange(
+        _ first: HTTPMethod, _ name: String
+    ) async throws(SwarmError) -> (response: HTTPClientResponse, method: HTTPMethod) {
+        var method = first
+        return try await repeating { () async throws(TransferFailure) in
+            while true {
+                let response = try await request(
+                    method, "manifests/\(name)", [("accept", MediaType.manifests.joined(separator: ", "))])
+                if response.status == .ok { return (response, method) }
+                let failure = await failure(of: response, .manifest)
+                guard method == .HEAD else { throw failure }
+                method = .GET
+                if failure.mayRetry { throw failure }
+            }
         }
     }
 
@@ -151,10 +170,11 @@ package actor Repository {
     /// Finds out how the registry is spoken to: TLS first; without it only where the operator allows.
     func connect() async throws(TransferFailure) -> String {
         if let base { return base }
-        let schemes = exchange.insecure.contains(address) ? ["https", "http"] : ["https"]
+        let schemes =
+            mirror.map { [$0.scheme] } ?? (exchange.insecure.contains(address) ? ["https", "http"] : ["https"])
         var failure: TransferFailure?
         for scheme in schemes {
-            let candidate = "\(scheme)://\(address)"
+            let candidate = "\(scheme)://\(address)\(mirror?.path ?? "")"
             let response: HTTPClientResponse
             do throws(TransferFailure) {
                 response = try await exchange.send(.GET, "\(candidate)/v2/", headers: [:])
@@ -165,7 +185,10 @@ package actor Repository {
             }
             switch response.status {
             case .ok: challenges = []
-            case .unauthorized: challenges = Challenge.parse(response.headers["www-authenticate"])
+            case .unauthorized:
+                challenges = Challenge.parse(response.headers["www-authenticate"])
+                // This request names no repository, so a scope in its challenge is a placeholder, as at ghcr.io.
+                for index in challenges.indices { challenges[index].parameters["scope"] = nil }
             case .notFound:
                 throw TransferFailure(
                     SwarmError(.unavailable, "\(candidate)/v2/: \(address) is no registry of API version 2"),
@@ -180,7 +203,7 @@ package actor Repository {
 
     // MARK: Authorization
 
-    /// - Parameter scope: what a token is asked for; what this repository is used for unless the registry says itself.
+    /// - Parameter scope: what a token is asked for; by default, what this repository is used for.
     func authorization(scope: String? = nil) async throws(TransferFailure) -> String? {
         if let given = credentials?.registryToken, !given.isEmpty { return "Bearer \(given)" }
         if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
@@ -214,14 +237,22 @@ package actor Repository {
                     .permissionDenied, "\(address) asks for credentials at \(realm), which is not protected by TLS"),
                 mayRetry: false)
         }
-        let scope = challenge.parameters["scope"] ?? scope ?? "repository:\(reference.path):\(purpose.actions)"
-        var fields = scope.isEmpty ? [] : [("scope", scope)]
-        if let service = challenge.parameters["service"] { fields.insert(("service", service), at: 0) }
+        var scopes: [Substring] = []
+        let own = scope ?? "repository:\(reference.path):\(purpose.actions)"
+        let demanded = challenge.parameters["scope"] ?? ""
+        for scope in "\(own) \(demanded)".split(separator: " ") where !scopes.contains(scope) {
+            scopes.append(scope)
+        }
+        var fields: [(String, String)] = []
+        if let service = challenge.parameters["service"] { fields.append(("service", service)) }
         let response: HTTPClientResponse
         if let refresh = credentials?.identityToken, !refresh.isEmpty {
+            // OAuth takes one list of scopes, and the GET request one parameter for each.
+            if !scopes.isEmpty { fields.append(("scope", scopes.joined(separator: " "))) }
             fields += [("grant_type", "refresh_token"), ("client_id", "swarmd"), ("refresh_token", refresh)]
             response = try await exchange.send(.POST, realm, headers: [:], content: .form(Self.encode(fields)))
         } else {
+            fields += scopes.map { ("scope", String($0)) }
             var headers = HTTPHeaders()
             if let credentials, credentials.isBasic {
                 headers.add(name: "authorization", value: credentials.basicAuthorization)
@@ -272,7 +303,7 @@ package actor Repository {
 
     // MARK: Failures
 
-    enum Subject { case ping, token, manifest, blob(String), upload }
+    enum Subject: Equatable { case ping, token, manifest, blob(String), upload }
 
     /// What a refusal means, in the words that Docker's users know.
     func failure(of response: HTTPClientResponse, _ subject: Subject) async -> TransferFailure {
@@ -287,6 +318,11 @@ package actor Repository {
         switch response.status.code {
         case 401 where credentials != nil:
             let text = "unauthorized: authentication required: \(address) refused the credentials given for \(name)"
+            let reason = told.flatMap { text.hasPrefix($0.text) ? nil : ": \($0.text)" } ?? ""
+            return TransferFailure(SwarmError(.unauthenticated, text + reason), mayRetry: false)
+        case 400 where subject == .token && credentials != nil:
+            // OAuth's status for a refresh token that has expired.
+            let text = "\(address) refused the credentials given for \(name): \(told?.text ?? "400 Bad Request")"
             return TransferFailure(SwarmError(.unauthenticated, text), mayRetry: false)
         case 401:
             return TransferFailure(
@@ -308,40 +344,17 @@ package actor Repository {
             return TransferFailure(SwarmError(.notFound, text), mayRetry: false)
         default:
             let status = "\(response.status.code) \(response.status.reasonPhrase)"
-            let text = told?.text ?? "received unexpected HTTP status: \(status)"
-            let mayRetry = response.status.code >= 500 || response.status == .tooManyRequests
-            return TransferFailure(SwarmError(.unavailable, "\(address): \(text)"), mayRetry: mayRetry)
+            var text = "received unexpected HTTP status: \(status)"
+            if let told { text = told.code.isEmpty ? "\(text): \(told.text)" : told.text }
+            let now = Timestamp(seconds: Date().timeIntervalSince1970) ?? .zero
+            let wait = RetryAfter.demanded(by: response.headers, now: now)
+            if let wait { text += " (retry after \(GoDuration.format(wait.wholeNanoseconds)))" }
+            let isTemporary = response.status.code >= 500 || response.status == .tooManyRequests
+            var failure = TransferFailure(
+                SwarmError(.unavailable, "\(address): \(text)"),
+                mayRetry: isTemporary && wait ?? .zero <= RetryAfter.maximumWait)
+            failure.retryAfter = wait
+            return failure
         }
-    }
-}
-
-/// The registry's own explanation (OCI distribution specification, "Error Codes").
-enum RegistryErrors {
-    private struct Answer: Decodable {
-        var errors: [Entry]?
-        var details: String?
-
-        struct Entry: Decodable {
-            var code: String?
-            var message: String?
-        }
-    }
-
-    /// The longest explanation that is passed on, in characters.
-    private static let charactersMax = 400
-
-    static func words(_ body: [UInt8]) -> (code: String, text: String)? {
-        guard let answer = try? JSONDecoder().decode(Answer.self, from: Data(body)) else { return nil }
-        guard let first = answer.errors?.first, let code = first.code else {
-            return answer.details.map { ("", printable($0)) }
-        }
-        let lower = code.lowercased().replacing("_", with: " ")
-        return (code, printable("\(lower): \(first.message ?? lower)"))
-    }
-
-    /// Without control characters: it goes to terminals.
-    private static func printable(_ text: String) -> String {
-        String(String.UnicodeScalarView(text.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7f }))
-            .prefix(charactersMax).description
     }
 }
