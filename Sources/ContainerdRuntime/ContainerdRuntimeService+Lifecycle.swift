@@ -39,7 +39,7 @@ extension ContainerdRuntimeService {
     }
 
     private func make(_ request: ContainerRequest) async throws(SwarmError) {
-        let image = try await images.resolve(request.image)
+        let image = try await images.use(request.image)
         let directory = directory(of: request.id)
         let healthcheck = HealthConfig.merged(
             task: request.spec.healthcheck, image: image.configuration.healthcheck)

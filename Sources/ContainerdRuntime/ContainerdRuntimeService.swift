@@ -5,6 +5,7 @@ import GRPCCore
 import Glibc
 package import Logging
 package import Ports
+package import RegistryClient
 package import SwarmCore
 package import SwarmModel
 import SwiftProtobuf
@@ -17,8 +18,7 @@ package struct RuntimeConfiguration: Sendable {
     package var containerdSocket: String?
     /// Containers' cgroup on every hierarchy, such as `/swarm`.
     package var cgroupParent: String
-    /// `HOST`, `HOST:PORT` or a network: registries that need no trusted certificate, nor TLS at all.
-    package var insecureRegistries: [String] = []
+    package var registries = RegistrySettings()
 
     package init(
         dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,
@@ -123,9 +123,7 @@ package actor ContainerdRuntimeService {
         } else {
             client = try ContainerdClient(socket: supervisor?.socket ?? "")
         }
-        images = ImageService(
-            client: client, logger: logger,
-            settings: try ImageService.settings(insecureRegistries: configuration.insecureRegistries))
+        images = ImageService(client: client, logger: logger, settings: configuration.registries)
     }
 
     /// The kernel's cgroup layout, as runc sees it.

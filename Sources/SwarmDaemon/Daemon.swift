@@ -47,7 +47,9 @@ package enum Daemon {
         var runtime = RuntimeConfiguration(
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
             containerdSocket: configuration.containerdSocket, cgroupParent: configuration.cgroupParent)
-        runtime.insecureRegistries = configuration.insecureRegistries
+        runtime.registries = try configuration.registries.settings(
+            insecure: configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
+            logger: logger)
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {
@@ -63,6 +65,7 @@ package enum Daemon {
             configuration: configuration, facts: MachineFacts.read(configuration), service: service,
             network: network, names: names, logger: logger)
         try await driver.start()
+        let collector = Task { await ImageCollector(service, policy: configuration.registries.collection).run() }
         let headers = [
             ("Api-Version", EngineRoutes.maximumVersion.description), ("Ostype", "linux"),
             ("Server", "Docker/\(MachineFacts.version) (linux)"), ("Docker-Experimental", "false"),
@@ -90,6 +93,7 @@ package enum Daemon {
         }
         try await serving.value
         stop.cancel()
+        collector.cancel()
         await driver.handOver()
         await names.shutdown()
         await service.shutdown(everything: false)

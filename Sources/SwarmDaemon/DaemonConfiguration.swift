@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import Logging
+import RegistryClient
 package import SwarmCore
 package import SwarmModel
 
@@ -21,6 +22,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var logLevel = Logger.Level.info
     /// `HOST`, `HOST:PORT` or networks: registries without a trusted certificate. All places' values add up.
     package var insecureRegistries: [String] = []
+    package var registries = RegistryOptions()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.
@@ -43,16 +45,18 @@ package struct DaemonConfiguration: Sendable, Equatable {
         "LABEL", "NODE_GENERIC_RESOURCE", "METRICS_ADDR",
     ]
     /// Flags that need no value.
-    private static let switches: Set = ["--tlsverify", "--insecure-tcp"]
+    private static let switches: Set = ["--tlsverify", "--insecure-tcp", "--prefer-offline-images"]
 
     /// Where the values of a list come from: those of one place add up, and replace those of a place that comes later.
     private var places: [String: String] = [:]
     private var genericTerms: [String] = []
+    private var mirrorTerms: [String] = []
 
     /// - Throws: `.invalidArgument` with the name of a key that is not known.
     package init(
         arguments: [String], environment: [String: String], fileText: String?
     ) throws(SwarmError) {
+        registries = RegistryOptions(environment: environment)
         for (number, line) in (fileText ?? "").split(separator: "\n", omittingEmptySubsequences: false)
             .enumerated()
         {
@@ -61,8 +65,9 @@ package struct DaemonConfiguration: Sendable, Equatable {
             let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(
                 String.init)
             guard parts.count == 2, parts[0].hasPrefix("SWARMD_") else {
+                let shown = ProxySettings.masked(String(text))
                 throw SwarmError(
-                    .invalidArgument, "\(Self.file), line \(number + 1): \(text): expected SWARMD_KEY=value")
+                    .invalidArgument, "\(Self.file), line \(number + 1): \(shown): expected SWARMD_KEY=value")
             }
             try set(String(parts[0].dropFirst(7)), parts[1], "\(Self.file), line \(number + 1)")
         }
@@ -95,6 +100,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
             try set(name, value, "the command line")
         }
         _ = try addresses()
+        try registries.validate()
     }
 
     private static func key(_ flag: some StringProtocol) -> String { flag.uppercased().replacing("-", with: "_") }
@@ -132,6 +138,10 @@ package struct DaemonConfiguration: Sendable, Equatable {
         case "INSECURE_REGISTRY":
             let entries = value.split(whereSeparator: { $0 == "," || $0 == " " }).map(String.init)
             insecureRegistries += entries
+        case "REGISTRY_MIRROR":
+            add(value.split { $0 == "," || $0.isWhitespace }.map(String.init), to: \.mirrorTerms, key, place)
+            registries.mirrors = try mirrorTerms.map(RegistryMirror.init)
+        case "PREFER_OFFLINE_IMAGES": registries.prefersOfflineImages = try Self.isOn(value, key, place)
         case "GOSSIP_PORT":
             guard let port = UInt16(value), port > 0 else {
                 throw SwarmError(.invalidArgument, "gossip port \(value) in \(place): must be 1 to 65535")
@@ -144,7 +154,8 @@ package struct DaemonConfiguration: Sendable, Equatable {
             }
             gossipProfile = profile
         default:
-            let known = Self.keys.map { "SWARMD_" + $0 }.joined(separator: ", ")
+            if try registries.set(key, value, place) { return }
+            let known = (Self.keys + RegistryOptions.keys).map { "SWARMD_" + $0 }.joined(separator: ", ")
             throw SwarmError(
                 .invalidArgument, "unknown setting SWARMD_\(key) in \(place); known are \(known)")
         }

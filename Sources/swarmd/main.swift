@@ -22,6 +22,13 @@ let usage = """
       --label KEY=VALUE     a label of this node's engine; may be repeated
       --node-generic-resource NAME=VALUE  what tasks may claim beside CPU and memory; may be repeated
       --insecure-registry HOST[:PORT]  a registry without a trusted certificate, or a network of them; may be repeated
+      --registry-mirror [REGISTRY=]URL  try this mirror before Docker Hub, or before REGISTRY; may be repeated
+      --registry-auth-file FILE  this node's logins and credential helpers, default /etc/swarmd/registry-auth.json
+      --http-proxy URL, --https-proxy URL, --no-proxy LIST  for registries; default HTTP_PROXY, HTTPS_PROXY, NO_PROXY
+      --prefer-offline-images  start tasks from a local tag without querying its registry
+      --image-gc-high-threshold PERCENT  disk usage at which unused images are removed, default 85; 100 turns it off
+      --image-gc-low-threshold PERCENT   disk usage at which their removal stops, default 5 below the high threshold
+      --image-gc-min-age DURATION        how long an image is kept after its last use, default 5m
       --gossip-port PORT    UDP and TCP, default 7946
       --gossip-profile NAME  how soon silence counts, a leader's too: lan (default), wan, or local (one machine)
       --remove-everything   remove containers, namespaces and links, then end; --data-dir keeps the rest: images,

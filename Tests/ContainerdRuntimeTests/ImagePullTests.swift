@@ -282,13 +282,14 @@ import Testing
         }
     }
 
-    @Test func `a local image is used at once though no registry can be reached`() async throws {
+    @Test func `a local image is used though no registry can be reached`() async throws {
         try await Self.withService { service in
+            let name = "127.0.0.1:1/busybox:latest"
             _ = try await service.importRootFileSystem(
-                RootFileSystemArchive.stream(try RootFileSystemArchive.busybox()), reference: "busybox", changes: [])
-            let start = ContinuousClock.now
-            try await service.ensure("busybox:latest", registryAuth: nil)
-            #expect(ContinuousClock.now - start < .milliseconds(500))
+                RootFileSystemArchive.stream(try RootFileSystemArchive.busybox()), reference: name, changes: [])
+            let local = try await service.resolve(name)
+            try await service.ensure(name, registryAuth: nil)
+            #expect(try await service.resolve(name) == local)
         }
     }
 }

@@ -17,23 +17,32 @@ extension ImageService {
             guard let parsed = ImageReference(reference) else {
                 throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
             }
-            let repository = try Repository(
-                parsed, credentials: try RegistryCredentials(header: registryAuth), settings: settings)
+            let source = try source(parsed, registryAuth: registryAuth)
             return flights.join(try Self.canonicalName(reference)) { report throws(SwarmError) in
-                try await self.pull(parsed, from: repository, report)
+                try await self.pull(from: source, report)
+                if let registryAuth { await self.usage.remember(registryAuth, for: parsed.repository) }
             }
         } catch {
             return AsyncThrowingStream { $0.finish(throwing: error) }
         }
     }
 
+    nonisolated func source(_ reference: ImageReference, registryAuth: String?) throws(SwarmError) -> ImageSource {
+        ImageSource(reference, credentials: try RegistryCredentials(header: registryAuth), settings: settings)
+    }
+
     /// Makes an image present for a task.
     ///
-    /// A name that is present is used at once and no registry is asked, so that tasks of local images start while
-    /// registries are out of reach; the manager pins by digest what must be new. What is absent is pulled.
+    /// A digest or an ID that is present is used at once. A tag that is present is resolved again, with the local image
+    /// as the fallback. An image that is absent is pulled.
     package nonisolated func ensure(_ reference: String, registryAuth: String?) async throws(SwarmError) {
         do {
-            _ = try await resolve(reference)
+            let local = try await use(reference)
+            guard let parsed = ImageReference(reference) else { return }
+            if let registryAuth { await usage.remember(registryAuth, for: parsed.repository) }
+            if parsed.digest == nil, local.name == parsed.canonical, !settings.prefersOfflineImages {
+                await tags.refresh(local, as: parsed, registryAuth: registryAuth, in: self)
+            }
             return
         } catch where error.code == .notFound {
             // Goes on below.
@@ -63,11 +72,24 @@ extension ImageService {
         guard let parsed = ImageReference(reference) else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
         }
-        let repository = try Repository(
-            parsed, credentials: try RegistryCredentials(header: registryAuth), settings: settings)
+        let start = ContinuousClock.now
+        do {
+            return try await source(parsed, registryAuth: registryAuth).read { repository throws(SwarmError) in
+                try await Self.distribution(in: repository)
+            }
+        } catch {
+            // The service that is being created has waited for this registry, so its tasks need not wait again.
+            if error.isRegistryOutage, !Task.isCancelled {
+                await tags.lookups.record(parsed.domain, answered: false, elapsed: .now - start)
+            }
+            throw error
+        }
+    }
+
+    private static func distribution(in repository: Repository) async throws(SwarmError) -> DistributionInfo {
         let top = try await repository.resolve()
         let document = try ManifestDocument(
-            parsing: try await repository.manifest(top), mediaType: top.mediaType, name: parsed.familiar)
+            parsing: try await repository.manifest(top), mediaType: top.mediaType, name: repository.reference.familiar)
         let platforms: [ImagePlatform]
         switch document {
         case .index(let index): platforms = index.manifests.compactMap(\.platform).filter { $0.os != "unknown" }
@@ -101,10 +123,25 @@ extension ImageService {
     // MARK: One pull
 
     private nonisolated func pull(
-        _ reference: ImageReference, from repository: Repository, _ report: @escaping PullFlights.Report
+        from source: ImageSource, _ report: @escaping PullFlights.Report
     ) async throws(SwarmError) {
-        let start = reference.digest ?? reference.effectiveTag ?? ImageReference.defaultTag
-        await report(ImageProgress(status: "Pulling from \(reference.path)", id: start))
+        let start = source.reference.digest ?? source.reference.effectiveTag ?? ImageReference.defaultTag
+        await report(ImageProgress(status: "Pulling from \(source.reference.path)", id: start))
+        func attempt() async throws(SwarmError) {
+            try await source.read { repository throws(SwarmError) in try await pull(from: repository, report) }
+        }
+        do {
+            try await attempt()
+        } catch {
+            guard error.message.hasPrefix("no space left on device"), await freeSpace?() == true else { throw error }
+            try await attempt()
+        }
+    }
+
+    private nonisolated func pull(
+        from repository: Repository, _ report: @escaping PullFlights.Report
+    ) async throws(SwarmError) {
+        let reference = repository.reference
         let top = try await repository.resolve()
         let pinned = "\(reference.repository)@\(top.digest)"
         let names = reference.digest == nil ? [try Self.canonicalName(reference.familiar), pinned] : [pinned]
@@ -112,7 +149,9 @@ extension ImageService {
         if !isCurrent {
             try await withLease { lease throws(SwarmError) in
                 let pull = ImagePull(service: self, repository: repository, lease: lease, report: report)
-                try await pull.run(top)
+                let id = try await pull.run(top)
+                await self.usage.use(id)
+                if reference.digest == nil { try await self.keepImage(losing: names[0], to: id) }
                 try await self.putRecords(names, top)
             }
         }
@@ -140,10 +179,13 @@ struct ImagePull: Sendable {
     private var name: String { repository.reference.familiar }
     private var writer: ContentWriter { ContentWriter(client: service.client, lease: lease) }
 
-    func run(_ top: BlobDescriptor) async throws(SwarmError) {
+    /// Returns the image's ID.
+    func run(_ top: BlobDescriptor) async throws(SwarmError) -> String {
         let bytes = try await repository.manifest(top)
         switch try ManifestDocument(parsing: bytes, mediaType: top.mediaType, name: name) {
-        case .image(let manifest): try await image(manifest, bytes, top)
+        case .image(let manifest):
+            try await image(manifest, bytes, top)
+            return manifest.config.digest
         case .index(let index):
             let chosen = try ImagePlatform.host.choose(from: index, name: name)
             let inner = try await repository.manifest(chosen)
@@ -153,6 +195,7 @@ struct ImagePull: Sendable {
             try await image(manifest, inner, chosen)
             _ = try await writer.write(
                 bytes, mediaType: top.mediaType, labels: ["containerd.io/gc.ref.content.m.0": chosen.digest])
+            return manifest.config.digest
         }
     }
 

@@ -46,6 +46,8 @@ package actor ImageService {
     static let snapshotter = "overlayfs"
 
     nonisolated let flights = PullFlights()
+    nonisolated let tags = TagRefresher()
+    nonisolated let usage = ImageUsage()
     /// One download of a blob at a time, whichever images it belongs to.
     nonisolated let blobTurns = Turnstile(limit: 1)
     nonisolated let downloadTurns = Turnstile(limit: ImageService.downloadsMax)
@@ -60,6 +62,10 @@ package actor ImageService {
     /// What manifests and configurations say, by the digest of the target, which fixes it for ever.
     private var described: [String: ResolvedImage] = [:]
     private var recovery: Task<Void, Never>?
+    /// Counts changes of names, so that a lookup that overlaps a change is not cached.
+    private var generation = 0
+    /// Removes unused images, and returns whether there were any.
+    private(set) var freeSpace: (@Sendable () async -> Bool)?
 
     package init(client: ContainerdClient, logger: Logger, settings: RegistrySettings = .init()) {
         (self.client, self.logger, self.settings) = (client, logger, settings)
@@ -76,7 +82,17 @@ package actor ImageService {
             trust: TrustStore(directories: certificateDirectories))
     }
 
+    func onFullDisk(_ freeSpace: @escaping @Sendable () async -> Bool) { self.freeSpace = freeSpace }
+
     // MARK: Looking up
+
+    /// Resolves an image for a container, and protects it from the collector.
+    func use(_ reference: String) async throws(SwarmError) -> ResolvedImage {
+        while true {
+            let image = try await resolve(reference)
+            if await usage.use(image.id) { return image }
+        }
+    }
 
     /// Finds an image by its name, its id, or a prefix of its id.
     /// - Throws: `.notFound("No such image: x:latest")`.
@@ -86,11 +102,12 @@ package actor ImageService {
             return try await find(Self.imageID(reference), reference)
         }
         if let image = resolved[name] { return image }
+        let before = generation
         guard let record = try await record(named: name) else {
             return try await find(Self.imageID(reference), reference)
         }
         let image = try await describe(record)
-        resolved[name] = image
+        if generation == before { resolved[name] = image }
         return image
     }
 
@@ -211,7 +228,7 @@ package actor ImageService {
         _ names: [String], _ target: BlobDescriptor, source: String? = nil
     ) async throws(SwarmError) {
         for name in names {
-            resolved[name] = nil
+            defer { invalidate(name) }
             let image = Containerd_Services_Images_V1_Image.with {
                 $0.name = name
                 $0.target.mediaType = target.mediaType
@@ -234,9 +251,31 @@ package actor ImageService {
         }
     }
 
+    private func invalidate(_ name: String) {
+        resolved[name] = nil
+        generation += 1
+    }
+
+    /// Keeps the image that a tag is about to leave, under its ID, if the tag is its only name.
+    func keepImage(losing tag: String, to newID: String) async throws(SwarmError) {
+        guard let record = try await record(named: tag), let old = try? await describe(record), old.id != newID,
+            try await !list().contains(where: { $0.id == old.id && $0.name != tag })
+        else { return }
+        let target = record.target
+        try await putRecords(
+            [old.id], BlobDescriptor(mediaType: target.mediaType, digest: target.digest, size: target.size))
+    }
+
+    /// Removes a name unless it has moved to another image.
+    func deleteRecord(_ name: String, ifImageIs id: String) async throws(SwarmError) {
+        guard let record = try await record(named: name), try await describe(record).id == id else { return }
+        try await deleteRecord(name)
+    }
+
     /// Removes one name; blobs and snapshots that nothing else names go with it.
     func deleteRecord(_ name: String) async throws(SwarmError) {
-        resolved[name] = nil
+        invalidate(name)
+        defer { invalidate(name) }
         do {
             try await containerdOnce("Images.Delete") {
                 _ = try await client.images.delete(

@@ -1,0 +1,35 @@
+import Logging
+import RegistryClient
+import SwarmCore
+import SwarmModel
+
+/// Brings a local tag up to date before a task starts. Whatever fails, the task can still use the local image.
+actor TagRefresher {
+    nonisolated let lookups = TagLookups()
+    /// Tags whose failure has been logged, so that a node without a registry logs once and not for every task.
+    private var failing: Set<String> = []
+    private static let maximumFailing = 1024
+
+    func refresh(_ local: ResolvedImage, as reference: ImageReference, registryAuth: String?, in images: ImageService)
+        async
+    {
+        let name = reference.canonical
+        do {
+            let source = try images.source(reference, registryAuth: registryAuth)
+            let key = name + " " + (registryAuth ?? "")
+            let digest = try await lookups.digest(key, registry: reference.domain) { () throws(SwarmError) in
+                try await source.read { repository throws(SwarmError) in try await repository.resolve().digest }
+            }.get()
+            if digest != local.targetDigest {
+                for try await _ in images.pull(name, registryAuth: registryAuth) {}
+            }
+            failing.remove(name)
+        } catch {
+            if failing.count >= Self.maximumFailing { failing.removeAll() }
+            guard failing.insert(name).inserted else { return }
+            images.logger.warning(
+                "failed to update an image from its registry; tasks use the local image",
+                metadata: ["image": "\(reference.familiar)", "error": "\(error)"])
+        }
+    }
+}
