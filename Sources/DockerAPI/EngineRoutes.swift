@@ -108,12 +108,6 @@ package struct EngineRoutes: Sendable {
         }
         // As in Docker, those that never ran are among them.
         let stopped = containers.filter { $0.state == .exited || $0.state == .created }.count
-        let registry: JSONDocument = [
-            "InsecureRegistryCIDRs": ["127.0.0.0/8"], "Mirrors": [],
-            "IndexConfigs": [
-                "docker.io": ["Name": "docker.io", "Mirrors": [], "Secure": true, "Official": true]
-            ],
-        ]
         let security = (facts.hasAppArmor ? ["name=apparmor"] : []) + ["name=seccomp,profile=builtin"]
         let answer: JSONMembers = [
             "ID": .string((await node.localState()).nodeID), "Name": .string(facts.hostname),
@@ -133,7 +127,9 @@ package struct EngineRoutes: Sendable {
             "OperatingSystem": .string(facts.operatingSystem), "OSVersion": .string(facts.osVersion),
             "OSType": "linux",
             "Architecture": .string(facts.architecture), "IndexServerAddress": "https://index.docker.io/v1/",
-            "RegistryConfig": registry, "NCPU": .integer(Int64(facts.cpuCount)),
+            "RegistryConfig": RegistryInfo.document(facts), "NCPU": .integer(Int64(facts.cpuCount)),
+            "HttpProxy": .string(facts.httpProxy), "HttpsProxy": .string(facts.httpsProxy),
+            "NoProxy": .string(facts.noProxy),
             "MemTotal": .integer(facts.memoryBytes),
             "DockerRootDir": .string(facts.dataDirectory), "Labels": .strings(facts.labels),
             "ExperimentalBuild": false,

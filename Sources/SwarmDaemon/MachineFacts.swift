@@ -2,6 +2,7 @@ import CLinux
 import ContainerdRuntime
 import FoundationEssentials
 import Glibc
+import RegistryClient
 import SwarmCore
 import SwarmNode
 
@@ -28,6 +29,12 @@ enum MachineFacts {
         facts.cgroupVersion = isUnified ? "2" : "1"
         facts.hasAppArmor = AppArmorLoader.isAvailable
         facts.defaultAddress = defaultAddress()
+        facts.insecureRegistries = configuration.insecureRegistries
+        let (mirrors, proxy) = (configuration.registries.mirrors, configuration.registries.proxy)
+        facts.registryMirrors = Dictionary(grouping: mirrors, by: \.registry).mapValues { $0.map(\.url) }
+        facts.httpProxy = ProxySettings.masked(proxy.httpProxy)
+        facts.httpsProxy = ProxySettings.masked(proxy.httpsProxy)
+        facts.noProxy = proxy.noProxy
         facts.labels = configuration.labels
         facts.genericResources = configuration.genericResources
         return facts

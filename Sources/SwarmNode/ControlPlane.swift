@@ -202,6 +202,12 @@ package struct NodeFacts: Sendable, Equatable {
     package var labels: [String] = []
     package var genericResources: [GenericResource] = []
     package var insecureRegistries: [String] = []
+    /// Mirror URLs by registry.
+    package var registryMirrors: [String: [String]] = [:]
+    /// The proxy URLs, with their credentials masked.
+    package var httpProxy = ""
+    package var httpsProxy = ""
+    package var noProxy = ""
 
     package init() {}
 }

@@ -2,6 +2,8 @@
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 export CLUSTER_NAME=t$$ CLUSTER_DIR=/tmp/swarm-test-$$ PATH=$PATH:/usr/sbin:/sbin
+# The machine's proxy cannot be reached from the cluster's namespaces.
+unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 [ -n "${SWARM_BIN:-}" ] || export SWARM_BIN=$root/.build/debug
 cluster() { "$root/Scripts/cluster" "$@"; }
 ctl() { cluster ctl 1 "$@"; }

@@ -1,7 +1,11 @@
 # Images from one node to a registry, by both clients, and from there to another node.
 source "$(dirname "$0")/common.sh"
-DAEMON_ARGS="--insecure-registry 198.18.0.0/24" cluster up 2 --managers 1 >/dev/null
 registry=$CLUSTER_DIR/registry host=198.18.0.200:5000
+export PATH=$registry:$PATH
+# Nothing listens at the proxy, so Docker Hub is reachable only through the mirror.
+DAEMON_WRAP="env HTTPS_PROXY=http://ann:s3cret@198.18.0.200:3128 NO_PROXY=198.18.0.0/24" \
+  DAEMON_ARGS="--insecure-registry 198.18.0.0/24 --registry-mirror http://$host --registry-auth-file $registry/node.json" \
+  cluster up 2 --managers 1 >/dev/null
 mkdir -p "$registry"
 htpasswd -Bbn tester secret >"$registry/passwords"
 cat >"$registry/config.yml" <<END
@@ -36,3 +40,50 @@ is "the registry's tags" '["1","2"]' "$(cluster client curl -s -u tester:secret 
 echo "== on another node, by digest"
 docker service create -d --with-registry-auth --name app --constraint node.hostname==node2 "$host/team/app@$digest" sleep 1000 >/dev/null 2>&1
 eventually 30 "the service" runs app 1
+
+echo "== a credential helper in swarmctl"
+cat >"$registry/docker-credential-test" <<END
+#!/bin/sh
+case \$1 in
+  store) cat >"$registry/stored" ;;
+  get) cat "$registry/stored" 2>/dev/null || { echo "credentials not found in native keychain"; exit 1; } ;;
+  erase) rm "$registry/stored" ;;
+esac
+END
+chmod +x "$registry/docker-credential-test"
+jq '.credsStore = "test"' "$DOCKER_CONFIG/config.json" >"$registry/out" && cp "$registry/out" "$DOCKER_CONFIG/config.json"
+is "the output of login" "Login Succeeded" "$(ctl login -u tester --password-stdin "$host" <<<secret 2>&1)"
+is "the helper's login" "$host tester secret" "$(jq -r '"\(.ServerURL) \(.Username) \(.Secret)"' "$registry/stored")"
+is "the file's login" "{}" "$(jq -c ".auths[\"$host\"]" "$DOCKER_CONFIG/config.json")"
+ctl image push --quiet "$host/team/app:2" >/dev/null || fail "a push with the helper's login"
+
+echo "== a node's helper replaces expired credentials, and a task follows a moved tag"
+publish() {
+  ctl image import -c 'ENV PATH=/bin' -c "ENV BUILD=$1" - "$host/team/moving:latest" <"$CLUSTER_DIR/busybox.tar"
+  ctl image push --quiet "$host/team/moving:latest"
+} >/dev/null
+runs_build() { cluster ctl 2 exec "$(cluster ctl 2 ps -q --filter name=moving)" env | finds -x "BUILD=$1"; }
+publish 1
+mkdir "$registry/expired"
+echo "{\"auths\": {\"$host\": {\"auth\": \"$(printf tester:expired | base64)\"}}}" >"$registry/expired/config.json"
+echo "{\"credHelpers\": {\"$host\": \"test\"}}" >"$registry/node.json"
+DOCKER_CONFIG=$registry/expired ctl service create -d --with-registry-auth --no-resolve-image --name moving \
+  --stop-grace-period 0s --constraint node.hostname==node2 "$host/team/moving" sleep 1000 >/dev/null
+eventually 30 "the first build" runs_build 1
+publish 2
+ctl service update -d --force moving >/dev/null
+eventually 30 "the second build" runs_build 2
+
+echo "== a mirror and a proxy"
+is "the mirrors and the proxy in info" "[http://$host/] http://xxxxx:xxxxx@198.18.0.200:3128" \
+  "$(docker info -f '{{.RegistryConfig.Mirrors}} {{.HTTPSProxy}}')"
+ctl info | finds -x "  http://$host/" || fail "swarmctl info does not list the mirror"
+cluster docker 2 pull -q team/app:1 >/dev/null || fail "a pull from Docker Hub's mirror"
+if cluster docker 2 pull team/absent >"$registry/out" 2>&1; then fail "a pull of an image that does not exist"; fi
+grep -q 'through the proxy 198.18.0.200:3128.*connection refused.*mirror.*manifest unknown' "$registry/out" ||
+  fail "a failed pull prints: $(cat "$registry/out")"
+if { cat "$registry/out"; cluster logs 1; cluster logs 2; } | finds s3cret; then fail "the proxy's password was printed"; fi
+
+ctl logout "$host" >/dev/null
+[ ! -e "$registry/stored" ] || fail "logout left the login in the helper"
+is "the file's logins after logout" "{}" "$(jq -c .auths "$DOCKER_CONFIG/config.json")"

@@ -160,8 +160,13 @@ package enum SystemText {
             " Total Memory: \(Size.humanBinary(info["MemTotal"]?.integer ?? 0))", " Name: \(text("Name"))",
             " ID: \(text("ID"))", " Docker Root Dir: \(text("DockerRootDir"))",
         ]
+        for (label, key) in [("HTTP Proxy", "HttpProxy"), ("HTTPS Proxy", "HttpsProxy"), ("No Proxy", "NoProxy")] {
+            if let value = info[key]?.text, !value.isEmpty { lines.append(" \(label): \(value)") }
+        }
         let labels = info["Labels"]?.elements.compactMap(\.text) ?? []
         if !labels.isEmpty { lines += [" Labels:"] + labels.map { "  \($0)" } }
+        let mirrors = info["RegistryConfig"]?["Mirrors"]?.elements.compactMap(\.text) ?? []
+        if !mirrors.isEmpty { lines += [" Registry Mirrors:"] + mirrors.map { "  \($0)" } }
         lines.append(" Live Restore Enabled: \(info["LiveRestoreEnabled"]?.isTrue ?? false)")
         let warnings = info["Warnings"]?.elements.compactMap(\.text) ?? []
         return (lines + warnings).joined(separator: "\n") + "\n"
