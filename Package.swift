@@ -74,6 +74,7 @@ let modules: [Module] = [
         ]),
     // Adapters
     Module("LibCrypto", .adapter, ["COpenSSL"]),
+    Module("Listening", .adapter, [], nio),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
     Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
     Module(
@@ -96,9 +97,9 @@ let modules: [Module] = [
         "LinuxNetwork", .adapter,
         ["SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux"],
         [logging]),
-    Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux"], nio + [logging]),
+    Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
-    Module("EngineHTTP", .adapter, [], nio + [nioHTTP, nioSSL, logging]),
+    Module("EngineHTTP", .adapter, ["Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
         [
@@ -114,7 +115,10 @@ let modules: [Module] = [
         ]),
     Module(
         "Transport", .adapter,
-        ["SwarmCore", "SwarmModel", "Membership", "Consensus", "SwarmNode", "LibCrypto", "ClusterSecurity", "SwarmWire"],
+        [
+            "SwarmCore", "SwarmModel", "Membership", "Consensus", "SwarmNode", "LibCrypto", "ClusterSecurity",
+            "SwarmWire", "Listening",
+        ],
         nio + [nioTLS, nioSSL, logging]),
     Module(
         "SwarmDaemon", .adapter,

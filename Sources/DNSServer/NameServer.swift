@@ -1,4 +1,5 @@
 import Glibc
+import Listening
 package import Logging
 package import NameService
 import NIOCore
@@ -102,6 +103,7 @@ package actor NameServer {
         let (shared, forwarder) = (self.shared, self.forwarder)
         let datagram = ResolverSocket(sockets.datagram, view, forwarder)
         let stream = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .retryingFailedAccepts()
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations

@@ -1,4 +1,5 @@
 import Glibc
+import Listening
 package import Logging
 import NIOCore
 import NIOHTTP1
@@ -144,6 +145,7 @@ package struct Listener: Sendable {
 
     private func bind() async throws -> NIOAsyncChannel<Accepted, Never> {
         let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .retryingFailedAccepts()
             .serverChannelOption(.backlog, value: Self.backlog)
             // A half-closed client still wants its answer (exec: its output).
             .childChannelOption(.allowRemoteHalfClosure, value: true)

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import Listening
 import Logging
 import Membership
 import NIOCore
@@ -59,6 +60,7 @@ final class GossipCore {
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = place
         return HostProbe.answering(ServerBootstrap(group: loop, childGroup: loop))
+            .retryingFailedAccepts()
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in

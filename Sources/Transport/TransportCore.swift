@@ -1,5 +1,6 @@
 import ClusterSecurity
 import Consensus
+import Listening
 import Logging
 import NIOCore
 import NIOPosix
@@ -67,6 +68,7 @@ final class TransportCore {
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = "\(configuration.listenHost):\(configuration.listenPort)"
         return ServerBootstrap(group: loop, childGroup: loop)
+            .retryingFailedAccepts()
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -76,8 +76,9 @@ for client in clients:
     client.connect(sys.argv[1])
 clients[-1].sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
 before = time.clock_gettime(clock)
-assert not select.select(clients[-1:], [], [], 2)[0], "the descriptors did not run out"
-assert time.clock_gettime(clock) - before < 1
+assert not select.select(clients[-1:], [], [], 3)[0], "the descriptors did not run out"
+spent = time.clock_gettime(clock) - before
+assert spent < 0.75, f"{spent} s of CPU in 3 s"
 PYTHON
 prlimit --pid "$pid" --nofile="$(ulimit -Hn):"
 eventually 20 "the daemon to accept clients again" ctl version
