@@ -110,7 +110,9 @@ wait $!
 expected() {
   # Its seccomp filter differs, and ALL also includes PERFMON, BPF and CHECKPOINT_RESTORE (bits 38 to 40).
   local high_bits; high_bits=$(printf %08x $((bounding >> 32)))
-  sed -E -e '/syscall (socket-vsock|socket-alg|io_uring_setup) /s/allowed/denied/' \
+  # Docker passes on a signal that posix_spawn left ignored in its parent (32, glibc's own), as `swift test` does.
+  sed -E -e '/SigIgn/s/0000000080000000/0000000000000000/' \
+    -e '/syscall (socket-vsock|socket-alg|io_uring_setup) /s/allowed/denied/' \
     -e '/syscall (process_vm_readv|name_to_handle_at) /s/denied/allowed/' \
     -e "/ add1-drop.: Cap(Prm|Eff|Bnd)/s/[0-9a-f]{8}([0-9a-f]{8})$/$high_bits\1/"
 }
