@@ -95,7 +95,10 @@ package enum HostInspector {
                 host.firewallErrors.append("iptables-legacy-save failed or is not installed")
             }
         }
-        let translated = iptables("iptables-nft")
+        let save = SystemProgram("iptables-nft-save")
+        let saved = save?.output("-t", "filter")
+        if save != nil, saved == nil { host.firewallErrors.append("iptables-nft-save failed or timed out") }
+        let translated = saved.flatMap { IPTablesListing.parse($0, command: "iptables-nft") }
         if let translated { host.firewalls.append(translated) }
         guard let nft = SystemProgram("nft") else { return host.firewallErrors.append("nft is not installed") }
         func decode(_ text: String?) -> NFTablesListing? {

@@ -4,7 +4,7 @@ import Glibc
 /// An installed program that is run for its output.
 struct SystemProgram {
     static let directories = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
-    static let timeout: Duration = .seconds(5)
+    static let timeout: Duration = .seconds(10)
     static let maximumOutputBytes = 16 << 20
 
     let path: String
