@@ -88,7 +88,8 @@ extension KernelNetwork {
         removeNetworkNamespace(path)
         let sysctls = sandbox.sysctls
         let socket = try createNetworkNamespace(path) { () throws(SwarmError) in
-            for (name, value) in Self.sandboxSysctls { try Sysctl.write(name, value, isRequired: false) }
+            try Sysctl.write(Self.sandboxSysctls, in: "net/ipv4")
+            try Sysctl.write(["conf/default/disable_ipv6": "1"], in: "net/ipv6")
             for (name, value) in sysctls.sorted(by: { $0.key < $1.key }) {
                 guard name.hasPrefix("net.") else {
                     throw SwarmError(.invalidArgument, "sysctl \(name) does not belong to a network namespace")
@@ -102,10 +103,9 @@ extension KernelNetwork {
     }
 
     /// As Docker: any user may bind low ports and send pings; no IPv6 on interfaces without an IPv6 subnet.
-    private static let sandboxSysctls: [(String, String)] = [
-        ("net.ipv4.conf.all.rp_filter", "0"), ("net.ipv4.conf.default.rp_filter", "0"),
-        ("net.ipv6.conf.default.disable_ipv6", "1"), ("net.ipv4.ip_unprivileged_port_start", "0"),
-        ("net.ipv4.ping_group_range", "0 2147483647"),
+    private static let sandboxSysctls: KeyValuePairs<String, String> = [
+        "conf/all/rp_filter": "0", "conf/default/rp_filter": "0", "ip_unprivileged_port_start": "0",
+        "ping_group_range": "0 2147483647",
     ]
 
     func removeSandbox(_ id: String) {

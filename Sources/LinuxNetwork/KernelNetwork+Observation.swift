@@ -5,11 +5,21 @@ import SwarmCore
 extension KernelNetwork {
     /// Reads what the kernel holds. Rules are not read back: they count as loaded until a notification says that
     /// another program changed them.
-    func observe() throws(SwarmError) {
+    func observe(sandboxesMax: Int = .max) throws(SwarmError) {
         let ids = Set(entries("\(configuration.runDirectory)/networks"))
         for id in ids.union(observed.networks.keys) { try observeNetwork(id) }
         var sandboxes: [String: ObservedSandbox] = [:]
-        for id in entries("\(configuration.runDirectory)/netns") {
+        let all = entries("\(configuration.runDirectory)/netns")
+        // Each call goes on where the last one stopped.
+        let last = lastObservedSandbox
+        let due = (all.filter { $0 > last } + all.filter { $0 <= last }).prefix(sandboxesMax)
+        lastObservedSandbox = due.last ?? ""
+        let dueSet = Set(due)
+        for id in all {
+            if !dueSet.contains(id), let known = observed.sandboxes[id] {
+                sandboxes[id] = known
+                continue
+            }
             let path = namespacePath(of: id)
             guard isNetworkNamespace(path) else {
                 removeNetworkNamespace(path)

@@ -65,6 +65,9 @@ package actor KernelNetwork {
     var networkHandles: [String: NamespaceHandles] = [:]
     var reservations: [PublishedPort.Key: PortReservation] = [:]
     var observed = ObservedNetworking()
+    var lastObservedSandbox = ""
+    /// How many containers one periodic repair enters. No task can start while it runs.
+    private static let sandboxesPerRepair = 64
     var desired: DesiredNetworking?
     /// The desired state, while the kernel matches all of it but ports that are in use.
     var applied: DesiredNetworking?
@@ -166,7 +169,7 @@ package actor KernelNetwork {
         }
         do throws(SwarmError) {
             if isThorough {
-                try observe()
+                try observe(sandboxesMax: Self.sandboxesPerRepair)
             } else {
                 for id in damage.networkLinks where observed.networks[id] != nil { try observeNetwork(id) }
                 try observeHost()

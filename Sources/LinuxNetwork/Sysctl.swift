@@ -9,12 +9,14 @@ enum Sysctl {
     }
 
     /// As `write`, for names that hold an interface, whose own dots are not separators.
-    static func writePath(_ name: String, _ value: String, isRequired: Bool = true) throws(SwarmError) {
+    static func writePath(
+        _ name: String, _ value: String, isRequired: Bool = true, below directory: Int32? = nil
+    ) throws(SwarmError) {
         guard !name.split(separator: "/").contains("..") else {
             throw SwarmError(.invalidArgument, "sysctl \(name) is not a kernel setting")
         }
-        let path = "/proc/sys/" + name
-        let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
+        let path = directory == nil ? "/proc/sys/" + name : name
+        let descriptor = unsafe openat(directory ?? AT_FDCWD, path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             if !isRequired && errno == ENOENT { return }
             throw systemError("set sysctl \(name)")
@@ -23,6 +25,20 @@ enum Sysctl {
         let bytes = Array(value.utf8)
         let count = unsafe bytes.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
         guard count == bytes.count else { throw systemError("set sysctl \(name) to \(value)") }
+    }
+
+    /// Writes those settings of one directory, such as `net/ipv4`, that this kernel has.
+    ///
+    /// The directory is looked up once. That takes longer with every network namespace, because all of them have a
+    /// directory of this name in the same hash chain.
+    static func write(_ settings: KeyValuePairs<String, String>, in directory: String) throws(SwarmError) {
+        let descriptor = unsafe open("/proc/sys/" + directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            if errno == ENOENT { return }
+            throw systemError("open /proc/sys/\(directory)")
+        }
+        defer { close(descriptor) }
+        for (name, value) in settings { try writePath(name, value, isRequired: false, below: descriptor) }
     }
 
     /// Makes a limit at least `value`; one that cannot be read or written stays as it is.
