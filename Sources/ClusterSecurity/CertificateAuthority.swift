@@ -1,7 +1,7 @@
 package import LibCrypto
 package import SwarmCore
 
-/// The cluster's root: a self-signed certificate over P-256 and the key that signs node certificates.
+/// The cluster's root: a self-signed certificate and the key that signs node certificates.
 ///
 /// While the root is being replaced it also holds its own certificate signed by the root before it, so that nodes
 /// which know only the old root believe certificates of the new one.
@@ -20,9 +20,9 @@ package struct CertificateAuthority: Sendable {
     package let root: X509Certificate
     /// The root's name and key, signed by the root that it replaces.
     package let crossSigned: X509Certificate?
-    private let key: P256PrivateKey
+    private let key: AuthorityKey
 
-    private init(root: X509Certificate, crossSigned: X509Certificate?, key: P256PrivateKey) {
+    private init(root: X509Certificate, crossSigned: X509Certificate?, key: AuthorityKey) {
         (self.root, self.crossSigned, self.key) = (root, crossSigned, key)
     }
 
@@ -36,17 +36,17 @@ package struct CertificateAuthority: Sendable {
                 notAfter: (now + rootValidity).seconds, usage: .authority(pathLength: nil)
             ).signed(by: key)
         }
-        return CertificateAuthority(root: root, crossSigned: nil, key: key)
+        return CertificateAuthority(root: root, crossSigned: nil, key: AuthorityKey(key))
     }
 
     /// Reads back what ``certificatesPEM`` and ``keyPEM`` gave.
     package init(certificatesPEM: [UInt8], keyPEM: [UInt8]) throws(SwarmError) {
         let certificates = try PEMFile.certificates(certificatesPEM, in: "the CA certificate")
-        let key = try PEMFile.privateKey(keyPEM, in: "the CA key")
+        let key = try PEMFile.authorityKey(keyPEM, in: "the CA key")
         guard let root = certificates.first, certificates.count <= 2 else {
             throw SwarmError(.invalidArgument, "the CA certificate must be one certificate in PEM")
         }
-        guard root.publicKey == key.publicKey.subjectPublicKeyInfo else {
+        guard root.publicKey == key.subjectPublicKeyInfo else {
             throw SwarmError(.invalidArgument, "the CA key does not belong to the CA certificate")
         }
         guard root.isAuthority, root.isSelfIssued, root.isSigned(by: root) else {
@@ -184,7 +184,7 @@ package struct CertificateAuthority: Sendable {
         }
         let cross = try Self.signing("the cross-signed root") { () throws(CryptoError) in
             var template = X509Template(
-                subject: successor.root.subject, publicKey: successor.key.publicKey,
+                subject: successor.root.subject, publicKey: successor.key.subjectPublicKeyInfo,
                 serial: X509Template.randomSerial(),
                 notBefore: now.seconds - Self.backdate.components.seconds,
                 notAfter: min(root.notAfter, successor.root.notAfter), usage: .authority(pathLength: 0))

@@ -25,6 +25,21 @@ enum PEMFile {
         return certificates
     }
 
+    static func authorityKey(_ text: [UInt8], in place: String) throws(SwarmError) -> AuthorityKey {
+        let found = try blocks(text, in: place)
+        if let key = try? privateKey(found, in: place) { return AuthorityKey(key) }
+        let labels = [PEMBlock.privateKey, sec1, "RSA PRIVATE KEY"]
+        guard let block = found.filter({ labels.contains($0.label) }).only else {
+            throw SwarmError(
+                .invalidArgument,
+                "\(place) must hold exactly one block BEGIN PRIVATE KEY, BEGIN EC PRIVATE KEY or BEGIN RSA PRIVATE "
+                    + "KEY, without a passphrase")
+        }
+        do throws(CryptoError) { return try AuthorityKey(der: block.bytes) } catch {
+            throw SwarmError(.invalidArgument, "\(place) holds no usable private key: \(error)")
+        }
+    }
+
     static func privateKey(_ text: [UInt8], in place: String) throws(SwarmError) -> P256PrivateKey {
         try privateKey(blocks(text, in: place), in: place)
     }

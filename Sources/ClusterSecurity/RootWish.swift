@@ -18,6 +18,15 @@ package struct RootWish: Sendable, Equatable {
         case begin(CertificateAuthority)
     }
 
+    /// The root of a new swarm.
+    package func firstAuthority(at now: Timestamp) throws(SwarmError) -> CertificateAuthority {
+        if certificate.isEmpty, key.isEmpty { return try .create(at: now) }
+        guard !certificate.isEmpty, !key.isEmpty else {
+            throw SwarmError(.invalidArgument, "SigningCACert and SigningCAKey must be given together")
+        }
+        return try .imported(certificatePEM: certificate, keyPEM: key, at: now)
+    }
+
     /// Checks in Docker's order and words.
     /// - Parameters:
     ///   - present: the root that all nodes believe, whether another is to replace it or not: what a rotation that is

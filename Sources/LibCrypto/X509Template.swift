@@ -11,7 +11,8 @@ package struct X509Template: Sendable {
     }
 
     package var subject: X509Name
-    package var publicKey: P256PublicKey
+    /// SubjectPublicKeyInfo in DER.
+    package var publicKey: [UInt8]
     /// Magnitude of the serial number.
     package var serial: [UInt8]
     /// Seconds since 1970.
@@ -29,6 +30,15 @@ package struct X509Template: Sendable {
         usage: Usage,
         dnsNames: [String] = []
     ) {
+        self.init(
+            subject: subject, publicKey: publicKey.subjectPublicKeyInfo, serial: serial, notBefore: notBefore,
+            notAfter: notAfter, usage: usage, dnsNames: dnsNames)
+    }
+
+    package init(
+        subject: X509Name, publicKey: [UInt8], serial: [UInt8], notBefore: Int64, notAfter: Int64, usage: Usage,
+        dnsNames: [String] = []
+    ) {
         (self.subject, self.publicKey, self.serial) = (subject, publicKey, serial)
         (self.notBefore, self.notAfter, self.usage, self.dnsNames) = (notBefore, notAfter, usage, dnsNames)
     }
@@ -40,6 +50,10 @@ package struct X509Template: Sendable {
     package func signed(by key: P256PrivateKey, issuer: X509Certificate? = nil) throws(CryptoError)
         -> X509Certificate
     {
+        try signed(by: AuthorityKey(key), issuer: issuer)
+    }
+
+    package func signed(by key: AuthorityKey, issuer: X509Certificate? = nil) throws(CryptoError) -> X509Certificate {
         guard let new = unsafe X509_new() else { preconditionFailure("X509_new: out of memory") }
         let certificate = unsafe CertificateHandle(new)
         unsafe require(X509_set_version(new, 2), "X509_set_version")
@@ -48,15 +62,25 @@ package struct X509Template: Sendable {
         guard unsafe ASN1_TIME_set(X509_getm_notBefore(new), Int(notBefore)) != nil,
             unsafe ASN1_TIME_set(X509_getm_notAfter(new), Int(notAfter)) != nil
         else { throw .newest("setting the validity") }
-        let subjectKey = try publicKey.handle()
+        let decoded = unsafe decodeDER(
+            publicKey, { unsafe d2i_PUBKEY(nil, $0, $1) }, free: { unsafe EVP_PKEY_free($0) })
+        guard let decoded = unsafe decoded else { throw .malformed("a public key that libcrypto cannot read") }
+        let subjectKey = unsafe KeyHandle(decoded)
         unsafe require(X509_set_pubkey(new, subjectKey.pointer), "X509_set_pubkey")
-        let authorityKey = issuer.map { $0.subjectKeyIdentifier ?? [] } ?? publicKey.keyIdentifier
+        let authorityKey = issuer.map { $0.subjectKeyIdentifier ?? [] } ?? Self.keyIdentifier(of: publicKey)
         for (kind, isCritical, content) in extensions(authorityKeyIdentifier: authorityKey) {
             try add(kind, isCritical, content, to: certificate)
         }
         let signingKey = try key.handle()
         guard unsafe X509_sign(new, signingKey.pointer, EVP_sha256()) > 0 else { throw .newest("X509_sign") }
         return try X509Certificate(der: unsafe derBytes { unsafe i2d_X509(new, $0) })
+    }
+
+    /// For a key on P-256, whose point is its last 65 bytes, this is method 1 of RFC 7093 section 2.
+    static func keyIdentifier(of publicKey: [UInt8]) -> [UInt8] {
+        let hasher = SHA256()
+        hasher.update(publicKey.suffix(65))
+        return Array(hasher.finish().prefix(20))
     }
 
     private func setSerial(_ certificate: CertificateHandle) throws(CryptoError) {
@@ -103,7 +127,7 @@ package struct X509Template: Sendable {
         extensions.append(
             (
                 NID_subject_key_identifier, false,
-                DER.element(DER.octetString, subjectKeyIdentifier ?? publicKey.keyIdentifier)
+                DER.element(DER.octetString, subjectKeyIdentifier ?? Self.keyIdentifier(of: publicKey))
             ))
         if !authorityKeyIdentifier.isEmpty {
             let identifier = DER.element(DER.tagged(0), authorityKeyIdentifier)
@@ -136,9 +160,5 @@ package struct X509Template: Sendable {
 
 extension P256PublicKey {
     /// The first 160 bits of the SHA-256 of the point, RFC 7093 section 2 method 1.
-    package var keyIdentifier: [UInt8] {
-        let hasher = SHA256()
-        hasher.update(subjectPublicKeyInfo[(Self.byteCount - 65)...])
-        return Array(hasher.finish().prefix(20))
-    }
+    package var keyIdentifier: [UInt8] { X509Template.keyIdentifier(of: subjectPublicKeyInfo) }
 }

@@ -69,11 +69,26 @@ import Testing
                 .contains("Cannot update to a cert with an identical key") == true)
     }
 
+    @Test func `a first root needs its key, and a weak key is refused`() throws {
+        #expect(message { _ = try RootWish(certificate: present.root.pem).firstAuthority(at: start) }?
+            .contains("must be given together") == true)
+        let own = try RootWish(certificate: present.root.pem, key: present.keyPEM).firstAuthority(at: start)
+        #expect(own.root == present.root)
+        try withDirectory { directory in
+            shell("cd \(directory); openssl req -x509 -newkey rsa:1024 -nodes -keyout key -days 900 -subj /CN=a -out root")
+            let wish = try RootWish(certificate: read("\(directory)/root"), key: read("\(directory)/key"))
+            #expect(message { _ = try wish.firstAuthority(at: start) }?.contains("RSA of 2048 to 8192 bits") == true)
+        }
+    }
+
     @Test func `keys come in both forms that openssl writes`() throws {
         try withDirectory { directory in
             for command in [
                 "openssl ecparam -name prime256v1 -genkey -noout -out \(directory)/key",
                 "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out \(directory)/key",
+                "openssl ecparam -name secp384r1 -genkey -out \(directory)/key",
+                "openssl genrsa -out \(directory)/key 2048",
+                "openssl genrsa -traditional -out \(directory)/key 2048",
             ] {
                 shell("rm -f \(directory)/key \(directory)/root")
                 shell(command)
