@@ -83,12 +83,13 @@ let modules: [Module] = [
     Module(
         "Persistence", .adapter,
         ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite"]),
+    Module("VolumePlugins", .adapter, ["SwarmCore"], nio + [nioHTTP, nioSSL, httpClient]),
     Module("ContainerdAPI", .adapter, [], grpc),
     Module(
         "ContainerdRuntime", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
-            "LogDrivers", "CZlib",
+            "LogDrivers", "CZlib", "VolumePlugins",
         ],
         grpc + nio + [
             nioTLS, nioSSL, logging, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
@@ -99,7 +100,7 @@ let modules: [Module] = [
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
-    Module("EngineHTTP", .adapter, ["Listening"], nio + [nioHTTP, nioSSL, logging]),
+    Module("EngineHTTP", .adapter, ["LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
         [
@@ -152,6 +153,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
     .map { ("\($0.name)Tests", [$0.name] + $0.targets, $0.products) } + [
         ("TidyTests", ["SwarmCore"], []),
         ("ClusterTests", ["SwarmCore"], []),
+        ("EngineHTTPTests", ["EngineHTTP"], []),
         ("LibCryptoTests", ["LibCrypto"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
         (
@@ -165,7 +167,10 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ),
         (
             "ContainerdRuntimeTests",
-            ["ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient"],
+            [
+                "ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient",
+                "VolumePlugins",
+            ],
             grpc + [logging]
         ),
         (

@@ -19,6 +19,8 @@ extension ContainerdRuntimeService {
             {
                 return try await body(ContainerTree(root: "/proc/\(pid)/root"))
             }
+            await pluginVolumes.pin(id)
+            defer { Task { await pluginVolumes.unpin(id) } }
             let root = try await mountTree(of: record)
             defer { unmountTree(root) }
             return try await body(ContainerTree(root: root))
@@ -31,7 +33,7 @@ extension ContainerdRuntimeService {
 
     /// Its file system with its volumes, for as long as it does not run.
     private func mountTree(of record: ContainerRecord) async throws(SwarmError) -> String {
-        for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount.name) }
+        for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount, for: record.id) }
         let root = configuration.runDirectory + "/trees/\(record.id)-\(UInt32.random(in: 0 ... .max))"
         try makeDirectory(root)
         let mounts = try await containerd("Snapshots.Mounts") {

@@ -27,12 +27,14 @@ extension ContainerdRuntimeService {
         for mount in planned {
             let target = mount.mountPoint
             switch mount.type ?? "volume" {
-            case "bind": mounts.append(try bindMount(mount, target))
+            case "bind":
+                let bind = try bindMount(mount, target)
+                mounts += [bind] + socketMount(inside: bind, planned: planned)
             case "tmpfs": mounts.append(Self.temporaryMount(mount, target))
             case "volume":
                 let anonymous = Self.anonymousVolumeName(for: mount, of: request.id)
                 let name = anonymous ?? mount.source ?? ""
-                mounts.append(try await volumeMount(name, isAnonymous: anonymous != nil, mount, target, lower: lower))
+                mounts.append(try await volumeMount(name, isAnonymous: anonymous != nil, mount, request, lower: lower))
             case let type:
                 throw SwarmError(
                     .invalidArgument, "invalid mount config for type \"\(type)\": not supported here")
@@ -50,7 +52,9 @@ extension ContainerdRuntimeService {
     }
 
     private func bindMount(_ mount: Mount, _ target: String) throws(SwarmError) -> ResolvedMount {
-        let source = mount.source ?? ""
+        let asked = mount.source ?? ""
+        let replacement = configuration.dockerPaths?.replacement(for: asked, exists: FileManager.default.fileExists)
+        let source = replacement ?? asked
         let access = try ReadOnlyMount.options(for: mount)
         if !FileManager.default.fileExists(atPath: source) {
             guard mount.bindOptions?.createMountpoint == true else {
@@ -62,13 +66,27 @@ extension ContainerdRuntimeService {
         }
         let propagation = mount.bindOptions?.propagation.flatMap { $0.isEmpty ? nil : $0 } ?? "rprivate"
         let recursion = mount.bindOptions?.nonRecursive == true ? "bind" : "rbind"
+        var description = ContainerMount(
+            type: "bind", source: asked, destination: target, isWritable: access.isEmpty, propagation: propagation)
+        description.part = replacement.flatMap(Self.realPath)
         return ResolvedMount(
             specification: .init(
                 destination: target, type: "bind", source: source,
                 options: [recursion, propagation] + access),
-            description: ContainerMount(
-                type: "bind", source: source, destination: target, isWritable: access.isEmpty,
-                propagation: propagation))
+            description: description)
+    }
+
+    /// Our API socket over Docker's, in a bind of `/run`. If the host has none yet, ``SocketMountRepair`` adds it.
+    private func socketMount(inside bind: ResolvedMount, planned: [Mount]) -> [ResolvedMount] {
+        guard let socket = configuration.dockerPaths?.socket, let mount = bind.description,
+            let target = DockerPaths.socketTarget(
+                source: mount.source, target: mount.destination, propagation: mount.propagation),
+            !planned.contains(where: { $0.mountPoint == target }),
+            FileManager.default.fileExists(atPath: DockerPaths.hostSocket)
+        else { return [] }
+        let options = ["bind", "rprivate"] + (mount.isWritable ? [] : ["ro"])
+        let specification = OCISpecification.Mount(destination: target, type: "bind", source: socket, options: options)
+        return [ResolvedMount(specification: specification)]
     }
 
     private static func temporaryMount(_ mount: Mount, _ target: String) -> ResolvedMount {

@@ -45,6 +45,7 @@ extension ContainerdRuntimeService {
             _ = try await client.tasks.delete(.with { $0.containerID = id }, options: ContainerdClient.slow)
         }
         if isReleased { endedTasks.remove(id) }
+        unmountPluginVolumes()
     }
 
     func endWithdrawal(of id: String) {

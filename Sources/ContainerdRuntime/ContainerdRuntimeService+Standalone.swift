@@ -87,7 +87,7 @@ extension ContainerdRuntimeService {
             ).mounts
         }
         for mount in record.mounts ?? [] where mount.type == "volume" {
-            try await remountVolume(mount.name)
+            try await remountVolume(mount, for: id)
             _ = try Self.source(of: mount)
         }
         try await appArmor.prepare(record.process?.apparmorProfile)

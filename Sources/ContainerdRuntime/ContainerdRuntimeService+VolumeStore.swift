@@ -3,6 +3,7 @@ import Glibc
 package import Ports
 package import SwarmCore
 package import SwarmModel
+import VolumePlugins
 
 /// What is remembered of a volume beside its directory.
 struct VolumeRecord: Codable, Sendable {
@@ -16,13 +17,19 @@ struct VolumeRecord: Codable, Sendable {
 
 /// `docker volume …`: this node's volumes as objects.
 extension ContainerdRuntimeService: VolumeStore {
-    package func volumes() throws(SwarmError) -> [VolumeInfo] {
+    package func volumes() async throws(SwarmError) -> [VolumeInfo] {
+        let provided = await pluginVolumes.list()
         let names = (try? FileManager.default.contentsOfDirectory(atPath: volumeDirectory)) ?? []
-        return names.sorted().compactMap(volumeInfo)
+        let local = names.compactMap(volumeInfo)
+        let taken = Set(local.map(\.name))
+        return (local + provided.filter { !taken.contains($0.name) }).sorted { $0.name < $1.name }
     }
 
-    package func volume(_ name: String) throws(SwarmError) -> VolumeInfo {
-        guard let info = volumeInfo(name) else {
+    package func volumePlugins() async -> [String] { await pluginVolumes.registry.available().map(\.name) }
+
+    package func volume(_ name: String) async throws(SwarmError) -> VolumeInfo {
+        if let info = volumeInfo(name) { return info }
+        guard Self.isVolumeName(name), let info = await pluginVolumes.find(name) else {
             throw SwarmError(.notFound, "get \(name): no such volume")
         }
         return info
@@ -31,14 +38,20 @@ extension ContainerdRuntimeService: VolumeStore {
     /// - Returns: the volume of this name if there is one with the same options, as Docker does.
     package func createVolume(
         _ name: String?, driver: Driver?, labels: [String: String]
-    ) throws(SwarmError) -> VolumeInfo {
+    ) async throws(SwarmError) -> VolumeInfo {
         var (name, labels) = (name ?? "", labels)
-        if name.isEmpty {
+        let isAnonymous = name.isEmpty
+        if isAnonymous {
             var generator = SystemRandomNumberGenerator()
             name = (0..<4).map { _ in Identifier.hexadecimal(generator.next()) }.joined()
             labels[VolumeRecord.anonymousLabel] = ""
         }
-        let options = try Self.checkVolume(name, driver)
+        if let plugin = try await plugin(for: name, driver, isNew: isAnonymous) {
+            // Fails at once for a misspelled driver, where a task would wait for the plugin to start.
+            _ = try await pluginVolumes.registry.plugin(plugin)
+            return try await pluginVolumes.create(name, driver: plugin, options: driver?.options, labels: labels)
+        }
+        let options = try LocalVolumeOptions(driver?.options ?? [:], volume: name)
         if let present = volumeInfo(name) {
             guard present.options == driver?.options ?? [:] || driver?.options == nil else {
                 throw SwarmError(.conflict, "create \(name): volume already exists with other options")
@@ -46,11 +59,14 @@ extension ContainerdRuntimeService: VolumeStore {
             return present
         }
         try makeVolume(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options)
-        return try volume(name)
+        return try await volume(name)
     }
 
-    package func removeVolume(_ name: String, force: Bool) throws(SwarmError) {
-        guard volumeInfo(name) != nil else {
+    package func removeVolume(_ name: String, force: Bool) async throws(SwarmError) {
+        var driver = try? await volume(name).driver
+        // The plugin may have lost a volume that this node remembers.
+        if driver == nil, force { driver = await pluginVolumes.driver(of: name) }
+        guard let driver else {
             if force { return }
             throw SwarmError(.notFound, "get \(name): no such volume")
         }
@@ -58,6 +74,7 @@ extension ContainerdRuntimeService: VolumeStore {
         guard users.isEmpty else {
             throw SwarmError(.conflict, "remove \(name): volume is in use - [\(users.joined(separator: ", "))]")
         }
+        guard driver == "local" else { return try await pluginVolumes.remove(name, driver: driver, force: force) }
         removeVolumes([name])
         guard volumeInfo(name) == nil else {
             throw SwarmError(

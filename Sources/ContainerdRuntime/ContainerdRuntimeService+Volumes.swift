@@ -8,29 +8,39 @@ import SwarmModel
 /// Volumes of this node: directories, made on first use, that may be mounts of something else.
 extension ContainerdRuntimeService {
     func volumeMount(
-        _ name: String, isAnonymous: Bool = false, _ mount: Mount, _ target: String, lower: [String]
+        _ name: String, isAnonymous: Bool = false, _ mount: Mount, _ request: ContainerRequest, lower: [String]
     ) async throws(SwarmError) -> ResolvedMount {
-        let options = try Self.checkVolume(name, mount)
+        let target = mount.mountPoint
         let access = try ReadOnlyMount.options(for: mount)
-        let isNew = !volumeExists(name)
-        if isNew {
-            let labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
-            let given = mount.volumeOptions?.driverConfig?.options ?? [:]
-            try makeVolume(name, VolumeRecord(labels: labels, options: given), options)
+        let labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
+        let driver = mount.volumeOptions?.driverConfig ?? request.host.volumeDriver.map { Driver(name: $0) }
+        var plugin = try await plugin(for: name, driver, isNew: isAnonymous)
+        var isNew = false
+        let volume: VolumePreparation
+        if let asked = plugin {
+            let info = try await pluginVolumes.create(name, driver: asked, options: driver?.options, labels: labels)
+            plugin = info.driver
+            let path = try await pluginVolumes.mount(name, for: request.id)
+            volume = VolumePreparation(name: name, path: path, isFromPlugin: true, logger: logger)
+        } else {
+            let options = try LocalVolumeOptions(driver?.options ?? [:], volume: name)
+            isNew = !volumeExists(name)
+            if isNew { try makeVolume(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options) }
+            volume = try preparation(of: name)
         }
-        let volume = try preparation(of: name)
         let data = volume.path
+        // A subpath cannot exist in a new plain volume before that is seeded.
+        let isBare = isNew && volume.options == nil
         let seed = mount.volumeOptions?.noCopy == true ? nil : try seed(at: target, lower: lower)
         let place = try await prepare(volume) { () throws(SwarmError) -> String in
             try volume.mount()
-            // A subpath cannot exist in a new plain volume before that is seeded.
-            let isBare = isNew && volume.options == nil
             if let seed { try volume.seed(isBare ? data : Self.subpath(mount, of: data), from: seed) }
             return try Self.subpath(mount, of: data)
         }
         var description = ContainerMount(
             type: "volume", name: name, source: data, destination: target, isWritable: access.isEmpty)
         if place != data { description.part = place }
+        description.driver = plugin
         return ResolvedMount(
             specification: .init(
                 destination: target, type: "bind", source: place, options: ["rbind"] + access),
@@ -104,16 +114,10 @@ extension ContainerdRuntimeService {
         return place
     }
 
-    private static func realPath(_ path: String) -> String? {
+    static func realPath(_ path: String) -> String? {
         guard let resolved = unsafe realpath(path, nil) else { return nil }
         defer { unsafe free(resolved) }
         return unsafe String(cString: resolved)
-    }
-
-    private static func checkVolume(
-        _ name: String, _ mount: Mount
-    ) throws(SwarmError) -> LocalVolumeOptions? {
-        try checkVolume(name, mount.volumeOptions?.driverConfig)
     }
 
     /// No file system takes more, and each volume is a directory.
@@ -128,8 +132,24 @@ extension ContainerdRuntimeService {
             && name.utf8.allSatisfy { isAlphanumeric($0) || [45, 46, 95].contains($0) }
     }
 
-    /// - Throws: Docker's words for names, drivers and options that the local driver does not take.
-    static func checkVolume(_ name: String, _ driver: Driver?) throws(SwarmError) -> LocalVolumeOptions? {
+    /// The plugin that provides a volume, or nil for a local one. An existing volume keeps its driver.
+    func plugin(for name: String, _ driver: Driver?, isNew: Bool) async throws(SwarmError) -> String? {
+        try Self.checkVolumeName(name)
+        let asked = driver?.name ?? ""
+        if volumeExists(name) {
+            guard asked.isEmpty || asked == "local" else { throw PluginVolumes.conflict(name, driver: "local") }
+            return nil
+        }
+        let known = await pluginVolumes.driver(of: name)
+        if let known, asked == "local" { throw PluginVolumes.conflict(name, driver: known) }
+        guard asked.isEmpty else { return asked == "local" ? nil : asked }
+        // Options without a driver are the local driver's.
+        guard known == nil, !isNew, driver?.options?.isEmpty != false else { return known }
+        return await pluginVolumes.find(name)?.driver
+    }
+
+    /// - Throws: Docker's words for names that it does not take.
+    static func checkVolumeName(_ name: String) throws(SwarmError) {
         guard isVolumeName(name) else {
             throw SwarmError(
                 .invalidArgument,
@@ -139,11 +159,6 @@ extension ContainerdRuntimeService {
         guard name.utf8.count <= nameBytesMax else {
             throw SwarmError(.invalidArgument, "create \(name): a volume's name has at most \(nameBytesMax) characters")
         }
-        if let driver = driver?.name, !driver.isEmpty, driver != "local" {
-            throw SwarmError(
-                .notFound, "create \(name): plugin \"\(driver)\" not found: only local volumes are here")
-        }
-        return try LocalVolumeOptions(driver?.options ?? [:], volume: name)
     }
 
     // MARK: Volumes that are mounts
@@ -180,20 +195,39 @@ extension ContainerdRuntimeService {
     }
 
     /// A volume that is a mount of something else is one again, after a reboot or its last user's end.
-    func remountVolume(_ name: String) async throws(SwarmError) {
-        let volume = try preparation(of: name)
+    func remountVolume(_ mount: ContainerMount, for id: String) async throws(SwarmError) {
+        if let driver = mount.driver {
+            let path = try await pluginVolumes.mount(mount.name, for: id)
+            guard path != mount.source else { return }
+            throw SwarmError(
+                .failedPrecondition,
+                "plugin \(driver) has moved volume \(mount.name) from \(mount.source) to \(path): "
+                    + "create the container again")
+        }
+        let volume = try preparation(of: mount.name)
         guard volume.options != nil else { return }
         try await prepare(volume) { () throws(SwarmError) in try volume.mount() }
     }
 
     /// Unmounts those of a container's volumes that no other container has.
     func releaseVolumes(_ names: [String], of id: String) {
+        if !names.isEmpty { unmountPluginVolumes() }
         let mounted = names.filter(isMountedVolume)
         guard !mounted.isEmpty else { return }
         let others = volumes(besidesThoseOf: id)
         for name in mounted where !others.contains(name) {
             MountTable.clear(volumeDirectory + "/" + name + "/_data")
         }
+    }
+
+    /// Does not wait for the plugins. A stopped container gives its volumes up, so that another node can attach them.
+    func unmountPluginVolumes() {
+        Task { await pluginVolumes.unmountUnused { await self.needsVolumes($0) } }
+    }
+
+    private func needsVolumes(_ id: String) -> Bool {
+        !isAdopted || creating.contains(id) || starting.contains(id)
+            || (records[id] != nil && (states[id]?.state != .exited || endedTasks.contains(id)))
     }
 
     /// Includes containers that are being created: unmounting under one would send its writes to the local disk.
@@ -206,6 +240,13 @@ extension ContainerdRuntimeService {
     /// nothing through a mount.
     func removeVolumes(_ names: [String], of id: String = "") {
         let others = names.isEmpty ? [] : volumes(besidesThoseOf: id)
+        for name in names where !others.contains(name) && !volumeExists(name) {
+            Task {
+                guard let driver = await pluginVolumes.driver(of: name) else { return }
+                // If this fails, the volume stays in the list and can be removed by hand.
+                try? await pluginVolumes.remove(name, driver: driver, force: false)
+            }
+        }
         for name in names where !others.contains(name) && MountTable.clear(volumeDirectory + "/" + name + "/_data") {
             // Absence is what is wanted.
             try? FileManager.default.removeItem(atPath: volumeDirectory + "/" + name)

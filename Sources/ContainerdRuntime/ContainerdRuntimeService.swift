@@ -5,29 +5,10 @@ import GRPCCore
 import Glibc
 package import Logging
 package import Ports
-package import RegistryClient
+import RegistryClient
 package import SwarmCore
 package import SwarmModel
 import SwiftProtobuf
-
-/// Where the runtime keeps things, and under which names.
-package struct RuntimeConfiguration: Sendable {
-    package var dataDirectory: String
-    package var runDirectory: String
-    /// A containerd that is there already; nil starts one of our own.
-    package var containerdSocket: String?
-    /// Containers' cgroup on every hierarchy, such as `/swarm`.
-    package var cgroupParent: String
-    package var registries = RegistrySettings()
-
-    package init(
-        dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,
-        cgroupParent: String = "/swarm"
-    ) {
-        (self.dataDirectory, self.runDirectory) = (dataDirectory, runDirectory)
-        (self.containerdSocket, self.cgroupParent) = (containerdSocket, cgroupParent)
-    }
-}
 
 /// A FIFO that is open for reading and becomes a log source once the container exists.
 struct PendingPipe {
@@ -53,6 +34,7 @@ package actor ContainerdRuntimeService {
     let poller = DescriptorPoller()
     let appArmor: AppArmorLoader
     let volumeTurns = Turnstile(limit: 1)
+    let pluginVolumes: PluginVolumes
     var records: [String: ContainerRecord] = [:]
     /// Kept up by events, so that looking at a container asks nobody.
     var states: [String: LiveState] = [:]
@@ -110,6 +92,7 @@ package actor ContainerdRuntimeService {
         self.logger = logger
         logStore = LogStore(dataDirectory: configuration.dataDirectory, logger: logger)
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
+        pluginVolumes = PluginVolumes(directory: configuration.dataDirectory + "/plugin-volumes", logger: logger)
         let supervisor: ContainerdSupervisor? =
             configuration.containerdSocket == nil
             ? ContainerdSupervisor(
@@ -280,6 +263,7 @@ package actor ContainerdRuntimeService {
         guard var record = records[id], record.finishedAt == nil else { return }
         record.exitCode = process.map { Int($0.exitStatus) } ?? 137
         record.finishedAt = Timestamp(nanoseconds: ImageService.wallClock())
+        record.oomKilled = wasKilledForMemory(record)
         keepExit(record)
     }
 
@@ -349,7 +333,8 @@ package actor ContainerdRuntimeService {
             guard let event = try? Containerd_Services_Events_V1_TaskOOM(serializedBytes: bytes) else {
                 return
             }
-            outOfMemory.insert(event.containerID)
+            // A late event must not count against the container's next run.
+            if records[event.containerID]?.finishedAt == nil { outOfMemory.insert(event.containerID) }
         case "/tasks/exit":
             guard let event = try? Containerd_Services_Events_V1_TaskExit(serializedBytes: bytes),
                 event.id == event.containerID
@@ -369,7 +354,7 @@ package actor ContainerdRuntimeService {
             ? Timestamp(nanoseconds: seconds.seconds * 1_000_000_000 + Int64(seconds.nanos)) : Self.wallTime()
         record.exitCode = code
         record.finishedAt = time
-        record.oomKilled = outOfMemory.remove(id) != nil
+        record.oomKilled = outOfMemory.remove(id) != nil || wasKilledForMemory(record)
         states[id] = LiveState(state: .exited)
         keepExit(record)
         stepHealth(of: id, .suspended)
@@ -409,6 +394,7 @@ package actor ContainerdRuntimeService {
             try await Task.sleep(for: Self.slowBeat)
             await resynchronize()
             releaseEndedTasks()
+            unmountPluginVolumes()
             beats += 1
             if hasLeftovers || beats % Self.sweepBeats == 0 {
                 hasLeftovers = false

@@ -156,7 +156,7 @@ extension EngineRoutes {
 
     private func volumeUsage() async throws -> [JSONDocument] {
         var result: [JSONDocument] = []
-        for volume in try await node.volumes.volumes() {
+        for volume in try await node.volumes.volumes() where volume.driver == "local" {
             let users = await node.volumes.volumeUsers(volume.name)
             let size = await Self.bytes(under: volume.mountpoint)
             result.append([

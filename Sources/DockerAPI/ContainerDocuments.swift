@@ -189,7 +189,7 @@ struct ContainerDocuments {
         if isVolume { members["Name"] = .string(mount.name) }
         members["Source"] = .string(mount.source)
         members["Destination"] = .string(mount.destination)
-        if isVolume { members["Driver"] = "local" }
+        if isVolume { members["Driver"] = .string(mount.driver ?? "local") }
         members["Mode"] = .string(isVolume ? "z" : "")
         members["RW"] = .bool(mount.isWritable)
         members["Propagation"] = .string(mount.propagation)

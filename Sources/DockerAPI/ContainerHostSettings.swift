@@ -196,7 +196,7 @@ extension EngineRoutes {
         if isBind, !mount.propagation.isEmpty { lent.bindOptions = BindOptions(propagation: mount.propagation) }
         // As in Docker, a volume from another container is not seeded from this container's image.
         if !isBind { lent.volumeOptions = VolumeOptions(noCopy: true) }
-        if let part = mount.part, part.hasPrefix(mount.source + "/") {
+        if !isBind, let part = mount.part, part.hasPrefix(mount.source + "/") {
             lent.volumeOptions?.subpath = String(part.dropFirst(mount.source.count + 1))
         }
         return lent

@@ -103,6 +103,7 @@ package struct EngineRoutes: Sendable {
         let facts = node.facts
         let containers = (try? await node.runtime.containers()) ?? []
         let images = (try? await node.images.images().count) ?? 0
+        let volumeDrivers = ["local"] + (await node.volumes.volumePlugins())
         func count(_ state: ContainerState) -> JSONDocument {
             .integer(Int64(containers.filter { $0.state == state }.count))
         }
@@ -115,7 +116,8 @@ package struct EngineRoutes: Sendable {
             "ContainersPaused": count(.paused), "ContainersStopped": .integer(Int64(stopped)),
             "Images": .integer(Int64(images)), "Driver": "overlayfs", "DriverStatus": [],
             "Plugins": [
-                "Volume": ["local"], "Network": ["bridge", "host", "macvlan", "null", "overlay"], "Authorization": nil,
+                "Volume": .strings(volumeDrivers),
+                "Network": ["bridge", "host", "macvlan", "null", "overlay"], "Authorization": nil,
                 "Log": .strings(LogDriver.allCases.map(\.rawValue)),
             ],
             // What containers can be limited in; older clients warn of what is not said to be there.

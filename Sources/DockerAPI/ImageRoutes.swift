@@ -33,6 +33,10 @@ extension EngineRoutes {
         addRegistries(&router)
         router.on(.POST, "/images/load") { try await loadImages($0) }
         router.on(.POST, "/images/prune") { try await pruneImages($0) }
+        // `docker system prune` asks for this too. There is no build cache.
+        router.on(.POST, "/build/prune") { _ in
+            try Self.json(["CachesDeleted": nil, "SpaceReclaimed": 0] as JSONDocument)
+        }
         router.on(.POST, "/images/{name...}/push") { try push($0) }
         router.on(.POST, "/images/{name...}/tag") { request in
             let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""

@@ -25,6 +25,14 @@ extension EngineRoutes {
         }
         router.on(.POST, "/networks/{id}/disconnect") { request in
             let body = try await request.decode(ConnectionBody.self)
+            // Tools disconnect all that a network lists before they remove it. Its balancer goes with the network.
+            if body.Force == true, body.Container?.hasSuffix("-endpoint") == true,
+                let network = try? await findNetwork(request.capture("id")),
+                body.Container == network.spec.name + "-endpoint",
+                (try? await findContainer(body.Container ?? "")) == nil
+            {
+                return Response(.ok)
+            }
             let info = try await findContainer(body.Container ?? "")
             let (name, force) = (request.capture("id"), body.Force ?? false)
             if name == "host", info.request?.standalone?.networkMode == "host" { try Self.refuseHostAndNone(name) }

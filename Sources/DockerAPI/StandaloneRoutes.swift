@@ -20,6 +20,7 @@ extension EngineRoutes {
             return Response(.noContent)
         }
         router.on(.POST, "/containers/{id}/attach") { try await attach($0) }
+        router.on(.GET, "/containers/{id}/attach/ws") { try await attachWebSocket($0) }
         router.on(.POST, "/containers/{id}/resize") { request in
             let size = try Self.consoleSize(request)
             let info = try await findContainer(request.capture("id"))
@@ -164,6 +165,32 @@ extension EngineRoutes {
                 if try await relay.run(raw) { await tell("detach", info) }
                 attachment.end()
             })
+    }
+
+    private func attachWebSocket(_ request: Request) async throws -> Response {
+        let info = try await findContainer(request.capture("id"))
+        let keys = try Self.detachKeys(request.value("detachKeys"), "detach")
+        // Before API 1.42 a client got all three streams, and before 1.28 it got text frames.
+        func isOlder(_ minor: Int) -> Bool { request.version.map { $0 < APIVersion(1, minor) } ?? false }
+        let wantsInput = isOlder(42) || request.flag("stdin")
+        let wanted = (stdout: isOlder(42) || request.flag("stdout"), stderr: isOlder(42) || request.flag("stderr"))
+        let attachment = AttachedClient(
+            request.flag("stream") ? try await node.runtime.attach(info.id, input: wantsInput) : nil)
+        let response = try WebSocket.accept(request, sendsText: isOlder(28)) { socket in
+            defer { attachment.end() }
+            if request.flag("logs"), let lines = try? await node.runtime.logs(info.id, LogOptions()) {
+                for try await line in lines where line.stream == .stderr ? wanted.stderr : wanted.stdout {
+                    try await socket.write(line.isPartial ? line.text : line.text + [UInt8(ascii: "\n")])
+                }
+            }
+            guard let streams = attachment.streams else { return }
+            try await WebSocketRelay(
+                streams: streams, takesInput: wantsInput, wanted: wanted,
+                detachKeys: info.request?.spec.tty == true ? keys : nil
+            ).run(socket)
+        }
+        if attachment.streams != nil { await tell("attach", info) }
+        return response
     }
 }
 

@@ -113,7 +113,11 @@ extension EngineRoutes {
             throw SwarmError(.invalidArgument, "invalid ListenAddr \"\": invalid empty address")
         }
         var advertise = body.AdvertiseAddr ?? ""
-        if advertise.isEmpty, body.ForceNewCluster != true { advertise = node.facts.defaultAddress }
+        if advertise.isEmpty {
+            // A member that forces a new cluster keeps its address.
+            let isMember = await !node.localState().nodeID.isEmpty
+            if body.ForceNewCluster != true || !isMember { advertise = node.facts.defaultAddress }
+        }
         var asked = SwarmInitialization(listenAddress: listen, advertiseAddress: advertise)
         asked.dataPathAddress = body.DataPathAddr ?? ""
         asked.dataPathPort = body.DataPathPort ?? 0

@@ -19,9 +19,9 @@ extension EngineRoutes {
         }
         router.on(.POST, "/volumes/create") { request in
             let body = try await request.decode(VolumeBody.self)
-            let driver = Driver(name: body.Driver ?? "local", options: body.DriverOpts)
+            let driver = Driver(name: body.Driver ?? "", options: body.DriverOpts)
             let volume = try await node.volumes.createVolume(body.Name, driver: driver, labels: body.Labels ?? [:])
-            await publish("create", volume.name)
+            await publish("create", volume.name, driver: volume.driver)
             return try Self.json(Self.document(volume), .created)
         }
         router.on(.POST, "/volumes/prune") { try await pruneVolumes($0) }
@@ -35,8 +35,9 @@ extension EngineRoutes {
         }
         router.on(.DELETE, "/volumes/{name}") { request in
             let name = request.capture("name")
+            let driver = try? await node.volumes.volume(name).driver
             try await node.volumes.removeVolume(name, force: request.flag("force"))
-            await publish("destroy", name)
+            await publish("destroy", name, driver: driver ?? "local")
             return Response(.noContent)
         }
     }
@@ -68,14 +69,15 @@ extension EngineRoutes {
         filters["all"] = nil
         if !all { filters["label", default: []].append("com.docker.volume.anonymous") }
         var removed: [String] = []
-        for volume in try await matching(filters) {
+        // Other nodes may be using a plugin's volume.
+        for volume in try await matching(filters) where volume.driver == "local" {
             guard kept.isEmpty || !Lookup.matches(volume.labels, kept),
                 await node.volumes.volumeUsers(volume.name).isEmpty
             else { continue }
             let held = await Self.bytes(under: volume.mountpoint)
             // One that a container got meanwhile is used.
             guard (try? await node.volumes.removeVolume(volume.name, force: false)) != nil else { continue }
-            await publish("destroy", volume.name)
+            await publish("destroy", volume.name, driver: volume.driver)
             removed.append(volume.name)
             bytes += held
         }
@@ -85,10 +87,10 @@ extension EngineRoutes {
             ] as JSONDocument)
     }
 
-    private func publish(_ action: String, _ name: String) async {
+    private func publish(_ action: String, _ name: String, driver: String) async {
         await node.publish(
             SwarmEvent(
-                type: "volume", action: action, actorID: name, attributes: ["driver": "local"], scope: "local",
+                type: "volume", action: action, actorID: name, attributes: ["driver": driver], scope: "local",
                 time: node.now()))
     }
 
@@ -97,7 +99,7 @@ extension EngineRoutes {
             "CreatedAt": .time(volume.createdAt), "Driver": .string(volume.driver),
             "Labels": volume.labels.isEmpty ? nil : .labels(volume.labels),
             "Mountpoint": .string(volume.mountpoint), "Name": .string(volume.name),
-            "Options": volume.options.isEmpty ? nil : .labels(volume.options), "Scope": "local",
+            "Options": volume.options.isEmpty ? nil : .labels(volume.options), "Scope": .string(volume.scope),
         ]
     }
 }

@@ -12,6 +12,15 @@ package struct Listener: Sendable {
     package enum Address: Sendable {
         case unix(path: String, mode: UInt32, group: UInt32?)
         case tcp(host: String, port: Int)
+        /// A Unix socket that already queues connections.
+        case open(path: String, descriptor: Int32)
+
+        /// Creates a Unix socket now, to be served later.
+        package static func listening(on path: String, mode: UInt32, group: UInt32?) throws -> Address {
+            let descriptor = try UnixSocket.bind(path: path, mode: mode, group: group)
+            listen(descriptor, Listener.backlog)
+            return .open(path: path, descriptor: descriptor)
+        }
     }
 
     let address: Address
@@ -157,6 +166,10 @@ package struct Listener: Sendable {
             let fd = try UnixSocket.bind(path: path, mode: mode, group: group)
             let server = try await bootstrap.bind(fd) { configure($0) }
             listen(fd, Self.backlog)  // NIO listens on a bound descriptor with 128, whatever the option says
+            return server
+        case .open(_, let fd):
+            let server = try await bootstrap.bind(fd) { configure($0) }
+            listen(fd, Self.backlog)
             return server
         case .tcp(let host, let port):
             return

@@ -124,6 +124,8 @@ package protocol VolumeStore: Sendable {
     func removeVolume(_ name: String, force: Bool) async throws(SwarmError)
     /// Identifiers of the containers that have the volume.
     func volumeUsers(_ name: String) async -> [String]
+    /// The names of this node's volume plugins.
+    func volumePlugins() async -> [String]
 }
 
 /// All that the runtime needs to know to create a task's container; everything in it is resolved and
@@ -250,8 +252,10 @@ package struct ContainerMount: Sendable, Equatable, Codable {
     /// The volume's name; empty for the other types.
     package var name: String
     package var source: String
-    /// Of a volume: where the part is that the container has of it; nil is all of it.
+    /// What is mounted if that is not `source`: a subpath of a volume, or our equivalent of one of Docker's paths.
     package var part: String?
+    /// The plugin that provides the volume; nil for a local one.
+    package var driver: String?
     package var destination: String
     package var isWritable: Bool
     package var propagation: String
@@ -410,6 +414,8 @@ package struct VolumeInfo: Sendable, Equatable {
     package var createdAt: Timestamp
     package var labels: [String: String]
     package var options: [String: String]
+    /// `global` if all nodes see the same volume.
+    package var scope = "local"
 
     package init(
         name: String, driver: String, mountpoint: String, createdAt: Timestamp, labels: [String: String],

@@ -28,6 +28,7 @@ struct Wishes {
         constraints = parsed.contains { $0 == nil } ? nil : parsed.compactMap { $0 }
         platforms = task.spec.placement?.platforms ?? []
         let volumes = (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig?.name)
+            .map { $0.hasSuffix(":latest") ? String($0.dropLast(":latest".count)) : $0 }
         plugins =
             ([task.spec.logDriver?.name].compactMap(\.self).map { EnginePlugin(type: "Log", name: $0) }
             + volumes.map { EnginePlugin(type: "Volume", name: $0) }).filter { !$0.name.isEmpty }

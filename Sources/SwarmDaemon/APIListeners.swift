@@ -11,7 +11,7 @@ struct APIListeners {
     init(_ configuration: DaemonConfiguration) { self.configuration = configuration }
 
     func make(
-        _ router: Router, _ headers: [(String, String)], _ logger: Logger
+        _ router: Router, _ headers: [(String, String)], _ logger: Logger, group: UInt32? = nil
     ) throws(SwarmError) -> [Listener] {
         let addresses = try configuration.addresses()
         let isOpen = addresses.contains(where: \.isTCP)
@@ -20,7 +20,8 @@ struct APIListeners {
             switch address {
             case .unix(let path):
                 return Listener(
-                    .unix(path: path, mode: 0o660, group: nil), router: router, commonHeaders: headers, logger: logger)
+                    .unix(path: path, mode: 0o660, group: group), router: router, commonHeaders: headers,
+                    logger: logger)
             case .tcp(let host, let port):
                 if tls == nil {
                     logger.warning(

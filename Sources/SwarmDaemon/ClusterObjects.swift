@@ -24,6 +24,9 @@ enum ClusterObjects {
         try spec.checkLimits()
         var cluster = Cluster(id: clusterID)
         cluster.spec = spec.withDefaults()
+        // The spec is shown to clients.
+        cluster.spec.caConfig?.signingCACert = nil
+        cluster.spec.caConfig?.signingCAKey = nil
         cluster.defaultAddrPool = asked.defaultAddressPool.isEmpty ? nil : asked.defaultAddressPool
         cluster.subnetSize = asked.subnetSize == 0 ? 24 : asked.subnetSize
         cluster.dataPathPort = UInt32(record.dataPathPort)
@@ -49,12 +52,13 @@ enum ClusterObjects {
 
 extension NodeFacts {
     /// What this machine says of itself in the store.
-    func description(_ tlsInfo: TLSInfo) -> NodeDescription {
+    func description(_ tlsInfo: TLSInfo, volumePlugins: [String] = []) -> NodeDescription {
         let pairs = labels.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false) }
         let engineLabels = Dictionary(
             pairs.map { (String($0[0]), $0.count == 2 ? String($0[1]) : "") }, uniquingKeysWith: { _, last in last })
         let collectors = LogDriver.allCases.filter(\.hasCollector).map { EnginePlugin(type: "Log", name: $0.rawValue) }
-        let plugins = (EnginePlugin.builtIn + collectors).sorted { ($0.type, $0.name) < ($1.type, $1.name) }
+        let volumes = volumePlugins.map { EnginePlugin(type: "Volume", name: $0) }
+        let plugins = (EnginePlugin.builtIn + collectors + volumes).sorted { ($0.type, $0.name) < ($1.type, $1.name) }
         return NodeDescription(
             hostname: hostname, platform: Platform(architecture: architecture, os: "linux"),
             resources: Resources(

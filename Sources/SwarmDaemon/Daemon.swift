@@ -41,6 +41,8 @@ package enum Daemon {
         }
         try StateDirectory.make(configuration.dataDirectory)
         try StateDirectory.make(configuration.runDirectory)
+        let sockets = try APISockets(configuration)
+        let containerSocket = configuration.removesEverything ? nil : try sockets.listenForContainers()
         let network = KernelNetwork(
             configuration: .init(runDirectory: configuration.runDirectory + "/network"), logger: logger)
         try await network.start()
@@ -50,12 +52,14 @@ package enum Daemon {
         runtime.registries = try configuration.registries.settings(
             insecure: configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
             logger: logger)
+        runtime.dockerPaths = sockets.dockerPaths
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {
             for info in try await service.containers() { try await service.remove(info.id, force: true) }
             await service.shutdown(everything: true)
             await network.shutdown(removeEverything: true)
+            sockets.unlinkDockerSocket()
             return
         }
         let names = try NameServer(
@@ -74,16 +78,27 @@ package enum Daemon {
         DoctorRoute.add(to: &router, driver)
         let asked = APIListeners(configuration)
         let metrics = try asked.metrics(MetricsRoutes.router(driver), logger)
-        let listeners = try asked.make(router, headers, logger) + [metrics].compactMap(\.self)
-        let readiness = ReadinessNotifier(
-            socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], listeners: listeners.count, logger: logger)
+        let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }
+        let listeners =
+            try asked.make(router, headers, logger, group: sockets.group) + [forContainers, metrics].compactMap(\.self)
+        let (listening, started) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingOldest(listeners.count))
         let serving = Task {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for listener in listeners {
-                    group.addTask { try await listener.run { await readiness.listenerStarted() } }
+                    group.addTask { try await listener.run { started.yield() } }
                 }
+                group.addTask {
+                    for await _ in listening.prefix(listeners.count) {}
+                    guard !Task.isCancelled else { return }
+                    sockets.linkDockerSocket(logger: logger)
+                    await ReadinessNotifier(
+                        socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger
+                    ).notify()
+                    await SocketMountRepair(runtime: service, sockets: sockets.paths, logger: logger).run()
+                }
+                group.addTask { await driver.followVolumePlugins() }
                 // One address that cannot be served ends the daemon, with its name in the error.
-                try await group.waitForAll()
+                for try await _ in group {}
             }
         }
         let stop = Task {

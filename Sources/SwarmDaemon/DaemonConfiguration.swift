@@ -12,6 +12,10 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var runDirectory = "/run/swarmd"
     /// Where the API is served, as they were given.
     package var hosts = ["unix:///run/swarmd.sock"]
+    /// The name or number of the group that may use the API's Unix sockets.
+    package var socketGroup: String?
+    /// Whether Docker's socket and data directory lead to ours.
+    package var usesDockerPaths = true
     /// What `tcp://` addresses need.
     package var tls = APISecurity()
     /// Where Prometheus finds counts, as `ADDRESS:PORT`; nil serves none.
@@ -42,7 +46,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     private static let keys = [
         "DATA_DIR", "RUN_DIR", "HOST", "CONTAINERD", "CGROUP_PARENT", "LOG_LEVEL", "INSECURE_REGISTRY",
         "GOSSIP_PORT", "GOSSIP_PROFILE", "TLSVERIFY", "TLSCACERT", "TLSCERT", "TLSKEY", "INSECURE_TCP",
-        "LABEL", "NODE_GENERIC_RESOURCE", "METRICS_ADDR",
+        "LABEL", "NODE_GENERIC_RESOURCE", "METRICS_ADDR", "GROUP", "DOCKER_PATHS",
     ]
     /// Flags that need no value.
     private static let switches: Set = ["--tlsverify", "--insecure-tcp", "--prefer-offline-images"]
@@ -109,6 +113,8 @@ package struct DaemonConfiguration: Sendable, Equatable {
         switch key {
         case "DATA_DIR": dataDirectory = value
         case "RUN_DIR": runDirectory = value
+        case "GROUP": socketGroup = value.isEmpty ? nil : value
+        case "DOCKER_PATHS": usesDockerPaths = try Self.isOn(value, key, place)
         case "HOST":
             add(value.split(separator: ",").map(String.init), to: \.hosts, key, place)
         case "LABEL":

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import ContainerdRuntime
 import Dispatching
 import LibCrypto
 import Logging
@@ -268,11 +269,12 @@ extension NodeDriver {
     func announceSelf(_ machine: NodeMachine) {
         guard let swarm, machine.session.session != nil, !certificates.isAnnouncing else { return }
         let shown = [swarm.identity.certificate.serial] + swarm.identity.trust.roots.map(\.serial)
-        let tag = ([swarm.record.advertiseAddress] + shown.map(Base64Text.encode)).joined(separator: " ")
+        let tag = ([swarm.record.advertiseAddress] + shown.map(Base64Text.encode) + volumePlugins)
+            .joined(separator: " ")
         guard tag != certificates.announced else { return }
         certificates.isAnnouncing = true
         let generation = self.generation
-        let description = facts.description(swarm.identity.issuerInfo)
+        let description = facts.description(swarm.identity.issuerInfo, volumePlugins: volumePlugins)
         let announcement = NodeAnnouncement(description: description, address: swarm.record.advertiseAddress)
         Task {
             do throws(SwarmError) {
@@ -293,6 +295,14 @@ extension NodeDriver {
                 self.noteAnnounced(tag, generation)
             } catch { self.noteAnnounced(nil, generation) }
         }
+    }
+
+    /// Keeps the scheduler informed of the volume plugins that come and go, until it is cancelled.
+    func followVolumePlugins() async {
+        repeat {
+            volumePlugins = await service.volumePlugins()
+            if let machine { announceSelf(machine) }
+        } while (try? await Task.sleep(for: .seconds(2))) != nil
     }
 
     private func noteAnnounced(_ tag: String?, _ generation: Int) {

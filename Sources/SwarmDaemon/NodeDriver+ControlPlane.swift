@@ -12,11 +12,30 @@ package import SwarmNode
 extension NodeDriver: ControlPlane {
     package nonisolated func submit(_ request: ControlRequest) async throws(SwarmError) -> ControlResponse {
         switch request {
-        case .initializeSwarm(let asked): try await initialize(asked)
+        case .initializeSwarm(let asked): try await initializeAndLock(asked)
         case .leaveSwarm(let force): try await leave(force: force)
         case .updateSwarm(let version, let spec, let rotation): try await updateSwarm(version, spec, rotation)
         default: try await write(needsManager: true) { .request(ticket: $0, request, freshTokens: nil) }
         }
+    }
+
+    /// A forced new cluster keeps its settings, except that it can be locked.
+    private func initializeAndLock(_ asked: SwarmInitialization) async throws(SwarmError) -> ControlResponse {
+        let response = try await initialize(asked)
+        guard asked.forceNewCluster, asked.spec.encryptionConfig?.autoLockManagers == true,
+            var cluster = try await read().cluster, cluster.spec.encryptionConfig?.autoLockManagers != true
+        else { return response }
+        cluster.spec.encryptionConfig = asked.spec.encryptionConfig
+        do {
+            _ = try await updateSwarm(
+                cluster.version.index, cluster.spec,
+                SwarmRotation(workerToken: false, managerToken: false, unlockKey: false))
+        } catch {
+            throw SwarmError(
+                error.code, "the new cluster runs but is not locked: run 'swarm update --autolock'",
+                cause: error.description)
+        }
+        return response
     }
 
     private func updateSwarm(

@@ -117,6 +117,12 @@ extension NodeDriver {
     }
 }
 
+extension RootWish {
+    init(_ asked: CAConfig) {
+        self.init(certificate: Array((asked.signingCACert ?? "").utf8), key: Array((asked.signingCAKey ?? "").utf8))
+    }
+}
+
 extension RootChange {
     init(_ cluster: Cluster, _ asked: CAConfig, at now: Timestamp) throws(SwarmError) {
         guard let certificates = cluster.rootCertificates, let key = cluster.rootKey else {
@@ -126,8 +132,7 @@ extension RootChange {
         let successor = try cluster.rootRotation.flatMap { rotation throws(SwarmError) in
             try CertificateKeeping.certificates(rotation.certificate).first
         }
-        let wish = RootWish(
-            certificate: Array((asked.signingCACert ?? "").utf8), key: Array((asked.signingCAKey ?? "").utf8))
+        let wish = RootWish(asked)
         let verdict: RootWish.Verdict
         do throws(SwarmError) { verdict = try wish.judge(present: present, successor: successor, at: now) } catch {
             guard error.code == .invalidArgument else { throw error }

@@ -177,7 +177,7 @@ extension NodeDriver {
         let nodeID = Identifier.random(using: &generator)
         let clusterID = Identifier.random(using: &generator)
         let time = SystemClock.timestamp()
-        let authority = try CertificateAuthority.create(at: time)
+        let authority = try RootWish(asked.spec.caConfig ?? CAConfig()).firstAuthority(at: time)
         let tokens = JoinTokenPair(root: authority.root, using: &generator)
         let gossipKey = SealingKey.generate()
         let identity = try CertificateKeeping.selfIssued(

@@ -37,6 +37,7 @@ package actor NodeDriver {
     private nonisolated let writes: Handover
     let configuration: DaemonConfiguration
     package nonisolated let facts: NodeFacts
+    var volumePlugins: [String] = []
     nonisolated let service: ContainerdRuntimeService
     nonisolated let hub = EventHub()
     nonisolated let files = StateFiles()

@@ -12,6 +12,8 @@ let usage = """
       --run-dir DIR         what a reboot may lose, default /run/swarmd
       --host ADDRESS        where the API is served, default unix:///run/swarmd.sock; may be repeated.
                             tcp://ADDRESS:PORT needs --tlsverify with the three files below, or --insecure-tcp
+      --group GROUP         a group that may use the API's Unix sockets, which makes its members root
+      --docker-paths BOOL   whether /var/run/docker.sock and /var/lib/docker lead to swarmd's; default true
       --tlsverify           clients over TCP must show a certificate of --tlscacert FILE;
                             --tlscert FILE and --tlskey FILE are the daemon's own
       --insecure-tcp        serve tcp:// without TLS: whoever reaches it is root on this machine

@@ -17,6 +17,13 @@ extension ContainerdRuntimeService {
         return (ControlGroup(process: pid)?.processes() ?? []).compactMap { ProcessTable.describe($0) }
     }
 
+    /// Asks the cgroup of a container that has exited, which exists until its task is deleted.
+    func wasKilledForMemory(_ record: ContainerRecord) -> Bool {
+        let parent = SpecificationBuilder.groupParent(
+            asked: record.standalone?.host?.controlGroupParent, default: configuration.cgroupParent)
+        return record.exitCode == 137 && OutOfMemoryCount.read(group: "\(parent)/\(record.id)") > 0
+    }
+
     package func statistics(_ containerID: String) async throws(SwarmError) -> ContainerStatistics {
         guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
         var statistics = ContainerStatistics(readAt: Self.wallTime())

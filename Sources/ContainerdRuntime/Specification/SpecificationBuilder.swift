@@ -224,8 +224,8 @@ struct SpecificationBuilder {
     }
 
     /// On every hierarchy, and never above its root.
-    private var groupParent: String {
-        guard let asked = host.controlGroupParent else { return cgroupParent }
+    static func groupParent(asked: String?, default parent: String) -> String {
+        guard let asked else { return parent }
         return asked.split(separator: "/").filter { $0 != ".." && $0 != "." }.map { "/" + $0 }.joined()
     }
 
@@ -270,7 +270,7 @@ struct SpecificationBuilder {
         return OCISpecification.Linux(
             namespaces: namespaces, sysctl: sysctls.isEmpty ? nil : sysctls,
             devices: devices.nodes.isEmpty ? nil : devices.nodes, resources: resources(),
-            cgroupsPath: "\(groupParent)/\(request.id)",
+            cgroupsPath: Self.groupParent(asked: host.controlGroupParent, default: cgroupParent) + "/" + request.id,
             maskedPaths: host.maskedPaths ?? (isPrivileged ? [] : GuardedPaths.masked + Self.thermalCounters),
             readonlyPaths: host.readonlyPaths ?? (isPrivileged ? [] : GuardedPaths.readonly),
             seccomp: filter, rootfsPropagation: sharesMounts ? "shared" : nil)

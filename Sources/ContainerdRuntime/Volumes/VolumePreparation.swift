@@ -19,7 +19,11 @@ struct VolumePreparation: Sendable {
     /// The volume's `_data` directory.
     var path: String
     var options: LocalVolumeOptions?
+    var isFromPlugin = false
     var logger: Logger
+
+    /// Whether a server may refuse what root asks for.
+    private var isRemote: Bool { options != nil || isFromPlugin }
 
     func mount() throws(SwarmError) { try options?.mount(on: path) }
 
@@ -30,10 +34,10 @@ struct VolumePreparation: Sendable {
         do throws(FileError) {
             let seeder = VolumeSeeder(
                 volume: try OpenDirectory(path: directory), identity: identity,
-                metadata: MetadataCopy(isBestEffort: options != nil))
+                metadata: MetadataCopy(isBestEffort: isRemote))
             try seeder.seed { () throws(FileError) -> OpenDirectory? in try Self.open(seed) }
         } catch {
-            guard options != nil, [EROFS, EACCES].contains(error.number) else {
+            guard isRemote, [EROFS, EACCES].contains(error.number) else {
                 throw SwarmError(
                     error.number == ENOSPC ? .resourceExhausted : .failedPrecondition,
                     "failed to copy \(seed.target) from the image into volume \(name): \(error); "

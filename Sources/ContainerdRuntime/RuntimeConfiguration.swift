@@ -1,0 +1,22 @@
+package import RegistryClient
+
+/// Where the runtime keeps things, and under which names.
+package struct RuntimeConfiguration: Sendable {
+    package var dataDirectory: String
+    package var runDirectory: String
+    /// A containerd that is there already; nil starts one of our own.
+    package var containerdSocket: String?
+    /// Containers' cgroup on every hierarchy, such as `/swarm`.
+    package var cgroupParent: String
+    package var registries = RegistrySettings()
+    /// Nil leaves binds of Docker's paths as they are.
+    package var dockerPaths: DockerPaths?
+
+    package init(
+        dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,
+        cgroupParent: String = "/swarm"
+    ) {
+        (self.dataDirectory, self.runDirectory) = (dataDirectory, runDirectory)
+        (self.containerdSocket, self.cgroupParent) = (containerdSocket, cgroupParent)
+    }
+}
