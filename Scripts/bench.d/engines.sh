@@ -111,7 +111,7 @@ start_engine() {
 start_daemon() {
   local engine=$1 d=$dir/$1 command
   case $engine in
-    ours) command="$(swarmd_binary) --data-dir $d/data --run-dir /run/swarmd --host unix://$(sock ours)
+    ours) command="env DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 $(swarmd_binary) --data-dir $d/data --run-dir /run/swarmd --host unix://$(sock ours)
       --cgroup-parent /bench-ours-tasks" ;;
     # The image is local on both sides: without the variable Docker asks a registry first, every time.
     docker) command="env DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 dockerd --data-root $d/data --exec-root /run/docker-exec
