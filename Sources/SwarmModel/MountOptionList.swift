@@ -1,7 +1,7 @@
 /// Comma-separated file system options, as `mount -o` and a local volume's `o` option take them.
 package enum MountOptionList {
     private static let mask = "********"
-    private static let passwordKeys = ["password=", "password2=", "pass=", "pass2=", "passwd="]
+    private static let passwordKeys = ["password=", "password2=", "pass=", "pass2=", "passwd=", "secret="]
     /// CIFS also accepts `username=NAME%PASSWORD`.
     private static let userKeys = ["username=", "user="]
 

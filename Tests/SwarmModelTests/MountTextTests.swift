@@ -31,6 +31,7 @@ import Testing
         ("pass=se,,cret,PASSWORD2=other", "pass=********,PASSWORD2=********"),
         ("username=anna%secret,ro", "username=anna%********,ro"),
         ("dst=/d,volume-opt=o=password=secret", "dst=/d,volume-opt=o=password=********"),
+        ("name=admin,secret=AQD+x==,secretfile=/k", "name=admin,secret=********,secretfile=/k"),
         ("addr=10.0.0.1,,bypass=1", "addr=10.0.0.1,,bypass=1"),
     ])
     func `passwords in options are redacted`(options: String, expected: String) {
