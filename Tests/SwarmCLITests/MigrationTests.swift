@@ -14,12 +14,13 @@ import Testing
         var secrets = ""
         var services = ""
         var tasks = ""
+        var volumes = ""
 
         func inventory() throws -> SwarmInventory {
             let text = """
                 {"Format":1,"Swarm":\(try JSONValue(encoding: Cluster(id: id, spec: ClusterSpec())).compact),
                 "Nodes":[\(nodes)],"Networks":[\(networks)],"Configs":[\(configs)],"Secrets":[\(secrets)],
-                "Services":[\(services)],"Tasks":[\(tasks)],"LogDrivers":["json-file"]}
+                "Services":[\(services)],"Tasks":[\(tasks)],"LogDrivers":["json-file"],"Volumes":[\(volumes)]}
                 """
             return try SwarmInventory(document: JSONValue(parsing: Array(text.utf8)))
         }
@@ -163,6 +164,34 @@ import Testing
         #expect(try lines() == ["create  service db"])
         (options.isSourceLive, options.allowsSharedData) = (true, true)
         #expect(try lines() == ["create  service db"])
+    }
+
+    @Test mutating func `a volume that was created by hand must be here before its service`() throws {
+        (source.nodes, target.nodes, source.tasks) = (node("n1", "a"), node("n2", "b"), task(of: "db"))
+        source.services = service("db", container: #","Mounts":[{"Type":"volume","Source":"v","Target":"/data"}]"#)
+        source.volumes = #"{"Name":"v","Driver":"local","Options":{"device":"//nas/x","o":"user=a,password=hunter2"}}"#
+        #expect(try lines().first?.contains("both swarms would write to volume v") == true)
+        options.isSourceLive = false
+        #expect(try lines().first?.hasPrefix("skip    service db: it needs volume v") == true)
+        #expect(try steps().contains("--driver local --opt device=//nas/x --opt 'o=user=a,password=********' v"))
+        #expect(try !steps().contains("tar"))
+        target.volumes = #"{"Name":"v","Driver":"local","Options":null}"#
+        #expect(try plan().items.map(\.isSkipped) == [true])
+        target.volumes = source.volumes
+        #expect(try lines() == ["create  service db"])
+    }
+
+    @Test mutating func `only volumes that are not here get a command that copies them`() throws {
+        let mounts = [#""Source":"done","#, #""Source":"slot-{{.Task.Slot}}","#, ""].map {
+            #"{"Type":"volume",\#($0)"Target":"/\#($0.count)"}"#
+        }
+        source.services = service("db", container: #","Mounts":[\#(mounts.joined(separator: ","))]"#)
+        target.volumes = #"{"Name":"done","Driver":"local"}"#
+        source.volumes = target.volumes + #",{"Name":"slot-1","Driver":"local"}"#
+        let steps = try steps()
+        #expect(steps.contains("Check that volume done") && !steps.contains("done:/data"))
+        #expect(steps.contains("-v slot-1:/data:ro") && steps.contains("-v VOLUME:/data:ro"))
+        #expect(steps.contains("anonymous volume at /0"))
     }
 
     @Test mutating func `a global service differs from one with no replicas`() throws {

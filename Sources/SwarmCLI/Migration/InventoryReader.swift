@@ -28,6 +28,7 @@ enum InventoryReader {
         members.append(JSONMember("Tasks", .array(try await client.json("/tasks", running).elements)))
         members.append(JSONMember("Networks", .array(try await networks(of: services, client))))
         members.append(JSONMember("LogDrivers", info["Plugins"]?["Log"] ?? .array([])))
+        members.append(JSONMember("Volumes", try await client.json("/volumes")["Volumes"] ?? .array([])))
         let standalone = try await client.json("/containers/json").elements
             .filter { $0["Labels"]?["com.docker.swarm.task.id"] == nil }
             .compactMap { $0["Names"]?.elements.first?.text }

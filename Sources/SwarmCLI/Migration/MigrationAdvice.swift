@@ -33,7 +33,8 @@ struct MigrationAdvice {
     /// The steps for the services that the target does not have yet.
     func steps(for services: [Service]) -> [String] {
         var seen: Set<String> = []
-        let steps = storageSteps(services) + services.flatMap(portSteps) + services.flatMap(featureSteps)
+        let storage = VolumeMigration(source: source, target: target).steps(for: services)
+        let steps = storage + services.flatMap(portSteps) + services.flatMap(featureSteps)
         return (steps + imageSteps(services)).filter { seen.insert($0).inserted }
     }
 
@@ -72,34 +73,6 @@ struct MigrationAdvice {
                     + "runs: \(Self.list(source.standaloneContainers)).")
         }
         return steps
-    }
-
-    private func storageSteps(_ services: [Service]) -> [String] {
-        var (volumes, steps) = ([String: Set<String>](), [String]())
-        for service in services {
-            let nodes = source.tasks(of: service).compactMap(source.node(of:))
-            let staysOnItsHosts = !nodes.isEmpty && nodes.allSatisfy { target.nodes.contains(where: $0.isSameMachine) }
-            for mount in service.spec.taskTemplate.containerSpec?.mounts ?? [] {
-                switch SharedData.storage(of: mount) {
-                case .localVolume: volumes[mount.source ?? "", default: []].formUnion(nodes.map(\.hostName))
-                case .hostPath(let path) where !staysOnItsHosts:
-                    steps.append("Provide \(path) on the nodes that will run service \(service.spec.name).")
-                case .remote:
-                    guard let driver = mount.volumeOptions?.driverConfig?.name, !["", "local"].contains(driver) else {
-                        continue
-                    }
-                    steps.append("Run the volume plugin \(driver) on the nodes. Managed plugins are not supported.")
-                default: continue
-                }
-            }
-        }
-        return volumes.sorted { $0.key < $1.key }.map { name, hosts in
-            let (read, write) = (Self.command([name + ":/data:ro"]), Self.command([name + ":/data"]))
-            let place = hosts.isEmpty ? "each node that has it" : Self.list(Array(hosts))
-            return "Copy the data of volume \(name) on \(place) while no task uses it. It starts empty here:\n"
-                + "docker run --rm --log-driver none -v \(read) busybox tar -C /data -c . | "
-                + "swarmctl run --rm -i -v \(write) busybox tar -C /data -x"
-        } + steps
     }
 
     private func portSteps(_ service: Service) -> [String] {
@@ -161,10 +134,10 @@ struct MigrationAdvice {
         return steps
     }
 
-    private static func list(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
+    static func list(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
 
     /// Quotes the words for a shell, because users paste these commands.
-    private static func command(_ words: [String]) -> String {
+    static func command(_ words: [String]) -> String {
         words.map { word in
             let isPlain = word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || "-_./:=@,+".contains($0) }
             return isPlain && !word.isEmpty ? word : "'" + word.replacing("'", with: "'\\''") + "'"

@@ -204,6 +204,9 @@ package struct MigrationPlanner {
         if !missing.isEmpty {
             reasons.append("it needs " + missing.map { "\($0.kind.rawValue) \($0.name)" }.joined(separator: ", "))
         }
+        reasons += VolumeMigration(source: source, target: target).missingDefinitions(of: service).map {
+            "it needs volume \($0) with the driver and options that it has in the source"
+        }
         reasons += portConflicts(of: spec)
         if spec.isJob, !options.services.contains(spec.name) {
             reasons.append("creating a job runs it again. If you want that, use --service \(spec.name)")

@@ -12,7 +12,7 @@ enum SharedData {
         let tasks = source.tasks(of: service)
         guard !tasks.isEmpty else { return nil }
         let host = tasks.compactMap(source.node(of:)).first { node in target.nodes.contains(where: node.isSameMachine) }
-        for mount in service.spec.taskTemplate.containerSpec?.mounts ?? [] where mount.readOnly != true {
+        for mount in source.mounts(of: service) where mount.readOnly != true {
             switch storage(of: mount) {
             case .hostPath(let path): if let host { return "\(path) on \(host.hostName)" }
             case .remote: return "volume \(mount.source ?? "")"

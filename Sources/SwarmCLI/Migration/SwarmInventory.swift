@@ -30,6 +30,8 @@ package struct SwarmInventory: Sendable {
     /// The tasks that are meant to run.
     package var tasks: [SwarmTask] = []
     package var logDrivers: [String] = []
+    /// The driver and options of each volume on the queried node.
+    package var volumes: [String: Driver] = [:]
     /// The names of the running containers on the queried node that belong to no service.
     package var standaloneContainers: [String] = []
     /// By service name, the fields that are set but that swarmd's specification does not have.
@@ -63,6 +65,11 @@ package struct SwarmInventory: Sendable {
             return Network(id: summary.id, spec: spec)
         }
         logDrivers = document["LogDrivers"]?.elements.compactMap(\.text) ?? []
+        for volume in document["Volumes"]?.elements ?? [] {
+            let options = (volume["Options"]?.members ?? []).map { ($0.key, $0.value.text ?? "") }
+            volumes[volume["Name"]?.text ?? ""] = Driver(
+                name: volume["Driver"]?.text, options: Dictionary(options) { first, _ in first })
+        }
         standaloneContainers = document["StandaloneContainers"]?.elements.compactMap(\.text) ?? []
         for (service, raw) in zip(services, document["Services"]?.elements ?? []) {
             let fields = JSONDifference.paths(raw["Spec"] ?? .null, try JSONValue(encoding: service.spec))
@@ -76,6 +83,20 @@ package struct SwarmInventory: Sendable {
     func service(named name: String) -> Service? { services.first { $0.spec.name == name } }
     func tasks(of service: Service) -> [SwarmTask] { tasks.filter { $0.serviceID == service.id } }
     func node(of task: SwarmTask) -> Node? { nodes.first { $0.id == task.nodeID } }
+
+    /// A service's mounts. Those that only name a volume get the driver and options that the volume has.
+    func mounts(of service: Service) -> [Mount] {
+        (service.spec.taskTemplate.containerSpec?.mounts ?? []).map { original in
+            var mount = original
+            let asked = mount.volumeOptions?.driverConfig
+            if mount.type == "volume", ["", "local"].contains(asked?.name ?? ""), asked?.options?.isEmpty != false,
+                let driver = volumes[mount.source ?? ""]
+            {
+                mount.volumeOptions = VolumeOptions(driverConfig: driver)
+            }
+            return mount
+        }
+    }
 }
 
 /// Compares two specifications as JSON.
