@@ -30,6 +30,8 @@ extension ContainerdRuntimeService {
             case "bind":
                 let bind = try bindMount(mount, target)
                 mounts += [bind] + socketMount(inside: bind, planned: planned)
+                let taken = planned.map(\.mountPoint) + mounts.map(\.specification.destination)
+                mounts += Self.mountAtOwnPath(bind, unlessNear: taken)
             case "tmpfs": mounts.append(Self.temporaryMount(mount, target))
             case "volume":
                 let anonymous = Self.anonymousVolumeName(for: mount, of: request.id)
@@ -87,6 +89,17 @@ extension ContainerdRuntimeService {
         let options = ["bind", "rprivate"] + (mount.isWritable ? [] : ["ro"])
         let specification = OCISpecification.Mount(destination: target, type: "bind", source: socket, options: options)
         return [ResolvedMount(specification: specification)]
+    }
+
+    /// A second mount of one of Docker's directories, at the path that ours has on the host.
+    private static func mountAtOwnPath(_ bind: ResolvedMount, unlessNear taken: [String]) -> [ResolvedMount] {
+        guard let mount = bind.description, DockerPaths.isShownTwice(source: mount.source, target: mount.destination)
+        else { return [] }
+        var copy = bind.specification
+        let path = ContainerPath.normalized(copy.source ?? "")
+        copy.destination = path
+        let isTaken = taken.contains { ($0 + "/").hasPrefix(path + "/") || path.hasPrefix($0 + "/") }
+        return isTaken ? [] : [ResolvedMount(specification: copy)]
     }
 
     private static func temporaryMount(_ mount: Mount, _ target: String) -> ResolvedMount {

@@ -10,7 +10,7 @@ import Testing
             ("/var/run/docker.sock", "/run/ours.sock"), ("//run/./docker.sock", "/run/ours.sock"),
             ("/var/lib/docker/", "/data"), ("/var/lib/docker/volumes", "/data/volumes"),
             ("/var/lib/docker/containers/", "/data/containers"),
-            ("/var/lib/docker/volumes/new/_data", "/data/volumes/new/_data"),
+            ("/var/lib/docker/volumes/new/_data", nil),
             ("/var/lib/docker/plugins", nil), ("/var/lib/docker-data", nil),
             ("/var/lib/docker/volumes/../../other", nil),
             ("/var/run/docker.sock.old", nil), ("/run", nil),

@@ -15,7 +15,8 @@ package struct DockerPaths: Sendable, Equatable {
 
     /// The path to mount for a bind of `source`, or nil if that is the source itself.
     ///
-    /// A single volume or container that only Docker has stays Docker's, so that its data does not seem to vanish.
+    /// A path inside a volume or container that we lack stays the host's. Docker may have data there, and creating the
+    /// directory here would make a local volume that hides a plugin's.
     func replacement(for source: String, exists: (String) -> Bool) -> String? {
         guard source.hasPrefix("/") else { return nil }
         let path = ContainerPath.normalized(source)
@@ -25,8 +26,13 @@ package struct DockerPaths: Sendable, Equatable {
         let parts = path.dropFirst(Self.root.count).split(separator: "/")
         guard parts[0] == "volumes" || parts[0] == "containers" else { return nil }
         let object = "/" + parts.prefix(2).joined(separator: "/")
-        if parts.count > 1, !exists(dataDirectory + object), exists(Self.root + object) { return nil }
+        if parts.count > 1, !exists(dataDirectory + object) { return nil }
         return dataDirectory + "/" + parts.joined(separator: "/")
+    }
+
+    /// Whether a bind also appears at our own path, which is the one that the API gives for logs and volumes.
+    static func isShownTwice(source: String, target: String) -> Bool {
+        ContainerPath.normalized(source) == target && [root, root + "/containers", root + "/volumes"].contains(target)
     }
 
     /// Where the container has Docker's socket if the bind is of the socket's directory.

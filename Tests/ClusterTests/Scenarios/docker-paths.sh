@@ -40,6 +40,7 @@ services:
       - /var/run:/host/run:ro
       - /var/lib/docker/volumes:/volumes:ro
       - /var/lib/docker/:/docker:ro
+      - /var/lib/docker/containers:/var/lib/docker/containers:ro
   web:
     image: busybox:latest
     command: [sh, -c, "mkdir /www; hostname >/www/index.html; exec httpd -f -p 80 -h /www"]
@@ -85,6 +86,7 @@ reaches_swarmd || fail "a mounted socket does not lead to swarmd"
 tool=$(docker ps -q --no-trunc -f name=t_tool)
 eventually 5 "a volume below /var/lib/docker/volumes" docker exec "$tool" grep stored /volumes/t_data/_data/text
 docker exec "$tool" test -d "/docker/containers/$tool" || fail "/var/lib/docker does not show the containers"
+docker exec "$tool" test -f "$(docker inspect --format '{{.LogPath}}' "$tool")" || fail "LogPath is not in the container"
 is "the source that inspect shows" /var/run/docker.sock \
   "$(docker inspect "$tool" | jq -r '.[0].Mounts[] | select(.Destination == "/var/run/docker.sock").Source')"
 routes_to() { [ "$(cluster client curl -s -m 2 http://198.18.0.11:8080/)" = "$1" ]; }
