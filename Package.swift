@@ -136,7 +136,7 @@ let modules: [Module] = [
         "SwarmCLI", .adapter,
         [
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
-            "RegistryLogins",
+            "RegistryLogins", "LogDrivers",
         ],
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation"]),

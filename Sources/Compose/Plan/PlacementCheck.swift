@@ -89,7 +89,8 @@ package enum PlacementCheck {
     private static func plugin(_ type: String, _ name: String) -> Requirement {
         Requirement(words: "has the \(type.lowercased()) driver \(name)") { node in
             (node.description.engine.plugins ?? EnginePlugin.builtIn).contains {
-                $0.type == type && ($0.name == name || $0.name == name + ":latest")
+                $0.type == type
+                    && ($0.name == name || $0.name == name + ":latest" || $0.name + ":latest" == name)
             }
         }
     }

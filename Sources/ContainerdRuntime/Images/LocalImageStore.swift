@@ -44,7 +44,8 @@ package struct LocalImageStore: ImageStore {
         var info = describe(first)
         if let parent = first.parentID, known.contains(parent) { info.parentID = parent }
         for image in images {
-            guard let parsed = ImageReference(image.name) else { continue }
+            // An image without a name is stored under its ID.
+            guard !image.name.hasPrefix("sha256:"), let parsed = ImageReference(image.name) else { continue }
             if let digest = parsed.digest {
                 info.repoDigests.append("\(parsed.familiarName)@\(digest)")
             } else {

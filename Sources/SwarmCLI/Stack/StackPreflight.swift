@@ -1,4 +1,5 @@
 import Compose
+import LogDrivers
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -16,10 +17,25 @@ enum StackPreflight {
         let nodes = try await invocation.client.nodes()
         for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
         let errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
-        guard !errors.isEmpty else { return }
+        let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
+        guard !errors.isEmpty || !logWarnings.isEmpty else { return }
         // Docker Engine has drivers that swarmd lacks, and decides for itself.
         let version: EngineVersion = try await invocation.client.get("/version")
         guard version.platform?["Name"] == "swarmd" else { return }
-        throw CommandFailure((errors + ["Nothing was changed."]).joined(separator: "\n"))
+        for warning in logWarnings { invocation.console.complain(warning) }
+        guard errors.isEmpty else { throw CommandFailure((errors + ["Nothing was changed."]).joined(separator: "\n")) }
+    }
+
+    private static func logWarning(for spec: ServiceSpec) -> String? {
+        guard let logging = spec.taskTemplate.logDriver, let name = logging.name, !["", "none"].contains(name),
+            let driver = LogDriver(name: name)
+        else { return nil }
+        do throws(SwarmError) {
+            _ = try LogOptionCheck.check(driver: name, options: logging.options ?? [:])
+            _ = try LogRetention(driver: driver, options: logging.options ?? [:])
+            return nil
+        } catch {
+            return "service \(spec.name): its tasks cannot start with these log options: \(error.message)"
+        }
     }
 }

@@ -83,15 +83,6 @@ package struct LoginFile: Sendable {
         } catch {
             throw SwarmError(.permissionDenied, "cannot make the folder \(folder)", cause: "\(error)")
         }
-        let draft = path + ".\(getpid())"
-        let descriptor = unsafe open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw SwarmError(.permissionDenied, "cannot write \(draft): errno \(errno)") }
-        defer { close(descriptor) }
-        let bytes = Array(text.utf8)
-        let count = unsafe bytes.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
-        guard count == bytes.count, fsync(descriptor) == 0, unsafe rename(draft, path) == 0 else {
-            unsafe unlink(draft)
-            throw SwarmError(.resourceExhausted, "cannot write \(path): errno \(errno)")
-        }
+        try PrivateFile.write(Array(text.utf8), to: path)
     }
 }
