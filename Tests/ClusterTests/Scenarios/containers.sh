@@ -218,7 +218,9 @@ eventually 10 "its health" well
 is "its ports" "$(one port flags)" "$(ctl port flags)"
 is "one of them" 0.0.0.0:8087 "$(ctl port flags 80)"
 refused "No public port '91' published for flags" ctl port flags 91
-is "columns that were asked for" "$(one top flags -eo pid,comm | xargs)" "$(ctl top flags -eo pid,comm | xargs)"
+# A health check may be running during one of the two calls.
+same_top() { [ "$(one top flags -eo pid,comm | xargs)" = "$(ctl top flags -eo pid,comm | xargs)" ]; }
+eventually 20 "the same columns from both clients" same_top
 is "what is exported" "$(one export flags | tar -t | sort)" "$(ctl export flags | tar -t | sort)"
 ctl save -o "$CLUSTER_DIR/image.tar" busybox:latest
 tar -tf "$CLUSTER_DIR/image.tar" | finds -x manifest.json || fail "no manifest in a saved image"

@@ -101,10 +101,13 @@ cluster kill 7
 
 echo "== a full disk"
 before=$(pids_on 8)
-in_8 sh -c "cat /dev/zero >$disk/ballast" 2>/dev/null || true
-full() { ! on 8 service create -d --name "x$RANDOM" --replicas 0 busybox:latest sleep 1 >"$CLUSTER_DIR/said" 2>&1; }
-# The log first uses up the room that its file already has, which takes many writes.
-eventually 60 "a write to be refused" full
+write_fails() {
+  in_8 sh -c "cat /dev/zero >>$disk/ballast" 2>/dev/null || true
+  ! on 8 service create -d --name "x$RANDOM$RANDOM" --replicas 0 busybox:latest sleep 1 >"$CLUSTER_DIR/said" 2>&1
+}
+# The log first uses up the room that its files already have, and may find more of it after a refusal.
+full() { write_fails && write_fails && write_fails; }
+eventually 120 "writes to be refused" full
 refuses 12 "a write on a full disk" "cannot write its log.*free space" on 8 service create -d --name no --replicas 0 busybox:latest sleep 1
 is "a read on a full disk" kept "$(on 8 service ls --format '{{.Name}}' | grep -x kept)"
 is "the page on a full disk" 200 "$(cluster client curl -sS -m 5 -o /dev/null -w '%{http_code}' http://198.18.0.18:8088/cgi-bin/who)"
