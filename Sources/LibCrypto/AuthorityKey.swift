@@ -33,7 +33,7 @@ package struct AuthorityKey: Sendable, CustomStringConvertible {
     func handle() throws(CryptoError) -> KeyHandle { try Self.decode(pkcs8) }
 
     private static func decode(_ bytes: [UInt8]) throws(CryptoError) -> KeyHandle {
-        // libcrypto records an error for each format that it tries in vain.
+        // libcrypto records an error for each format that does not match.
         defer { ERR_clear_error() }
         let decoded = unsafe decodeDER(
             bytes, { unsafe d2i_AutoPrivateKey(nil, $0, $1) }, free: { unsafe EVP_PKEY_free($0) })

@@ -72,7 +72,7 @@ private struct DotenvReader {
     /// What no line changes: the environment's.
     private let given: Set<String>
     private var reading = EnvironmentFile.Reading()
-    /// Quotes for which the rest of the file has been searched in vain.
+    /// Quote characters that do not occur in the rest of the file.
     private var unclosed: Set<UnicodeScalar> = []
     private var index = 0
     private var line = 1
