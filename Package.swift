@@ -34,6 +34,10 @@ let nioHTTP = product("NIOHTTP1", "swift-nio")
 let nioTLS = product("NIOTLS", "swift-nio")
 let nioSSL = product("NIOSSL", "swift-nio-ssl")
 let httpClient = product("AsyncHTTPClient", "async-http-client")
+let metrics = product("CoreMetrics", "swift-metrics")
+let lifecycle = [
+    product("ServiceLifecycle", "swift-service-lifecycle"), product("UnixSignals", "swift-service-lifecycle"),
+]
 
 let modules: [Module] = [
     // Words
@@ -130,7 +134,7 @@ let modules: [Module] = [
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "LogDrivers",
         ],
-        nio + [nioHTTP, nioSSL, httpClient, logging]),
+        nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
     Module(
         "SwarmCLI", .adapter,
@@ -295,6 +299,8 @@ let adapterPackages: [Package.Dependency] = [
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
+    .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
