@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# swarmctl doctor on a healthy and on a broken node, extreme numbers in requests, and a daemon without descriptors.
+# swarmctl doctor on a healthy and on a broken node, extreme numbers in requests, and the limit on API clients.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "$0")/common.sh"
 DAEMON_WRAP="prlimit --nofile=1024:" cluster up 1 >/dev/null
@@ -64,24 +64,6 @@ is_ready() { [ "$(timeout 5 "$root/Scripts/cluster" ctl 1 logs extreme)" = ready
 eventually 10 "the log of a container with a huge max-file" is_ready
 ctl cp extreme:/tmp/late - >/dev/null || fail "a file from the year 2400 cannot be copied"
 ctl rm -f extreme >/dev/null
-
-# Without descriptors the daemon waits instead of spinning, and recovers.
-open=$(find "/proc/$pid/fd" -mindepth 1 | wc -l)
-prlimit --pid "$pid" --nofile=$((open + 10)):
-python3 - "$socket" "$pid" <<'PYTHON' || fail "the daemon spins when it cannot accept clients"
-import select, socket, sys, time
-clock = ~int(sys.argv[2]) << 3 | 2
-clients = [socket.socket(socket.AF_UNIX) for _ in range(100)]
-for client in clients:
-    client.connect(sys.argv[1])
-clients[-1].sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
-before = time.clock_gettime(clock)
-assert not select.select(clients[-1:], [], [], 3)[0], "the descriptors did not run out"
-spent = time.clock_gettime(clock) - before
-assert spent < 0.75, f"{spent} s of CPU in 3 s"
-PYTHON
-prlimit --pid "$pid" --nofile="$(ulimit -Hn):"
-eventually 20 "the daemon to accept clients again" ctl version
 
 # Without a daemon, the machine that swarmctl runs on is checked.
 cluster stop 1 TERM

@@ -120,5 +120,7 @@ expected() {
 masked=' mount (/proc/interrupts|/sys/devices/virtual/powercap|/sys/devices/system/cpu/cpu[0-9]+/thermal_throttle) '
 finds '^run: mount /proc/interrupts ' "$work/swarmd" || fail "/proc/interrupts is not masked"
 is "lines about blocked signals" "0000000000000000" "$(awk '/SigBlk/ { print $NF }' "$work/swarmd" | sort -u)"
-diff <(expected <"$work/docker") <(grep -Ev "$masked" "$work/swarmd") ||
+# runc 1.1 sets an exec's limits while its own Go runtime raises the soft one to the hard one. Either may come last.
+without_soft_limit() { sed -E '/^exec .*: Max open files/s/files +[0-9]+ +/files /'; }
+diff <(expected <"$work/docker" | without_soft_limit) <(grep -Ev "$masked" "$work/swarmd" | without_soft_limit) ||
   fail "a process sees something else under swarmd (>) than under Docker (<)"
