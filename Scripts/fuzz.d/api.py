@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Random and mutated requests at the wire of a daemon: never a trap, a hang or a leak.
+"""Sends random and mutated requests to a daemon's API, and looks for crashes, hangs and leaks.
 
-  Scripts/fuzz api [SECONDS [SEED]]       the kept corpus, then SECONDS (600) of new cases
+  Scripts/fuzz api [SECONDS [SEED]]       the saved corpus, then SECONDS (600) of new cases
   Scripts/fuzz api --replay FILE...       only these files
 
 A one-node cluster of Scripts/cluster ($SWARM_BIN's binaries) with services, containers, networks, files and volumes is
-asked over its Unix socket. What was found is told with its seed and bytes and kept in Tests/ClusterTests/Corpus, one
-file each; the exit status is 1 then. Every 30 s everything pauses and the daemon is measured.
+fuzzed over its Unix socket. Each finding is printed with its seed and bytes, and saved as a file in
+Tests/ClusterTests/Corpus; the exit status is then 1. Every 30 s the requests pause and the daemon is measured.
 """
 import collections
 import json

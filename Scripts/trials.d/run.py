@@ -8,15 +8,15 @@ from report import Report
 TRIALS = {
     "leader-death": (deaths.leader_death, 5, 3, 20, "the leader's node dies"),
     "worker-death": (deaths.worker_death, 5, 3, 20, "a worker dies"),
-    "worker-cut": (deaths.worker_cut, 5, 3, 20, "a worker falls silent for 60 s (--seconds) and heals"),
+    "worker-cut": (deaths.worker_cut, 5, 3, 20, "a worker is partitioned for 60 s (--seconds)"),
     "leader-pause": (deaths.leader_pause, 5, 3, 20, "the leader's daemon is paused for 20 s (--seconds)"),
-    "managers-down": (deaths.managers_down, 5, 3, 20, "all managers go for 90 s (--seconds), in even rounds they move"),
-    "load": (deaths.load, 5, 3, 1, "300 requests/s through each node's port during the first four"),
+    "managers-down": (deaths.managers_down, 5, 3, 20, "all managers stop for 90 s (--seconds); even rounds move them"),
+    "load": (deaths.load, 5, 3, 1, "300 requests/s through each node's port during the first four trials"),
     "rolling-kill": (endurance.rolling_kill, 5, 3, 1, "kill -9 of daemons in turn for 600 s (--seconds) under writes"),
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
-    "sealing": (security.sealing, 5, 3, 1, "markers are searched in LAN traffic and in data directories"),
-    "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must be refused with words"),
-    "spread-of-change": (speed.spread_of_change, 5, 3, 20, "a scale until every node's names and balancers have it"),
+    "sealing": (security.sealing, 5, 3, 1, "searches LAN traffic and data directories for unencrypted secrets"),
+    "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must fail with a clear error"),
+    "spread-of-change": (speed.spread_of_change, 5, 3, 20, "time until a new task is in every node's DNS and balancer"),
     "start-100": (speed.start_100, 3, 3, 5, "100 tasks over three nodes"),
     "log-followers": (followers.log_followers, 3, 3, 3, "1,000 followers of logs, and creations meanwhile"),
     "etcd": (speed.etcd, 3, 3, 5, "committed small writes, 1 and 64 clients, beside etcd 3.4 with three members"),
@@ -62,21 +62,21 @@ def play_side_by_side(options):
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(prog="Scripts/trials", description="Trials of a cluster, by black box.",
+    parser = argparse.ArgumentParser(prog="Scripts/trials", description="Black-box trials of a cluster.",
                                      formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     epilog="NAME, its rounds without --count, and what it shows:\n" + "\n".join(
+                                     epilog="NAME, its default number of rounds, and what it tests:\n" + "\n".join(
                                          f"  {n:<17}{t[3]:>3}  {t[4]}" for n, t in TRIALS.items()))
     parser.add_argument("name", choices=list(TRIALS), metavar="NAME")
-    parser.add_argument("--count", type=int, help="rounds; fewer than the trial's own for a quick look")
+    parser.add_argument("--count", type=int, help="number of rounds")
     parser.add_argument("--lanes", type=int, default=1,
-                        help="clusters that share the rounds, and the cores: for promises rather than for times")
-    parser.add_argument("--check", action="store_true", help="fail when a bar is missed")
-    parser.add_argument("--seconds", type=float, help="how long the trial's disturbance lasts")
+                        help="clusters that run rounds in parallel; they share the cores, which skews timings")
+    parser.add_argument("--check", action="store_true", help="fail if a target is missed")
+    parser.add_argument("--seconds", type=float, help="duration of the fault")
     parser.add_argument("--rate", type=float, default=0, help="requests a second meanwhile, summed over all nodes' ports")
-    parser.add_argument("--moved", action="store_true", help="managers-down, one round: come back at other addresses")
+    parser.add_argument("--moved", action="store_true", help="managers-down, one round: restart at other addresses")
     parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
-    parser.add_argument("--keep", action="store_true", help="leave the cluster as it is in the end")
-    parser.add_argument("--nodes", type=int, help="another number of nodes")
+    parser.add_argument("--keep", action="store_true", help="keep the cluster afterwards")
+    parser.add_argument("--nodes", type=int, help="number of nodes")
     options = parser.parse_args()
     options.count = options.count or TRIALS[options.name][3]
     if not 1 <= options.lanes <= options.count:

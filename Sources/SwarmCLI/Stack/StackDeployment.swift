@@ -19,11 +19,11 @@ struct StackDeployment {
 
     static let flags: [Flag] = [
         Flag(
-            "detach", short: "d", .bool, "Exit without waiting for the services to become what is asked",
+            "detach", short: "d", .bool, "Exit without waiting for the services to converge",
             default: "true"),
-        Flag("wait", .bool, "Wait until the services are what is asked; as --detach=false"),
+        Flag("wait", .bool, "Wait for the services to converge (same as --detach=false)"),
         Flag(
-            "timeout", .positiveDuration, "How long waiting may take in all; 0 for no limit",
+            "timeout", .positiveDuration, "Maximum total time to wait (0 for no limit)",
             default: timeoutStandard),
         Flag("quiet", short: "q", .bool, "Suppress progress output"),
     ]

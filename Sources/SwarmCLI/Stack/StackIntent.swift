@@ -18,7 +18,7 @@ struct StackIntent {
             "Query the registry to resolve image digest and supported platforms (\"always\", \"changed\", \"never\")",
             default: "\"always\""),
         Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
-        Flag("prune", .bool, "Remove what the files no longer name"),
+        Flag("prune", .bool, "Remove objects that are no longer in the stack files"),
     ]
 
     private static let resolution = FlagKind("string") { text throws(SwarmError) in

@@ -10,9 +10,9 @@ enum StackSource {
             "compose-file", short: "c", .list("strings"),
             "Path to a Compose file, or \"-\" to read from stdin"
         ).offering(.files),
-        Flag("profile", .list("strings"), "Services of these profiles are part of the stack"),
-        Flag("strict", .bool, "Take and refuse exactly what the Docker client does"),
-        Flag("allow-outside", .bool, "Let include and extends name files outside the project's directory"),
+        Flag("profile", .list("strings"), "Enable the services of these profiles"),
+        Flag("strict", .bool, "Accept and reject the same files as Docker's client"),
+        Flag("allow-outside", .bool, "Allow include and extends to use files outside the project directory"),
     ]
 
     /// The flags' files, read and merged.

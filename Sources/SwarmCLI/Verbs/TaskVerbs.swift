@@ -10,7 +10,7 @@ enum TaskVerbs {
         Flag("quiet", short: "q", .bool, "Only display task IDs"),
     ]
 
-    static let command = Command("task", "Look at tasks", children: [list, inspect])
+    static let command = Command("task", "List and inspect tasks", children: [list, inspect])
 
     static let list = Command("ls", "List the tasks of all services", flags: listFlags) { invocation in
         try await show(try await invocation.client.tasks(filters: invocation.filters), invocation)

@@ -4,7 +4,7 @@ import SwarmCore
 /// `swarmctl completion SHELL`, and the hidden verb that its scripts call at every press of the key.
 enum CompletionVerbs {
     static let script = Command(
-        "completion", "Print a script that lets a shell complete command lines", usage: "bash|zsh|fish",
+        "completion", "Print a shell completion script", usage: "bash|zsh|fish",
         arguments: .exactly(1)
     ) { invocation in
         guard let script = CompletionScript(rawValue: invocation.arguments[0]) else {

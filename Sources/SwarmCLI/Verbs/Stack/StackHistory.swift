@@ -6,7 +6,7 @@ import SwarmModel
 /// `swarmctl stack history`, `diff` and `rollback`.
 extension StackVerbs {
     static let history = Command(
-        "history", "List the deployments of a stack that are kept", usage: "[OPTIONS] STACK",
+        "history", "List the stored revisions of a stack", usage: "[OPTIONS] STACK",
         arguments: .exactly(1),
         flags: [ListFlags.format, ListFlags.quiet]
     ) { invocation in
@@ -34,7 +34,7 @@ extension StackVerbs {
     }
 
     static let diff = Command(
-        "diff", "Show what changed between two deployments of a stack",
+        "diff", "Show the differences between two revisions of a stack",
         usage: "[OPTIONS] STACK [REVISION [REVISION]]",
         arguments: .between(1...3), flags: [StackIntent.formatFlag]
     ) { invocation in
@@ -57,14 +57,14 @@ extension StackVerbs {
     }
 
     static let rollback = Command(
-        "rollback", "Bring a whole stack back to an earlier deployment", usage: "[OPTIONS] STACK",
+        "rollback", "Roll a stack back to an earlier revision", usage: "[OPTIONS] STACK",
         arguments: .exactly(1),
         flags: [
             Flag(
-                "to", .uint, "The deployment, as `stack history` numbers them",
-                default: "the one before the last"),
+                "to", .uint, "Revision to roll back to, as listed by `stack history`",
+                default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
-            Flag("dry-run", .bool, "Only show what would change; ends with status 2 if anything"),
+            Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
             StackIntent.formatFlag,
         ] + StackDeployment.flags
     ) { invocation in

@@ -8,10 +8,10 @@ extension StackVerbs {
     static let remove = Command(
         "rm", "Remove one or more stacks", usage: "[OPTIONS] STACK [STACK...]", arguments: .atLeast(1),
         flags: [
-            Flag("detach", short: "d", .bool, "Do not wait for the tasks to end", default: "true"),
-            Flag("wait", .bool, "Stop service by service, dependents first, until nothing is left"),
+            Flag("detach", short: "d", .bool, "Do not wait for the tasks to stop", default: "true"),
+            Flag("wait", .bool, "Remove services in reverse dependency order and wait for them to stop"),
             Flag(
-                "timeout", .positiveDuration, "How long waiting may take in all; 0 for no limit",
+                "timeout", .positiveDuration, "Maximum total time to wait (0 for no limit)",
                 default: StackDeployment.timeoutStandard),
         ]
     ) { invocation in

@@ -23,12 +23,12 @@ enum StackVerbs {
     }
 
     static let plan = Command(
-        "plan", "Show what deploying a stack would change; ends with status 2 if anything",
+        "plan", "Show the changes that a deployment would make (exit status 2 if there are any)",
         usage: "[OPTIONS] [STACK]",
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + [
             StackIntent.formatFlag,
-            Flag("quiet", short: "q", .bool, "Do not warn of images whose digest cannot be found out"),
+            Flag("quiet", short: "q", .bool, "Do not warn about images whose digest cannot be resolved"),
         ]
     ) { invocation in
         try await StackIntent.deploying(invocation).show(invocation)
@@ -39,7 +39,7 @@ enum StackVerbs {
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + StackDeployment.flags + [
             StackIntent.formatFlag,
-            Flag("dry-run", .bool, "Only show what would change, as `stack plan` does"),
+            Flag("dry-run", .bool, "Only show the changes, like `stack plan`"),
         ]
     ) { invocation in
         let intent = try await StackIntent.deploying(invocation)
