@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// A position in the log; 0 is before the first entry.
 package typealias LogIndex = UInt64
 package typealias Term = UInt64
@@ -184,6 +186,7 @@ package struct RaftMutations: OptionSet, Sendable {
     package let rawValue: UInt32
 
     package init(rawValue: UInt32) { self.rawValue = rawValue }
+    package func contains(_ member: Self) -> Bool { Mutants.areCompiledIn && isSuperset(of: member) }
 
     package static let sendsVoteBeforePersisting = RaftMutations(rawValue: 1 << 0)
     package static let votesTwice = RaftMutations(rawValue: 1 << 1)

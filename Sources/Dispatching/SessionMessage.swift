@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// Who leads: a later epoch (a cluster made anew by force) outranks every term of an earlier one.
@@ -97,6 +98,7 @@ package enum DispatchMessage: Sendable, Equatable {
 package struct DispatchMutations: OptionSet, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
+    package func contains(_ member: Self) -> Bool { Mutants.areCompiledIn && isSuperset(of: member) }
     /// Steps are applied whatever they build on: twice, or out of order.
     package static let appliesStepsBlindly = DispatchMutations(rawValue: 1 << 0)
     /// Statuses are taken from whoever sends them.

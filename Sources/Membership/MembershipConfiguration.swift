@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Names for every time and bound of ``MembershipMachine``.
 package struct MembershipConfiguration: Sendable {
     // Failure detection
@@ -141,6 +143,7 @@ package struct MembershipMutations: OptionSet, Sendable {
     package let rawValue: UInt32
 
     package init(rawValue: UInt32) { self.rawValue = rawValue }
+    package func contains(_ member: Self) -> Bool { Mutants.areCompiledIn && isSuperset(of: member) }
 
     package static let losesRefutations = MembershipMutations(rawValue: 1 << 0)
     package static let ignoresOwnPauses = MembershipMutations(rawValue: 1 << 1)

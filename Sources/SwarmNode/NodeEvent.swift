@@ -161,6 +161,7 @@ package struct ClusterSetup: Sendable {
 package struct NodeMutations: OptionSet, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
+    package func contains(_ member: Self) -> Bool { Mutants.areCompiledIn && isSuperset(of: member) }
     package static let sendsBeforePersisting = NodeMutations(rawValue: 1 << 0)
     package static let appliesStalePlans = NodeMutations(rawValue: 1 << 1)
     package static let keepsEndpointsOfTheDead = NodeMutations(rawValue: 1 << 2)

@@ -1,6 +1,7 @@
 import Dispatching
 import Glibc
 import Simulation
+import SwarmCore
 import SwarmNode
 
 /// Runs seeds: `simulate [SEED]` one, any if none is named, with its transcript when it fails;
@@ -38,7 +39,10 @@ func run(_ seed: UInt64, _ mutant: Mutant?) -> Bool {
 let mutant = words.firstIndex(of: "--mutant").flatMap { index in
     words.indices.contains(index + 1) ? Mutant(rawValue: words[index + 1]) : nil
 }
-if words.first == "bench" {
+if mutant != nil && !Mutants.areCompiledIn {
+    print("this build contains no mutants: run Scripts/simulate, which builds them in for --mutant")
+    exit(2)
+} else if words.first == "bench" {
     exit(bench(requests: Int(number(after: "--requests") ?? 20_000)) ? 0 : 1)
 } else if words.first == "scale" {
     let isWell = scale(
