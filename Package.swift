@@ -77,7 +77,8 @@ let modules: [Module] = [
             "Overlay", "NameService", "Ports", "SwarmNode",
         ]),
     // Adapters
-    Module("LibCrypto", .adapter, ["COpenSSL"]),
+    Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
+    Module("Threading", .adapter, ["SwarmCore", "CLinux"]),
     Module("Listening", .adapter, [], nio),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
     Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
@@ -86,7 +87,7 @@ let modules: [Module] = [
         nio + [nioHTTP, nioSSL, httpClient, logging]),
     Module(
         "Persistence", .adapter,
-        ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite"]),
+        ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite", "Threading"]),
     Module("VolumePlugins", .adapter, ["SwarmCore"], nio + [nioHTTP, nioSSL, httpClient]),
     Module("ContainerdAPI", .adapter, [], grpc),
     Module(
@@ -100,11 +101,11 @@ let modules: [Module] = [
         ]),
     Module(
         "LinuxNetwork", .adapter,
-        ["SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux"],
+        ["SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux", "Threading"],
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
-    Module("EngineHTTP", .adapter, ["LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
+    Module("EngineHTTP", .adapter, ["SwarmCore", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
         [
@@ -132,7 +133,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers",
+            "LogDrivers", "Threading",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -143,7 +144,7 @@ let modules: [Module] = [
             "RegistryLogins", "LogDrivers",
         ],
         nio + [nioHTTP]),
-    Module("simulate", .tool, ["Simulation"]),
+    Module("simulate", .tool, ["Simulation", "SwarmCore"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
     Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon"], [logging]),
 ]
@@ -158,7 +159,8 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ("TidyTests", ["SwarmCore"], []),
         ("ClusterTests", ["SwarmCore"], []),
         ("EngineHTTPTests", ["EngineHTTP"], []),
-        ("LibCryptoTests", ["LibCrypto"], []),
+        ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
+        ("ThreadingTests", ["Threading"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
         (
             "RegistryClientTests", ["RegistryClient", "RegistryLogins", "SwarmCore", "SwarmModel", "LibCrypto"],
@@ -167,7 +169,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose"], []),
         (
             "PersistenceTests",
-            ["Persistence", "SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity"], []
+            ["Persistence", "SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "Threading"], []
         ),
         (
             "ContainerdRuntimeTests",

@@ -28,7 +28,7 @@ package struct UnlockKey: Sendable, CustomStringConvertible {
     }
 
     package var text: String {
-        Self.prefix + String(decoding: Base64.encode(bytes, padded: false), as: UTF8.self)
+        Self.prefix + Base64.string(bytes, padded: false)
     }
 
     /// Without the secret, so that no log line can hold it.

@@ -1,6 +1,7 @@
 import LibCrypto
 import NIOCore
 import NIOHTTP1
+import SwarmCore
 
 /// The server's end of a WebSocket, as two streams of bytes.
 package struct WebSocket: Sendable {

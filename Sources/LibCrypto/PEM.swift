@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// One block of a PEM file (RFC 7468): a label and the bytes it holds.
 package struct PEMBlock: Sendable, Equatable {
     package var label: String

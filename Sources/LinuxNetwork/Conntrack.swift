@@ -3,6 +3,7 @@ import Glibc
 import Logging
 import Overlay
 import SwarmCore
+import Threading
 
 extension KernelNetwork {
     /// Makes UDP flows of one network choose again: those of tasks that left, and those that found nobody. A datagram

@@ -4,6 +4,7 @@ import CNetlink
 import Glibc
 package import SwarmCore
 import Synchronization
+import Threading
 
 /// One libnftables context, on a thread that stays in one network namespace.
 ///

@@ -4,6 +4,7 @@ import FoundationEssentials
 package import SwarmCore
 import SwarmModel
 import Synchronization
+import Threading
 
 /// What a node's agent holds, kept over restarts: tasks, networks, secrets, configs and endpoints.
 ///

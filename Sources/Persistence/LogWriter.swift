@@ -2,6 +2,7 @@ package import ClusterSecurity
 package import Consensus
 package import SwarmCore
 import Synchronization
+package import Threading
 
 /// Raft's storage on a thread of its own; whoever appends never waits for the disk.
 ///

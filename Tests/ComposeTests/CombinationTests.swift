@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 import Testing
 
@@ -21,7 +22,7 @@ import Testing
         let project = try load(base, files: files, names: ["stack.yml", "local.yml"])
         let specs = try project.specs(stack: "st", from: FilesInMemory(files))
         #expect(specs.secrets.map(\.name) == ["st_s"] && specs.externalSecrets.isEmpty)
-        #expect(specs.configs.map(\.data) == [Base64.encode(Array("plain".utf8))])
+        #expect(specs.configs.map(\.data) == [Base64.string(Array("plain".utf8))])
         #expect(specs.networks.map(\.name) == ["st_n"] && specs.externalNetworks.isEmpty)
     }
 

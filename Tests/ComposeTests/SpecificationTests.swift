@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 import Testing
 
@@ -71,7 +72,7 @@ import Testing
             secrets: {s: {environment: V, labels: {l: m}}}
             """)
         #expect(
-            specs.configs.map(\.data) == [Base64.encode(Array("v=val\n".utf8)), Base64.encode(Array("val".utf8))])
+            specs.configs.map(\.data) == [Base64.string(Array("v=val\n".utf8)), Base64.string(Array("val".utf8))])
         #expect(specs.secrets.map(\.data) == ["dmFs"])
         #expect(specs.secrets[0].labels == ["l": "m", "com.docker.stack.namespace": "st"])
     }

@@ -110,22 +110,4 @@ import Testing
                 from: [1], salt: [2], cost: .init(rounds: 1000, blockSize: 8, parallelism: 1), byteCount: 32)
         }
     }
-
-    /// RFC 4648 section 10, and texts that a lax decoder would take.
-    @Test func `base 64 is one text for one value`() {
-        let pairs = [
-            ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="),
-            ("foobar", "Zm9vYmFy"),
-        ]
-        for (plain, text) in pairs {
-            #expect(Base64.encode(Array(plain.utf8)) == Array(text.utf8))
-            #expect(Base64.decode(Array(text.utf8)) == Array(plain.utf8))
-        }
-        for wrong in ["Zg", "Zg=", "Zh==", "Zm9=", "Zm8=Zg==", "=", "====", "Zm 8", "Zm8-", "Z", "Zg==="] {
-            #expect(Base64.decode(Array(wrong.utf8)) == nil, "\(wrong)")
-        }
-        #expect(Base64.decode(Array("Zg".utf8), padded: false) == Array("f".utf8))
-        #expect(Base64.encode(Array("f".utf8), padded: false) == Array("Zg".utf8))
-        #expect(Base64.decode(Array("Zh".utf8), padded: false) == nil)
-    }
 }

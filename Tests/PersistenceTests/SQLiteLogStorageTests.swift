@@ -3,6 +3,7 @@ import Consensus
 import Glibc
 import SwarmCore
 import Testing
+import Threading
 
 @testable import Persistence
 

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// What of a stack is there already.
@@ -197,7 +198,9 @@ extension StackPlan {
     }
 
     /// Data is told by its size only: it may be secret, and is long.
-    private static func size(_ base64: String) -> String { "\(Base64.decode(base64)?.count ?? 0) bytes" }
+    private static func size(_ base64: String) -> String {
+        "\(Base64.decode(base64, allowing: .whitespace)?.count ?? 0) bytes"
+    }
 
     private mutating func leave(
         _ kind: Kind, _ existing: [String], _ wanted: Set<String>, _ isRemoved: Bool, _ needed: Set<String>

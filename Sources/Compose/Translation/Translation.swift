@@ -213,6 +213,6 @@ struct Translation {
         if bytes.isEmpty && !isDocker {
             findings.error(at: source.position, path: path, "is empty, which the engine refuses")
         }
-        return Base64.encode(bytes)
+        return Base64.string(bytes)
     }
 }

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// What an unquoted scalar stands for, by go-yaml's rules, which are YAML 1.2's with some of 1.1's numbers.
 enum PlainScalar {
     static func resolve(_ text: String) -> Value.Content {
@@ -94,7 +96,9 @@ enum Tag {
             guard let text = plain ?? value.string else { throw refuse(name) }
             value.content = .string(text)
         case "!!binary":
-            guard let text = plain ?? value.string, let data = Base64.decode(text) else { throw refuse(name) }
+            guard let text = plain ?? value.string, let data = Base64.decode(text, allowing: .whitespace) else {
+                throw refuse(name)
+            }
             value.content = .string(String(decoding: data, as: UTF8.self))
         case "!!null":
             guard value.isNull || value.string == "" else { throw refuse(name) }

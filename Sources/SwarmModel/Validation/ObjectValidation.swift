@@ -131,28 +131,3 @@ extension ExternalCA {
         }
     }
 }
-
-/// Sizes of base 64 text, without decoding it.
-enum Base64 {
-    /// How many bytes the text stands for; 0 when it is not base 64.
-    static func decodedCount(_ text: String) -> Int {
-        // Byte by byte a text is asked each time how it is stored.
-        unsafe text.utf8.withContiguousStorageIfAvailable { unsafe decodedCount(of: $0) } ?? decodedCount(of: text.utf8)
-    }
-
-    private static func decodedCount(of text: some Sequence<UInt8>) -> Int {
-        var (count, padding) = (0, 0)
-        for byte in text {
-            switch byte {
-            case 0x0a, 0x0d: break
-            case 0x3d: padding += 1
-            case 0x30...0x39, 0x41...0x5a, 0x61...0x7a, 0x2b, 0x2f, 0x2d, 0x5f:
-                // Nothing comes after the padding.
-                guard padding == 0 else { return 0 }
-                count += 1
-            default: return 0
-            }
-        }
-        return padding <= 2 && count % 4 != 1 ? count * 3 / 4 : 0
-    }
-}

@@ -103,7 +103,7 @@ extension AgentMachine {
     private func expanded(
         _ data: String?, _ driver: Driver?, _ what: String, _ spec: ContainerSpec, _ template: TaskTemplate
     ) throws(SwarmError) -> [UInt8] {
-        let bytes = Base64.decode(data ?? "") ?? []
+        let bytes = Base64.decode(data ?? "", allowing: .anyAlphabet) ?? []
         guard let name = driver?.name, !name.isEmpty else { return bytes }
         guard name == "golang" else {
             throw SwarmError(.invalidArgument, "failed to expand \(what): unrecognized template type: \(name)")
@@ -125,7 +125,7 @@ extension AgentMachine {
     }
 
     private static func text(_ data: String?) -> String {
-        String(decoding: Base64.decode(data ?? "") ?? [], as: UTF8.self)
+        String(decoding: Base64.decode(data ?? "", allowing: .anyAlphabet) ?? [], as: UTF8.self)
     }
 }
 
@@ -145,34 +145,5 @@ extension DNSConfig {
         if !domains.isEmpty { lines.append("search " + domains.joined(separator: " ")) }
         if !words.isEmpty { lines.append("options " + words.joined(separator: " ")) }
         return lines.joined(separator: "\n") + "\n"
-    }
-}
-
-/// RFC 4648 base 64, standard alphabet, padding optional.
-package enum Base64 {
-    package static func decode(_ text: String) -> [UInt8]? {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.utf8.count * 3 / 4)
-        var buffer: UInt32 = 0
-        var bits = 0
-        for character in text.utf8 {
-            let value: UInt32
-            switch character {
-            case UInt8(ascii: "A")...UInt8(ascii: "Z"): value = UInt32(character - 65)
-            case UInt8(ascii: "a")...UInt8(ascii: "z"): value = UInt32(character - 97 + 26)
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): value = UInt32(character - 48 + 52)
-            case UInt8(ascii: "+"), UInt8(ascii: "-"): value = 62
-            case UInt8(ascii: "/"), UInt8(ascii: "_"): value = 63
-            case UInt8(ascii: "="), UInt8(ascii: "\n"), UInt8(ascii: "\r"): continue
-            default: return nil
-            }
-            buffer = buffer << 6 | value
-            bits += 6
-            if bits >= 8 {
-                bits -= 8
-                bytes.append(UInt8(truncatingIfNeeded: buffer >> UInt32(bits)))
-            }
-        }
-        return bytes
     }
 }

@@ -1,13 +1,16 @@
+import CLinux
 import Glibc
+import SwarmCore
 import Synchronization
 
 /// One thread of its own for calls that block: an actor that returns it as its executor never holds up the
 /// cooperative pool, which has as many threads as the machine has cores.
-final class BlockingThread: SerialExecutor {
+package final class BlockingThread: SerialExecutor, TaskExecutor {
     private let inbox = Inbox()
 
-    init() {
-        let body = ThreadBody(inbox: inbox, executor: self)
+    /// - Parameter niceness: from 0 to 19; the more, the more others go first (nice(2), for this thread alone).
+    package init(niceness: Int32 = 0) {
+        let body = ThreadBody(inbox: inbox, executor: self, niceness: niceness)
         let argument = unsafe Unmanaged.passRetained(body).toOpaque()
         var thread = pthread_t()
         let status = unsafe pthread_create(
@@ -23,12 +26,31 @@ final class BlockingThread: SerialExecutor {
 
     deinit { inbox.close() }
 
-    func enqueue(_ job: consuming ExecutorJob) { inbox.append(UnownedJob(job)) }
+    package func enqueue(_ job: consuming ExecutorJob) { inbox.append(UnownedJob(job)) }
+
+    /// Returns once the thread has had no job for so long; for one caller at a time.
+    ///
+    /// It costs nothing while the thread is busy, whereas each `Task.sleep` of a loop that looks wakes three threads.
+    package func idle(for pause: Duration) async {
+        await withCheckedContinuation { inbox.watch(IdleWatcher(pause: pause, continuation: $0)) }
+    }
+
+    private struct IdleWatcher {
+        let pause: Duration
+        let continuation: CheckedContinuation<Void, Never>
+    }
 
     /// Jobs in the order they came, and the way to wake the one thread that waits for them.
     private final class Inbox: Sendable {
         private let shared = Mutex<(jobs: [UnownedJob], isClosed: Bool)>(([], false))
+        private let watcher = Mutex<IdleWatcher?>(nil)
         private let wakeUp = WakeUp()
+
+        func watch(_ new: IdleWatcher) {
+            let former = watcher.withLock { exchange(&$0, with: new) }
+            precondition(former == nil, "two wait for one thread to be idle")
+            wakeUp.post()
+        }
 
         func append(_ job: UnownedJob) {
             shared.withLock { $0.jobs.append(job) }
@@ -49,7 +71,11 @@ final class BlockingThread: SerialExecutor {
                 }
                 if !jobs.isEmpty { return jobs }
                 if isClosed { return nil }
-                wakeUp.wait()
+                if let pause = watcher.withLock({ $0?.pause }) {
+                    if !wakeUp.wait(upTo: pause) { watcher.withLock { $0.take() }?.continuation.resume() }
+                } else {
+                    wakeUp.wait()
+                }
             }
         }
     }
@@ -58,12 +84,20 @@ final class BlockingThread: SerialExecutor {
         private let inbox: Inbox
         // A job keeps its actor alive and the actor its executor, so the executor outlives every job.
         private unowned let executor: BlockingThread
+        private let niceness: Int32
 
-        init(inbox: Inbox, executor: BlockingThread) { (self.inbox, self.executor) = (inbox, executor) }
+        init(inbox: Inbox, executor: BlockingThread, niceness: Int32) {
+            (self.inbox, self.executor, self.niceness) = (inbox, executor, niceness)
+        }
 
         func run() {
+            // On Linux of the calling thread, and not of the whole process.
+            if niceness > 0 { _ = nice(niceness) }
             while let jobs = inbox.take() {
-                for job in jobs { unsafe job.runSynchronously(on: executor.asUnownedSerialExecutor()) }
+                for job in jobs {
+                    unsafe job.runSynchronously(
+                        isolatedTo: executor.asUnownedSerialExecutor(), taskExecutor: executor.asUnownedTaskExecutor())
+                }
             }
         }
     }
@@ -72,10 +106,10 @@ final class BlockingThread: SerialExecutor {
 /// A POSIX semaphore at a stable address.
 ///
 /// `@unchecked Sendable`: `sem_post` and `sem_wait` are made for being called from several threads.
-@safe final class WakeUp: @unchecked Sendable {
+@safe package final class WakeUp: @unchecked Sendable {
     private let semaphore: UnsafeMutablePointer<sem_t>
 
-    init() {
+    package init() {
         unsafe semaphore = .allocate(capacity: 1)
         unsafe sem_init(semaphore, 0, 0)
     }
@@ -85,6 +119,9 @@ final class BlockingThread: SerialExecutor {
         unsafe semaphore.deallocate()
     }
 
-    func post() { unsafe sem_post(semaphore) }
-    func wait() { while unsafe sem_wait(semaphore) != 0 && errno == EINTR {} }
+    package func post() { unsafe sem_post(semaphore) }
+    package func wait() { while unsafe sem_wait(semaphore) != 0 && errno == EINTR {} }
+
+    /// - Returns: false when the time has passed.
+    func wait(upTo limit: Duration) -> Bool { unsafe clinux_semaphore_wait(semaphore, limit.wholeNanoseconds) }
 }

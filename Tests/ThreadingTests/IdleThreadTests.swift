@@ -1,6 +1,5 @@
 import Testing
-
-@testable import Persistence
+import Threading
 
 @Suite(.timeLimit(.minutes(1))) struct IdleThreadTests {
     private actor Worker {
