@@ -18,6 +18,8 @@ package struct Diagnostic: Sendable, Hashable, CustomStringConvertible {
     /// Of the key: `services.web.ports.0.published`; empty at the top.
     package var path: String
     package var message: String
+    /// The error is about a file outside the project's directory.
+    package var isOutsideProject = false
 
     package init(_ severity: Severity, at position: Position?, path: String = "", _ message: String) {
         (self.severity, self.position, self.path, self.message) = (severity, position, path, message)

@@ -149,7 +149,7 @@ package struct TemplateAttachments: Sendable {
     ) -> Template.Function {
         Template.Function { arguments throws(TemplateError) in
             guard arguments.count == 1, case .string(let name) = arguments[0] else {
-                throw TemplateError("wrong number of args for \(kind): want 1 got \(arguments.count)")
+                throw TemplateError.argumentCount(of: "\(kind)", want: "1", got: arguments.count)
             }
             guard let value = values[name] ?? otherwise(name) else {
                 throw TemplateError("\(kind) target \(name) not found")

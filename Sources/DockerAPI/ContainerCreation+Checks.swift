@@ -49,7 +49,7 @@ extension ContainerCreation {
     private static func check(_ mount: Mount) throws(SwarmError) {
         do throws(SwarmError) { try mount.validate() } catch {
             let words = error.message.replacing("rpc error: code = InvalidArgument desc = ContainerSpec: ", with: "")
-            let isUnknown = words.hasPrefix("invalid MountType")
+            let isUnknown = error.invalidField == .mountType
             throw SwarmError(
                 .invalidArgument,
                 isUnknown ? "invalid mount config for type \"\(mount.type ?? "")\": mount type unknown" : words)

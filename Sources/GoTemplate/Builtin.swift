@@ -239,7 +239,7 @@ enum Builtin {
         _ count: Int, _ values: [TemplateValue], _ name: String
     ) throws(TemplateError) -> [TemplateValue] {
         guard values.count == count else {
-            throw TemplateError("wrong number of args for \(name): want \(count) got \(values.count)")
+            throw TemplateError.argumentCount(of: name, want: "\(count)", got: values.count)
         }
         return values
     }
@@ -248,8 +248,7 @@ enum Builtin {
         _ count: Int, _ values: [TemplateValue], _ name: String
     ) throws(TemplateError) -> [TemplateValue] {
         guard values.count >= count else {
-            throw TemplateError(
-                "wrong number of args for \(name): want at least \(count) got \(values.count)")
+            throw TemplateError.argumentCount(of: name, want: "at least \(count)", got: values.count)
         }
         return values
     }

@@ -241,8 +241,7 @@ struct Evaluator {
             result = try body()
         } catch {
             throw self.error(
-                error.message.hasPrefix("wrong number of args for ")
-                    ? error.message : "error calling \(name): \(error.message)", at: place)
+                error.isArgumentCount ? error.message : "error calling \(name): \(error.message)", at: place)
         }
         if case .string(let text) = result, text.utf8.count > TemplateLimits.outputBytesMax {
             throw error(Self.tooLong, at: place)

@@ -5,6 +5,14 @@ package struct TemplateError: Error, Sendable, Equatable, CustomStringConvertibl
     package var stage: Stage
     /// For example `template: :1: unexpected "}" in operand`; from a function, just what was wrong.
     package var message: String
+    /// Go reports a wrong number of arguments without the prefix that other errors of a function get.
+    private(set) var isArgumentCount = false
+
+    package static func argumentCount(of function: String, want: String, got: Int) -> TemplateError {
+        var error = TemplateError("wrong number of args for \(function): want \(want) got \(got)")
+        error.isArgumentCount = true
+        return error
+    }
 
     package init(_ message: String, stage: Stage = .execution) {
         (self.stage, self.message) = (stage, message)

@@ -1,7 +1,9 @@
 import AsyncHTTPClient
 import FoundationEssentials
+import Glibc
 package import NIOCore
 import NIOHTTP1
+import NIOPosix
 package import SwarmCore
 
 /// A typed client of the engine's HTTP API.
@@ -147,12 +149,14 @@ package final class EngineClient: Sendable {
     }
 
     func unreachable(_ error: any Error) -> SwarmError {
+        let reason = SwarmError.Reason.unreachable(address: "\(host)")
         if let failure = relay?.lastFailure {
-            return SwarmError(.unavailable, "Cannot connect to the Docker daemon at \(host): \(failure)")
+            return SwarmError(
+                .unavailable, "Cannot connect to the Docker daemon at \(host): \(failure)", reason: reason)
         }
         if let error = error as? SwarmError { return error }
-        let text = "\(error)"
-        if text.contains("ermission denied") || text.contains("errno: 13)") {
+        let attempts = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
+        if attempts.contains(where: { ($0 as? IOError)?.errnoCode == EACCES }) {
             return SwarmError(
                 .permissionDenied,
                 "permission denied while trying to connect to the engine at \(host): run as root")
@@ -160,7 +164,9 @@ package final class EngineClient: Sendable {
         let question =
             host.security == nil
             ? "Is swarmd running?" : "Is swarmd running, and does each side trust the other's certificate?"
-        return SwarmError(.unavailable, "Cannot connect to the Docker daemon at \(host). \(question)", cause: text)
+        return SwarmError(
+            .unavailable, "Cannot connect to the Docker daemon at \(host). \(question)", cause: "\(error)",
+            reason: reason, underlying: error)
     }
 
     static func decode<Answer: Decodable>(_ bytes: [UInt8]) throws(SwarmError) -> Answer {
@@ -194,41 +200,6 @@ package enum HTTPVerb: Sendable {
         case .delete: .DELETE
         case .head: .HEAD
         }
-    }
-}
-
-/// What the engine says when it refuses.
-package enum EngineRefusal {
-    /// An error in Docker's words: the prefix is what scripts look for.
-    package static func error(status: Int, body: [UInt8]) -> SwarmError {
-        let message =
-            (try? JSONValue(parsing: body))?["message"]?.text
-            ?? trimmed(String(decoding: body, as: UTF8.self))
-        let code: SwarmError.Code =
-            switch status {
-            case 400: .invalidArgument
-            case 401: .unauthenticated
-            case 403: .permissionDenied
-            case 404: .notFound
-            case 409: .conflict
-            case 501: .unimplemented
-            case 503: .unavailable
-            // Docker's status for a lost quorum, which may be back in a moment.
-            case 500 where message.contains("The swarm does not have a leader"): .unavailable
-            default: .unknown
-            }
-        guard !message.isEmpty else {
-            return SwarmError(
-                code,
-                "request returned status \(status), check if the server supports the requested API version")
-        }
-        return SwarmError(code, "Error response from daemon: \(message)")
-    }
-
-    private static func trimmed(_ text: String) -> String {
-        var text = Substring(text)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return String(text)
     }
 }
 

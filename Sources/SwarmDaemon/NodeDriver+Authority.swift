@@ -186,9 +186,9 @@ extension NodeDriver {
 
     /// What its clients look for when nobody listens at the address of a manager.
     private static func inDockersWords(_ failure: SwarmError) -> SwarmError {
-        let text = failure.description
-        guard let middle = text.firstRange(of: " cannot be reached: ") else { return failure }
-        let (address, reason) = (text[..<middle.lowerBound], text[middle.upperBound...].lowercased())
+        guard case .unreachable(let address) = failure.reason, let reason = failure.cause?.lowercased() else {
+            return failure
+        }
         return SwarmError(
             .unavailable,
             "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing "

@@ -41,10 +41,10 @@ extension Mount {
     package func validate() throws(SwarmError) {
         let type = type.flatMap { $0.isEmpty ? nil : $0 } ?? "volume"
         guard ["bind", "volume", "tmpfs", "npipe", "cluster", "image"].contains(type) else {
-            throw Rejection.engine("invalid MountType: \"\(type)\"")
+            throw Rejection.engine("invalid MountType: \"\(type)\"").at(.mountType)
         }
         func refuse(_ reason: String) -> SwarmError {
-            Rejection.invalid("ContainerSpec: invalid mount config for type \"\(type)\": \(reason)")
+            Rejection.invalid("ContainerSpec: invalid mount config for type \"\(type)\": \(reason)").at(.mounts)
         }
         let (target, source) = (target ?? "", source ?? "")
         guard !target.isEmpty else { throw refuse("field Target must not be empty") }
@@ -54,7 +54,7 @@ extension Mount {
         guard mountPoint != "/" else { throw refuse("invalid specification: destination can't be '/'") }
         let propagation = bindOptions?.propagation ?? ""
         guard ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"].contains(propagation) else {
-            throw Rejection.engine("invalid MountPropagation: \"\(propagation)\"")
+            throw Rejection.engine("invalid MountPropagation: \"\(propagation)\"").at(.mounts)
         }
         switch type {
         case "bind":

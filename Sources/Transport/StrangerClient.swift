@@ -53,8 +53,10 @@ package enum StrangerClient {
             }
             .connect(to: endpoint)
             .whenFailure { error in
-                promise.succeed(
-                    .failure(SwarmError(.unavailable, "\(endpoint) cannot be reached", cause: words(error))))
+                let failure = SwarmError(
+                    .unavailable, "\(endpoint) cannot be reached", cause: words(error),
+                    reason: .unreachable(address: "\(endpoint)"), underlying: error)
+                promise.succeed(.failure(failure))
             }
         return try await value(of: promise.futureResult)
     }

@@ -83,18 +83,19 @@ extension StackLoader {
     /// Notes a file outside the project's directory, which a stack file must not reach for.
     private mutating func isAllowed(_ path: String, _ value: Value, _ place: String) -> Bool {
         if options.allowsOutsideFiles { return true }
-        guard FilePath.isInside(path, directory) else {
-            findings.error(
-                at: value.position, path: place, "\(path) is outside the project's directory \(directory)")
+        func refuse(_ message: String) -> Bool {
+            var diagnostic = Diagnostic(.error, at: value.position, path: place, message)
+            diagnostic.isOutsideProject = true
+            findings.add(diagnostic)
             return false
+        }
+        guard FilePath.isInside(path, directory) else {
+            return refuse("\(path) is outside the project's directory \(directory)")
         }
         // A link within the directory may still lead out of it.
         let end = files.resolved(path)
         guard FilePath.isInside(end, files.resolved(directory)) else {
-            findings.error(
-                at: value.position, path: place,
-                "\(path) leads to \(end), outside the project's directory \(directory)")
-            return false
+            return refuse("\(path) leads to \(end), outside the project's directory \(directory)")
         }
         return true
     }

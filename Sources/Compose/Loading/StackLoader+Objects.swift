@@ -150,7 +150,7 @@ extension StackLoader {
             }
             findings.warn(at: nil, "\(path) is not read: it is larger than \(StackLimits.fileBytesMax) bytes")
         } catch {
-            if error.code != .notFound && !error.message.hasSuffix("is a directory") {
+            if error.code != .notFound && error.reason != .isDirectory {
                 findings.warn(at: nil, "\(error.description); its variables are not used")
             }
         }

@@ -3,19 +3,29 @@ import SwarmModel
 
 /// What an engine would refuse, found before anything is deployed.
 extension Translation {
-    /// Which key an engine's complaint is about, by words in it; the first that fits.
-    private static let places: [(words: String, path: String)] = [
-        ("RestartCondition", "deploy.restart_policy.condition"), ("restart-", "deploy.restart_policy"),
-        ("update failure action", "deploy.update_config.failure_action"),
-        ("update order", "deploy.update_config.order"),
-        ("update-", "deploy.update_config"), ("an update config", "deploy.update_config"),
-        ("resolution mode", "deploy.endpoint_mode"), ("with dnsrr mode", "deploy.endpoint_mode"),
-        ("published ports", "ports"), ("port must be", "ports"), ("protocol value", "ports"),
-        ("publish mode", "ports"), ("cpu value", "deploy.resources"), ("memory value", "deploy.resources"),
-        ("mount", "volumes"), ("HealthConfig", "healthcheck"), ("stop-grace-period", "stop_grace_period"),
-        ("secret references", "secrets"), ("config references", "configs"),
-        ("eplicas", "deploy.replicas"), ("concurrent jobs", "deploy.replicas"),
-    ]
+    /// The key of a stack file's service that sets a field.
+    private static func path(of field: SpecField) -> String {
+        switch field {
+        case .name: ""
+        case .replicas: "deploy.replicas"
+        case .resources: "deploy.resources"
+        case .restartPolicy: "deploy.restart_policy"
+        case .restartCondition: "deploy.restart_policy.condition"
+        case .stopGracePeriod: "stop_grace_period"
+        case .healthcheck: "healthcheck"
+        case .updateConfig: "deploy.update_config"
+        case .updateFailureAction: "deploy.update_config.failure_action"
+        case .updateOrder: "deploy.update_config.order"
+        case .rollbackConfig: "deploy.rollback_config"
+        case .rollbackFailureAction: "deploy.rollback_config.failure_action"
+        case .rollbackOrder: "deploy.rollback_config.order"
+        case .endpointMode: "deploy.endpoint_mode"
+        case .ports: "ports"
+        case .mounts, .mountType: "volumes"
+        case .secrets: "secrets"
+        case .configs: "configs"
+        }
+    }
 
     /// Older keys of a service, and what goes before them.
     private static let older = [
@@ -75,9 +85,7 @@ extension Translation {
             try spec.checkLimits()
         } catch {
             let reason = Self.words(error)
-            var known = Self.places.first { reason.contains($0.words) }?.path
-            if Self.isRollbackAtFault(spec, reason) { known = known?.replacing("update_", with: "rollback_") }
-            let keys = (known ?? "").split(separator: ".").map(String.init)
+            let keys = (error.invalidField.map(Self.path) ?? "").split(separator: ".").map(String.init)
             var position = entry.keyPosition
             var value: Value? = entry.value
             for key in keys {
@@ -87,19 +95,7 @@ extension Translation {
             }
             let path = (["services", entry.key] + keys).joined(separator: ".")
             findings.error(
-                at: position, path: path, reason.hasPrefix("name must") ? "\(spec.name): \(reason)" : reason)
-        }
-    }
-
-    /// The engine reports a bad `rollback_config` in the words of `update_config`.
-    private static func isRollbackAtFault(_ spec: ServiceSpec, _ reason: String) -> Bool {
-        var spec = spec
-        spec.rollbackConfig = nil
-        do throws(SwarmError) {
-            try spec.validate()
-            return true
-        } catch {
-            return words(error) != reason
+                at: position, path: path, error.invalidField == .name ? "\(spec.name): \(reason)" : reason)
         }
     }
 

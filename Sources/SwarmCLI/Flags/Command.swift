@@ -128,7 +128,7 @@ package struct CommandFailure: Error, Sendable, Equatable {
 
 extension SwarmError {
     /// Whether nothing answered at all.
-    var isUnreachable: Bool { code == .unavailable && message.hasPrefix("Cannot connect") }
+    var isUnreachable: Bool { if case .unreachable = reason { true } else { false } }
 }
 
 /// A verb that, called in this way, only shows how it is called.

@@ -59,7 +59,7 @@ struct MigrationExecutor {
             do {
                 return try await client.updateNode(node, to: spec)
             } catch {
-                guard error.message.contains("out of sequence"), attempt < Self.nodeUpdateAttemptsMax else {
+                guard error.code == .outdatedVersion, attempt < Self.nodeUpdateAttemptsMax else {
                     throw error
                 }
             }

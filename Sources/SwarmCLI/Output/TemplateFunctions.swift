@@ -22,7 +22,7 @@ struct MemberOrder: Sendable {
     var function: Template.Function {
         Template.Function { [self] arguments throws(TemplateError) in
             guard let value = arguments.first, arguments.count == 1 else {
-                throw TemplateError("wrong number of args for json: want 1 got \(arguments.count)")
+                throw TemplateError.argumentCount(of: "json", want: "1", got: arguments.count)
             }
             return .string(document(value).compact)
         }
@@ -48,7 +48,7 @@ enum RowFunctions {
     static let all: [String: Template.Function] = [
         "json": Template.Function { arguments throws(TemplateError) in
             guard let value = arguments.first, arguments.count == 1 else {
-                throw TemplateError("wrong number of args for json: want 1 got \(arguments.count)")
+                throw TemplateError.argumentCount(of: "json", want: "1", got: arguments.count)
             }
             let text = MemberOrder(of: .null).text(value)
             // A whole row escapes what HTML would read; a single field does not.
@@ -59,7 +59,7 @@ enum RowFunctions {
         // `{{.Label "disk"}}`: the label's value, nothing without it.
         ".Label": Template.Function { arguments throws(TemplateError) in
             guard arguments.count == 2, case .map(let row) = arguments[0], case .string(let name) = arguments[1] else {
-                throw TemplateError("wrong number of args for Label: want 1 got \(arguments.count - 1)")
+                throw TemplateError.argumentCount(of: "Label", want: "1", got: arguments.count - 1)
             }
             guard case .string(let labels)? = row["Labels"] else {
                 throw TemplateError("this list shows no labels")

@@ -356,7 +356,7 @@ struct StackRequest: Sendable {
                 }
                 return
             } catch {
-                guard error.message.contains("out of sequence"), attempt < StackDeployment.attemptsMax else {
+                guard error.code == .outdatedVersion, attempt < StackDeployment.attemptsMax else {
                     throw error
                 }
                 let now = try await client.service(old.id)

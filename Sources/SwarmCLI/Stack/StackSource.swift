@@ -68,7 +68,7 @@ enum StackSource {
 
     private static func failure(_ errors: StackFileErrors, _ dialect: Dialect) -> CommandFailure {
         guard dialect == .docker else {
-            let isOutside = errors.diagnostics.contains { $0.message.contains("outside the project's directory") }
+            let isOutside = errors.diagnostics.contains(where: \.isOutsideProject)
             return CommandFailure(errors.description + (isOutside ? "\nUse --allow-outside to read such files." : ""))
         }
         return CommandFailure(errors.diagnostics.map(\.dockerText).joined(separator: "\n"))

@@ -6,15 +6,17 @@ package struct SwarmLimit: Sendable {
     /// What is counted, as the error names it.
     let unit: String
     let remedy: String
+    let field: SpecField?
 
-    private init(_ maximum: Int, _ unit: String, _ remedy: String) {
-        (self.maximum, self.unit, self.remedy) = (maximum, unit, remedy)
+    private init(_ maximum: Int, _ unit: String, _ remedy: String, field: SpecField? = nil) {
+        (self.maximum, self.unit, self.remedy, self.field) = (maximum, unit, remedy, field)
     }
 
-    package static let replicas = Self(30_000, "replicas per service", "Use fewer replicas")
+    package static let replicas = Self(30_000, "replicas per service", "Use fewer replicas", field: .replicas)
     package static let jobCompletions = Self(30_000, "completions per job", "Split the job")
     package static let jobConcurrency = Self(30_000, "concurrent tasks per job", "Lower --max-concurrent")
-    package static let servicePorts = Self(16_384, "published ports per service", "Use the host network instead")
+    package static let servicePorts = Self(
+        16_384, "published ports per service", "Use the host network instead", field: .ports)
     package static let serviceNetworks = Self(256, "networks per service", "Attach fewer networks")
     package static let labels = Self(1024, "labels per object", "Remove some labels")
     package static let labelBytes = Self(256 << 10, "bytes of labels per object", "Move large values to a config")
@@ -43,6 +45,7 @@ package struct SwarmLimit: Sendable {
     ) throws(SwarmError) {
         guard value > maximum, value > old() ?? 0 else { return }
         throw Rejection.invalid("\(subject) exceeds the limit of \(maximum) \(unit): it needs \(value). \(remedy)")
+            .at(field)
     }
 
     package static func checkLabels(

@@ -155,8 +155,7 @@ extension ContainerVerbs {
         do {
             return try await post()
         } catch {
-            let isMissing = error.code == .notFound && error.message.contains("No such image")
-            guard isMissing, policy != "never" else { throw error }
+            guard error.reason == .noSuchImage, policy != "never" else { throw error }
             if !invocation.isOn("quiet") {
                 let name = ImageReference(body.Image)?.familiar ?? body.Image
                 invocation.console.complain("Unable to find image '\(name)' locally")

@@ -1,0 +1,41 @@
+package import SwarmCore
+
+/// Classifies the engine's error responses.
+///
+/// Docker's API gives only a status and a message, so the cases that share a status are recognized here by their text.
+package enum EngineRefusal {
+    /// The message keeps Docker's prefix, which scripts match on.
+    package static func error(status: Int, body: [UInt8]) -> SwarmError {
+        let message = (try? JSONValue(parsing: body))?["message"]?.text ?? trimmed(body)
+        let code = code(status: status, message: message)
+        guard !message.isEmpty else {
+            return SwarmError(
+                code, "request returned status \(status), check if the server supports the requested API version")
+        }
+        let reason: SwarmError.Reason? = code == .notFound && message.contains("No such image") ? .noSuchImage : nil
+        return SwarmError(code, "Error response from daemon: \(message)", reason: reason)
+    }
+
+    private static func code(status: Int, message: String) -> SwarmError.Code {
+        // The status of this one depends on the engine's version.
+        if message.contains("update out of sequence") { return .outdatedVersion }
+        return switch status {
+        case 400: .invalidArgument
+        case 401: .unauthenticated
+        case 403: .permissionDenied
+        case 404: .notFound
+        case 409: .conflict
+        case 501: .unimplemented
+        case 503: .unavailable
+        // Docker's status for a lost quorum, which may be back in a moment.
+        case 500 where message.contains("The swarm does not have a leader"): .unavailable
+        default: .unknown
+        }
+    }
+
+    private static func trimmed(_ body: [UInt8]) -> String {
+        var text = Substring(String(decoding: body, as: UTF8.self))
+        while text.last?.isWhitespace == true { text.removeLast() }
+        return String(text)
+    }
+}
