@@ -105,14 +105,15 @@ let modules: [Module] = [
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
-    Module("EngineHTTP", .adapter, ["SwarmCore", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
+    Module("Telemetry", .adapter, [], [metrics]),
+    Module("EngineHTTP", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "DockerAPI", .adapter,
         [
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
-            "Dispatching", "EngineHTTP",
+            "Dispatching", "EngineHTTP", "Telemetry",
         ],
-        nio + [nioHTTP, logging]),
+        nio + [nioHTTP, logging, metrics]),
     Module(
         "SwarmWire", .adapter,
         [
@@ -133,7 +134,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers", "Threading",
+            "LogDrivers", "Threading", "Telemetry",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -146,7 +147,7 @@ let modules: [Module] = [
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation", "SwarmCore"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
-    Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon"], [logging]),
+    Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon", "Telemetry"], [logging]),
 ]
 
 /// Seams without logic of their own, and planner steps that the node machine's scenarios exercise.

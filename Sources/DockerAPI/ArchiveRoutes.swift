@@ -11,14 +11,14 @@ import SwarmNode
 /// `docker cp`: what is at a place in a container, and archives out of it and into it.
 extension EngineRoutes {
     func addArchives(_ router: inout Router) {
-        router.on(.HEAD, "/containers/{id}/archive") { request in
+        router.on(.HEAD, "/containers/{id}/archive", access: .operator) { request in
             let (info, path) = try await archivePlace(request)
             let status = try await Self.naming(request, info) { () throws(SwarmError) in
                 try await node.runtime.pathStatus(info.id, path)
             }
             return Response(.ok, headers: [Self.statusHeader: try Self.encoded(status)])
         }
-        router.on(.GET, "/containers/{id}/archive") { request in
+        router.on(.GET, "/containers/{id}/archive", access: .operator) { request in
             let (info, path) = try await archivePlace(request)
             let status = try await Self.naming(request, info) { () throws(SwarmError) in
                 try await node.runtime.pathStatus(info.id, path)
@@ -36,7 +36,7 @@ extension EngineRoutes {
                     }
                 })
         }
-        router.on(.PUT, "/containers/{id}/archive") { request in
+        router.on(.PUT, "/containers/{id}/archive", access: .operator) { request in
             let (info, path) = try await archivePlace(request)
             try Self.checkWritable(info, path)
             try await Self.naming(request, info) { () throws(SwarmError) in
@@ -46,7 +46,7 @@ extension EngineRoutes {
             await tell("extract-to-dir", info)
             return Response(.ok)
         }
-        router.on(.GET, "/containers/{id}/export") { request in
+        router.on(.GET, "/containers/{id}/export", access: .operator) { request in
             let info = try await findContainer(request.capture("id"))
             await tell("export", info)
             let runtime = node.runtime
@@ -58,7 +58,7 @@ extension EngineRoutes {
                     }
                 })
         }
-        router.on(.GET, "/containers/{id}/changes") { request in
+        router.on(.GET, "/containers/{id}/changes", access: .operator) { request in
             let changes = try await node.runtime.changes(try await findContainer(request.capture("id")).id)
             let list = changes.map { ["Path": .string($0.path), "Kind": .integer($0.kind.rawValue)] as JSONDocument }
             // Go has null for a list that nobody made.
@@ -120,7 +120,7 @@ extension EngineRoutes {
     // MARK: Disk
 
     func addDiskUsage(_ router: inout Router) {
-        router.on(.GET, "/system/df") { request in
+        router.on(.GET, "/system/df", access: .viewer) { request in
             let types = request.query.filter { $0.name == "type" }.map(\.value)
             func wants(_ type: String) -> Bool { types.isEmpty || types.contains(type) }
             let containers = try await node.runtime.containers()

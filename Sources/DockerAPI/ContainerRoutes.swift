@@ -16,7 +16,7 @@ extension EngineRoutes {
         addStandalone(&router)
         addArchives(&router)
         addDiskUsage(&router)
-        router.on(.GET, "/containers/json") { request in
+        router.on(.GET, "/containers/json", access: .viewer) { request in
             let filters = try request.filters([
                 "id", "name", "label", "status", "network", "ancestor", "is-task", "health", "exited",
                 "before", "since", "volume", "publish", "expose",
@@ -51,13 +51,13 @@ extension EngineRoutes {
             let shown = limit > 0 ? Array(newestFirst.prefix(limit)) : newestFirst
             return try Self.json(await documents(shown, sized: request.flag("size")).map(\.summary))
         }
-        router.on(.GET, "/containers/{id}/json") { request in
+        router.on(.GET, "/containers/{id}/json", access: .viewer) { request in
             let info = try await findContainer(request.capture("id"))
             let directory = node.facts.dataDirectory
             let documents = await documents([info], sized: request.flag("size"))
             return try Self.json(documents.map { $0.detail(dataDirectory: directory) }.first)
         }
-        router.on(.GET, "/containers/{id}/logs") { request in
+        router.on(.GET, "/containers/{id}/logs", access: .deployer) { request in
             let info = try await findContainer(request.capture("id"))
             guard request.flag("stdout") || request.flag("stderr") else {
                 throw SwarmError(.invalidArgument, "Bad parameters: you must choose at least one stream")
@@ -87,7 +87,7 @@ extension EngineRoutes {
 
     /// Signals, pauses and the like, and what the kernel knows.
     private func addContainerControl(_ router: inout Router) {
-        router.on(.GET, "/containers/{id}/top") { request in
+        router.on(.GET, "/containers/{id}/top", access: .operator) { request in
             let info = try await findStarted(request.capture("id"))
             let arguments = (request.value("ps_args") ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
             let answer: JSONDocument
@@ -102,10 +102,10 @@ extension EngineRoutes {
             await tell("top", info)
             return try Self.json(answer)
         }
-        router.on(.GET, "/containers/{id}/stats") { try await statistics($0) }
-        router.on(.POST, "/containers/{id}/wait") { try await wait($0) }
+        router.on(.GET, "/containers/{id}/stats", access: .viewer) { try await statistics($0) }
+        router.on(.POST, "/containers/{id}/wait", access: .operator) { try await wait($0) }
         for (word, isPause) in [("pause", true), ("unpause", false)] {
-            router.on(.POST, "/containers/{id}/\(word)") { request in
+            router.on(.POST, "/containers/{id}/\(word)", access: .operator) { request in
                 let info = try await findStarted(request.capture("id"))
                 if isPause {
                     try await node.runtime.pause(info.id)
@@ -116,7 +116,7 @@ extension EngineRoutes {
                 return Response(.noContent)
             }
         }
-        router.on(.POST, "/containers/{id}/stop") { request in
+        router.on(.POST, "/containers/{id}/stop", access: .operator) { request in
             let info = try await findContainer(request.capture("id"))
             let isRestarting = await node.isRestarting(info)
             guard info.state == .running || info.state == .paused || isRestarting else {
@@ -127,13 +127,13 @@ extension EngineRoutes {
             return Response(.noContent)
         }
         // A task's container is only stopped: it is never started a second time, its service brings another one.
-        router.on(.POST, "/containers/{id}/restart") { request in
+        router.on(.POST, "/containers/{id}/restart", access: .operator) { request in
             let info = try await findContainer(request.capture("id"))
             try await node.restartContainer(
                 info.id, signal: Self.signal(request), gracePeriod: try Self.gracePeriod(request))
             return Response(.noContent)
         }
-        router.on(.POST, "/containers/{id}/kill") { request in
+        router.on(.POST, "/containers/{id}/kill", access: .operator) { request in
             let name = request.capture("id")
             let signal = Self.signal(request) ?? "SIGKILL"
             do {
@@ -143,13 +143,13 @@ extension EngineRoutes {
             }
             return Response(.noContent)
         }
-        router.on(.DELETE, "/containers/{id}/{alias}") { request in
+        router.on(.DELETE, "/containers/{id}/{alias}", access: .operator) { request in
             let (name, alias) = (request.capture("id"), request.capture("alias"))
             guard request.flag("link") else { throw SwarmError(.notFound, "No such container: \(name)/\(alias)") }
             try await node.removeLink(try await findContainer(name).id, alias: alias)
             return Response(.noContent)
         }
-        router.on(.DELETE, "/containers/{id}") { request in
+        router.on(.DELETE, "/containers/{id}", access: .operator) { request in
             let info = try await findContainer(request.capture("id"))
             guard !request.flag("link") else {
                 throw SwarmError(.conflict, "Conflict, cannot remove the default link name of the container")

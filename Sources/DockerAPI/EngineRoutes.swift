@@ -9,6 +9,7 @@ import SwarmCore
 import SwarmModel
 package import SwarmNode
 import Synchronization
+package import Telemetry
 
 /// Docker's routes over one node.
 package struct EngineRoutes: Sendable {
@@ -17,17 +18,13 @@ package struct EngineRoutes: Sendable {
     let node: any ControlPlane
     private let eventLines = EventLines()
 
-    /// What asks the swarm's objects alone, and neither this node's containers nor its files. Logs are files.
-    private static let unblocking: Set<String> = [
-        "/_ping", "/version", "/events", "/nodes", "/nodes/{id}", "/nodes/{id}/update", "/tasks", "/tasks/{id}",
-        "/services", "/services/{id}", "/services/create", "/services/{id}/update",
-        "/secrets", "/secrets/{id}", "/secrets/create", "/secrets/{id}/update",
-        "/configs", "/configs/{id}", "/configs/create", "/configs/{id}/update",
-    ]
-
-    package static func router(_ node: any ControlPlane) -> Router {
+    package static func router(
+        _ node: any ControlPlane, metrics: PrometheusRegistry = .shared,
+        authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin
+    ) -> Router {
         var router = Router(
-            versions: minimumVersion...maximumVersion, unblocking: unblocking, describe: StatusMapping.describe)
+            versions: minimumVersion...maximumVersion, authenticate: authenticate,
+            observe: RequestMetrics(registry: metrics).record, describe: StatusMapping.describe)
         let routes = EngineRoutes(node: node)
         routes.addSystem(&router)
         routes.addSwarm(&router)
@@ -58,7 +55,7 @@ package struct EngineRoutes: Sendable {
 
     private func addSystem(_ router: inout Router) {
         for method in [HTTPMethod.GET, .HEAD] {
-            router.on(method, "/_ping") { _ in
+            router.on(method, "/_ping", access: .open, mayBlock: false) { _ in
                 let state = await node.localState()
                 let swarm =
                     state.state == .active
@@ -72,10 +69,10 @@ package struct EngineRoutes: Sendable {
                     .ok, headers: headers, body: .bytes(ByteBuffer(string: method == .HEAD ? "" : "OK")))
             }
         }
-        router.on(.GET, "/version") { _ in try Self.json(version()) }
-        router.on(.GET, "/info") { _ in try Self.json(await info()) }
-        router.on(.GET, "/events") { try await events($0) }
-        router.on(.GET, "/plugins") { _ in try Self.json([String]()) }
+        router.on(.GET, "/version", access: .viewer, mayBlock: false) { _ in try Self.json(version()) }
+        router.on(.GET, "/info", access: .viewer) { _ in try Self.json(await info()) }
+        router.on(.GET, "/events", access: .viewer, mayBlock: false) { try await events($0) }
+        router.on(.GET, "/plugins", access: .viewer) { _ in try Self.json([String]()) }
     }
 
     private func version() -> JSONDocument {

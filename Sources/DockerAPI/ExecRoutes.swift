@@ -10,12 +10,12 @@ import SwarmNode
 /// `docker exec`: create, start with the connection taken over, inspect, resize.
 extension EngineRoutes {
     func addExecs(_ router: inout Router) {
-        router.on(.POST, "/containers/{id}/exec") { try await createExec($0) }
-        router.on(.POST, "/exec/{id}/start") { try await startExec($0) }
-        router.on(.GET, "/exec/{id}/json") { request in
+        router.on(.POST, "/containers/{id}/exec", access: .operator) { try await createExec($0) }
+        router.on(.POST, "/exec/{id}/start", access: .operator) { try await startExec($0) }
+        router.on(.GET, "/exec/{id}/json", access: .operator) { request in
             try Self.json(describe(try await node.runtime.inspectExec(request.capture("id"))))
         }
-        router.on(.POST, "/exec/{id}/resize") { request in
+        router.on(.POST, "/exec/{id}/resize", access: .operator) { request in
             let size = try Self.consoleSize(request)
             try await node.runtime.resizeExec(request.capture("id"), width: size.width, height: size.height)
             return Response(.ok)

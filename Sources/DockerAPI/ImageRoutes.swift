@@ -9,36 +9,36 @@ import SwarmNode
 
 extension EngineRoutes {
     func addImages(_ router: inout Router) {
-        router.on(.GET, "/images/json") { try await listImages($0) }
-        router.on(.GET, "/images/get") { request in
+        router.on(.GET, "/images/json", access: .viewer) { try await listImages($0) }
+        router.on(.GET, "/images/get", access: .operator) { request in
             let names = request.query.filter { $0.name == "names" }.map(\.value)
             return try await saveImages(names)
         }
-        router.on(.GET, "/images/{name...}/get") { try await saveImages([$0.capture("name")]) }
-        router.on(.GET, "/images/{name...}/history") { request in
+        router.on(.GET, "/images/{name...}/get", access: .operator) { try await saveImages([$0.capture("name")]) }
+        router.on(.GET, "/images/{name...}/history", access: .viewer) { request in
             let steps = try await node.images.history(request.capture("name"))
             return try Self.json(steps.map(Self.step))
         }
-        router.on(.GET, "/images/{name...}/json") { request in
+        router.on(.GET, "/images/{name...}/json", access: .viewer) { request in
             let image = try await Self.naming(request) { name throws(SwarmError) in
                 try await node.images.image(name)
             }
             let last = try? await node.images.history(request.capture("name")).first
             return try Self.json(Self.detail(image, comment: last?.comment ?? ""))
         }
-        router.on(.POST, "/images/create") { request in
+        router.on(.POST, "/images/create", access: .operator) { request in
             if request.value("fromSrc") == "-" { return try await importImage(request) }
             return try pull(request)
         }
         addRegistries(&router)
-        router.on(.POST, "/images/load") { try await loadImages($0) }
-        router.on(.POST, "/images/prune") { try await pruneImages($0) }
+        router.on(.POST, "/images/load", access: .operator) { try await loadImages($0) }
+        router.on(.POST, "/images/prune", access: .operator) { try await pruneImages($0) }
         // `docker system prune` asks for this too. There is no build cache.
-        router.on(.POST, "/build/prune") { _ in
+        router.on(.POST, "/build/prune", access: .operator) { _ in
             try Self.json(["CachesDeleted": nil, "SpaceReclaimed": 0] as JSONDocument)
         }
-        router.on(.POST, "/images/{name...}/push") { try push($0) }
-        router.on(.POST, "/images/{name...}/tag") { request in
+        router.on(.POST, "/images/{name...}/push", access: .operator) { try push($0) }
+        router.on(.POST, "/images/{name...}/tag", access: .operator) { request in
             let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
             let target = (request.value("repo") ?? "") + tag
             try await node.images.tag(request.capture("name"), as: target)
@@ -46,7 +46,7 @@ extension EngineRoutes {
             await tell("tag", image: try await node.images.image(target).id, name: familiar)
             return Response(.created)
         }
-        router.on(.DELETE, "/images/{name...}") { request in
+        router.on(.DELETE, "/images/{name...}", access: .operator) { request in
             let name = request.capture("name")
             let id = (try? await node.images.image(name).id) ?? name
             let removed = try await node.images.removeImage(name, force: request.flag("force"))
@@ -59,7 +59,7 @@ extension EngineRoutes {
             }
             return try Self.json(removed.map(Self.removal))
         }
-        router.on(.GET, "/distribution/{name...}/json") { request in
+        router.on(.GET, "/distribution/{name...}/json", access: .deployer) { request in
             let auth = request.head.headers.first(name: "x-registry-auth")
             let found = try await node.images.distribution(request.capture("name"), registryAuth: auth)
             let platforms = found.platforms.map { platform -> JSONDocument in

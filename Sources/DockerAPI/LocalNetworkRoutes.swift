@@ -9,7 +9,7 @@ import SwarmNode
 /// Networks of this node alone, and what containers join and leave while they run.
 extension EngineRoutes {
     func addLocalNetworks(_ router: inout Router) {
-        router.on(.POST, "/networks/{id}/connect") { request in
+        router.on(.POST, "/networks/{id}/connect", access: .operator) { request in
             let body = try await request.decode(ConnectionBody.self)
             let info = try await findContainer(body.Container ?? "")
             let name = request.capture("id")
@@ -23,7 +23,7 @@ extension EngineRoutes {
             try await node.connectContainer(info.id, endpoint)
             return Response(.ok)
         }
-        router.on(.POST, "/networks/{id}/disconnect") { request in
+        router.on(.POST, "/networks/{id}/disconnect", access: .operator) { request in
             let body = try await request.decode(ConnectionBody.self)
             // Tools disconnect all that a network lists before they remove it. Its balancer goes with the network.
             if body.Force == true, body.Container?.hasSuffix("-endpoint") == true,

@@ -5,15 +5,16 @@ import Ports
 import Store
 import SwarmModel
 package import SwarmNode
+package import Telemetry
 
 /// What `--metrics-addr` serves: counts for Prometheus, under the names that Docker's daemon gives them.
 package enum MetricsRoutes {
-    package static func router(_ node: any ControlPlane) -> Router {
+    package static func router(_ node: any ControlPlane, metrics: PrometheusRegistry = .shared) -> Router {
         var router = Router(versions: EngineRoutes.minimumVersion...EngineRoutes.maximumVersion)
-        router.on(.GET, "/metrics") { _ in
+        router.on(.GET, "/metrics", access: .open) { _ in
             Response(
                 .ok, headers: ["Content-Type": "text/plain; version=0.0.4; charset=utf-8"],
-                body: .bytes(ByteBuffer(string: await text(node))))
+                body: .bytes(ByteBuffer(string: await text(node) + metrics.render())))
         }
         return router
     }

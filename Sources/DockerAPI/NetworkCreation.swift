@@ -45,7 +45,7 @@ extension EngineRoutes {
                     : "IPv4 or IPv6 must be enabled; networks of IPv6 alone are not supported")
         }
         guard isShared else { return try await createLocal(body, driver) }
-        return try await createShared(body, driver)
+        return try await createShared(body, driver, as: request.principal)
     }
 
     /// What does not go together where one network is made from another, in Docker's words and order.
@@ -104,7 +104,7 @@ extension EngineRoutes {
         _ = try await managed()
     }
 
-    private func createShared(_ body: NetworkBody, _ driver: String) async throws -> Response {
+    private func createShared(_ body: NetworkBody, _ driver: String, as principal: Principal) async throws -> Response {
         try await requireManager(for: driver)
         let name = body.Name ?? ""
         guard await !node.localNetworks().contains(where: { $0.name == name }) else {
@@ -153,7 +153,7 @@ extension EngineRoutes {
             driver: Driver(name: "default", options: wishes.isEmpty ? nil : wishes),
             configs: ranges.isEmpty ? nil : ranges)
         spec.scope = "swarm"
-        guard case .created(let id, _) = try await node.submit(.createNetwork(spec)) else {
+        guard case .created(let id, _) = try await node.submit(.createNetwork(spec), as: principal) else {
             return Response(.internalServerError)
         }
         return try Self.json(["Id": .string(id), "Warning": ""] as JSONDocument, .created)

@@ -38,8 +38,8 @@ struct NetworkBody: Decodable {
 
 extension EngineRoutes {
     func addNetworks(_ router: inout Router) {
-        router.on(.GET, "/networks") { try await listNetworks($0) }
-        router.on(.GET, "/networks/{id}") { request in
+        router.on(.GET, "/networks", access: .viewer) { try await listNetworks($0) }
+        router.on(.GET, "/networks/{id}", access: .viewer) { request in
             let argument = request.capture("id")
             let scope = request.value("scope").flatMap { $0.isEmpty ? nil : $0 }
             if scope ?? "local" == "local", let network = await localNetwork(argument) {
@@ -58,9 +58,9 @@ extension EngineRoutes {
                 Self.document(network, tasks: await current(), own: own, isVerbose: request.flag("verbose")))
         }
         addLocalNetworks(&router)
-        router.on(.POST, "/networks/create") { try await createNetwork($0) }
-        router.on(.POST, "/networks/prune") { try await pruneNetworks($0) }
-        router.on(.DELETE, "/networks/{id}") { request in
+        router.on(.POST, "/networks/create", access: .deployer) { try await createNetwork($0) }
+        router.on(.POST, "/networks/prune", access: .operator) { try await pruneNetworks($0) }
+        router.on(.DELETE, "/networks/{id}", access: .deployer) { request in
             let argument = request.capture("id")
             if let name = PredefinedNetwork.name(argument) {
                 throw SwarmError(
@@ -70,7 +70,7 @@ extension EngineRoutes {
                 try await node.removeLocalNetwork(network.id)
                 return Response(.noContent)
             }
-            try await removeOnceLeft(try await findNetwork(argument))
+            try await removeOnceLeft(try await findNetwork(argument), as: request.principal)
             return Response(.noContent)
         }
     }
@@ -81,17 +81,17 @@ extension EngineRoutes {
 
     /// Removes a network; waits when all that still uses it are tasks on their way out, as those of a stack are whose
     /// services were removed a moment ago. Docker removes it under them, and its number may go to another meanwhile.
-    private func removeOnceLeft(_ network: Network) async throws {
+    private func removeOnceLeft(_ network: Network, as principal: Principal) async throws {
         for _ in 0..<(Self.leavingSecondsMax * 1000 / Self.leavingPollMilliseconds) {
             do throws(SwarmError) {
-                _ = try await node.submit(.removeNetwork(id: network.id))
+                _ = try await node.submit(.removeNetwork(id: network.id), as: principal)
                 return
             } catch {
                 guard error.code == .failedPrecondition, isBeingLeft(network, await current()) else { throw error }
             }
             try await Task.sleep(for: .milliseconds(Self.leavingPollMilliseconds))
         }
-        _ = try await node.submit(.removeNetwork(id: network.id))
+        _ = try await node.submit(.removeNetwork(id: network.id), as: principal)
     }
 
     private func isBeingLeft(_ network: Network, _ store: ObjectStore) -> Bool {
@@ -110,7 +110,7 @@ extension EngineRoutes {
         var removed: [JSONDocument] = []
         for network in store.networks.sorted where network.spec.ingress != true {
             guard filters.match(network.spec.labels, createdAt: network.createdAt) else { continue }
-            if try await remove(network) { removed.append(.string(network.spec.name)) }
+            if try await remove(network, as: request.principal) { removed.append(.string(network.spec.name)) }
         }
         for network in await node.localNetworks().dropFirst() where !network.isConfiguration {
             guard filters.match(network.labels, createdAt: network.createdAt) else { continue }
@@ -121,9 +121,9 @@ extension EngineRoutes {
     }
 
     /// False when the network is in use, or gone meanwhile.
-    private func remove(_ network: Network) async throws(SwarmError) -> Bool {
+    private func remove(_ network: Network, as principal: Principal) async throws(SwarmError) -> Bool {
         do throws(SwarmError) {
-            _ = try await node.submit(.removeNetwork(id: network.id))
+            _ = try await node.submit(.removeNetwork(id: network.id), as: principal)
             return true
         } catch {
             guard error.code == .failedPrecondition || error.code == .notFound else { throw error }
@@ -250,37 +250,38 @@ extension EngineRoutes {
     // MARK: Secrets and configs
 
     func addFiles(_ router: inout Router) {
-        router.on(.GET, "/secrets") { request in
+        router.on(.GET, "/secrets", access: .viewer, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "names", "label"])
             let secrets = try await managed().secrets.sorted.filter {
                 Self.matches($0.id, $0.spec.name, $0.spec.labels, filters)
             }
             return try Self.json(secrets.map(Self.withoutData))
         }
-        router.on(.GET, "/secrets/{id}") { request in
+        router.on(.GET, "/secrets/{id}", access: .viewer, mayBlock: false) { request in
             let secrets = try await managed().secrets
             return try Self.json(
                 Self.withoutData(
                     try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }))
         }
-        router.on(.POST, "/secrets/create") { request in
-            return try await created(.createSecret(try await request.decode(SecretSpec.self)))
+        router.on(.POST, "/secrets/create", access: .deployer, mayBlock: false) { request in
+            return try await created(.createSecret(try await request.decode(SecretSpec.self)), as: request.principal)
         }
-        router.on(.POST, "/secrets/{id}/update") { request in
+        router.on(.POST, "/secrets/{id}/update", access: .deployer, mayBlock: false) { request in
             let secrets = try await managed().secrets
             let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
             let version = try request.requiredVersion("secret")
             _ = try await node.submit(
-                .updateSecret(id: found.id, version: version, try await request.decode(SecretSpec.self)))
+                .updateSecret(id: found.id, version: version, try await request.decode(SecretSpec.self)),
+                as: request.principal)
             return Response(.ok)
         }
-        router.on(.DELETE, "/secrets/{id}") { request in
+        router.on(.DELETE, "/secrets/{id}", access: .deployer, mayBlock: false) { request in
             let secrets = try await managed().secrets
             let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
-            _ = try await node.submit(.removeSecret(id: found.id))
+            _ = try await node.submit(.removeSecret(id: found.id), as: request.principal)
             return Response(.noContent)
         }
-        router.on(.POST, "/secrets/{id}/matches") { request in
+        router.on(.POST, "/secrets/{id}/matches", access: .deployer) { request in
             let secrets = try await managed().secrets
             let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
             let asked = try await request.decode(SecretSpec.self)
@@ -290,7 +291,7 @@ extension EngineRoutes {
     }
 
     private func addConfigs(_ router: inout Router) {
-        router.on(.GET, "/configs") { request in
+        router.on(.GET, "/configs", access: .deployer, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "names", "label"])
             // What `stack history` lists would drown what users made; a stack's own list has all, so that nothing stays
             // behind when the stock client removes the stack.
@@ -303,32 +304,33 @@ extension EngineRoutes {
                         && (asksForAll || $0.spec.labels?[StackLabel.revision] == nil)
                 }.map(Self.withLabels))
         }
-        router.on(.GET, "/configs/{id}") { request in
+        router.on(.GET, "/configs/{id}", access: .deployer, mayBlock: false) { request in
             let configs = try await managed().configs
             return try Self.json(
                 Self.withLabels(try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }))
         }
-        router.on(.POST, "/configs/create") { request in
-            return try await created(.createConfig(try await request.decode(ConfigSpec.self)))
+        router.on(.POST, "/configs/create", access: .deployer, mayBlock: false) { request in
+            return try await created(.createConfig(try await request.decode(ConfigSpec.self)), as: request.principal)
         }
-        router.on(.POST, "/configs/{id}/update") { request in
+        router.on(.POST, "/configs/{id}/update", access: .deployer, mayBlock: false) { request in
             let configs = try await managed().configs
             let found = try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }
             let version = try request.requiredVersion("config")
             _ = try await node.submit(
-                .updateConfig(id: found.id, version: version, try await request.decode(ConfigSpec.self)))
+                .updateConfig(id: found.id, version: version, try await request.decode(ConfigSpec.self)),
+                as: request.principal)
             return Response(.ok)
         }
-        router.on(.DELETE, "/configs/{id}") { request in
+        router.on(.DELETE, "/configs/{id}", access: .deployer, mayBlock: false) { request in
             let configs = try await managed().configs
             let found = try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }
-            _ = try await node.submit(.removeConfig(id: found.id))
+            _ = try await node.submit(.removeConfig(id: found.id), as: request.principal)
             return Response(.noContent)
         }
     }
 
-    private func created(_ request: ControlRequest) async throws -> Response {
-        guard case .created(let id, _) = try await node.submit(request) else {
+    private func created(_ request: ControlRequest, as principal: Principal) async throws -> Response {
+        guard case .created(let id, _) = try await node.submit(request, as: principal) else {
             return Response(.internalServerError)
         }
         return .json(.created, #"{"ID":"\#(id)"}"#)

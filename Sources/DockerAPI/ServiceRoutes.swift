@@ -10,31 +10,31 @@ import SwarmNode
 
 extension EngineRoutes {
     func addServices(_ router: inout Router) {
-        router.on(.GET, "/services") { try await listServices($0) }
-        router.on(.GET, "/services/{id}") { request in
+        router.on(.GET, "/services", access: .viewer, mayBlock: false) { try await listServices($0) }
+        router.on(.GET, "/services/{id}", access: .viewer, mayBlock: false) { request in
             var service = try await findService(request.capture("id"))
             if request.flag("insertDefaults") { service.spec = service.spec.withDefaults() }
             return try Self.json(Hidden.strip(service))
         }
-        router.on(.POST, "/services/create") { request in
+        router.on(.POST, "/services/create", access: .deployer, mayBlock: false) { request in
             let spec = try await request.decode(ServiceSpec.self)
             let auth = request.head.headers.first(name: "x-registry-auth")
             try await refuseLocalNetworks(of: spec)
             guard
                 case .created(let id, let warnings) = try await node.submit(
-                    .createService(spec, registryAuth: auth))
+                    .createService(spec, registryAuth: auth), as: request.principal)
             else { return Response(.internalServerError) }
             var answer: JSONMembers = ["ID": .string(id)]
             if !warnings.isEmpty { answer["Warnings"] = .strings(warnings) }
             return try Self.json(JSONDocument.object(answer), .created)
         }
-        router.on(.POST, "/services/{id}/update") { try await updateService($0) }
-        router.on(.DELETE, "/services/{id}") { request in
+        router.on(.POST, "/services/{id}/update", access: .deployer, mayBlock: false) { try await updateService($0) }
+        router.on(.DELETE, "/services/{id}", access: .deployer, mayBlock: false) { request in
             let service = try await findService(request.capture("id"))
-            _ = try await node.submit(.removeService(id: service.id))
+            _ = try await node.submit(.removeService(id: service.id), as: request.principal)
             return Response(.ok)
         }
-        router.on(.GET, "/services/{id}/logs") { request in
+        router.on(.GET, "/services/{id}/logs", access: .deployer) { request in
             let service = try await findService(request.capture("id"))
             return try logs(of: .service(service.id), service.spec.taskTemplate, request)
         }
@@ -104,7 +104,8 @@ extension EngineRoutes {
         }
         let spec = try await request.decode(ServiceSpec.self)
         try await refuseLocalNetworks(of: spec)
-        _ = try await node.submit(.updateService(id: service.id, version: version, spec, options))
+        _ = try await node.submit(
+            .updateService(id: service.id, version: version, spec, options), as: request.principal)
         return try Self.json(["Warnings": nil] as JSONDocument)
     }
 

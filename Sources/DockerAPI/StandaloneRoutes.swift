@@ -9,8 +9,8 @@ import SwarmNode
 /// Containers that are no tasks: create, start, attach, rename, update, prune.
 extension EngineRoutes {
     func addStandalone(_ router: inout Router) {
-        router.on(.POST, "/containers/create") { try await createContainer($0) }
-        router.on(.POST, "/containers/{id}/start") { request in
+        router.on(.POST, "/containers/create", access: .admin) { try await createContainer($0) }
+        router.on(.POST, "/containers/{id}/start", access: .operator) { request in
             let info = try await findContainer(request.capture("id"))
             if info.state == .paused {
                 throw SwarmError(.conflict, "cannot start a paused container, try unpause instead")
@@ -19,15 +19,15 @@ extension EngineRoutes {
             try await node.startContainer(info.id)
             return Response(.noContent)
         }
-        router.on(.POST, "/containers/{id}/attach") { try await attach($0) }
-        router.on(.GET, "/containers/{id}/attach/ws") { try await attachWebSocket($0) }
-        router.on(.POST, "/containers/{id}/resize") { request in
+        router.on(.POST, "/containers/{id}/attach", access: .operator) { try await attach($0) }
+        router.on(.GET, "/containers/{id}/attach/ws", access: .operator) { try await attachWebSocket($0) }
+        router.on(.POST, "/containers/{id}/resize", access: .operator) { request in
             let size = try Self.consoleSize(request)
             let info = try await findContainer(request.capture("id"))
             try await node.runtime.resize(info.id, width: size.width, height: size.height)
             return Response(.ok)
         }
-        router.on(.POST, "/containers/{id}/rename") { request in
+        router.on(.POST, "/containers/{id}/rename", access: .operator) { request in
             let name = request.value("name") ?? ""
             let info = try await findContainer(request.capture("id"))
             let plain = name.hasPrefix("/") ? String(name.dropFirst()) : name
@@ -41,9 +41,9 @@ extension EngineRoutes {
             try await node.renameContainer(info.id, to: plain)
             return Response(.noContent)
         }
-        router.on(.POST, "/containers/{id}/update") { try await updateContainer($0) }
-        router.on(.POST, "/containers/prune") { try await pruneContainers($0) }
-        router.on(.POST, "/commit") { try await commit($0) }
+        router.on(.POST, "/containers/{id}/update", access: .operator) { try await updateContainer($0) }
+        router.on(.POST, "/containers/prune", access: .operator) { try await pruneContainers($0) }
+        router.on(.POST, "/commit", access: .operator) { try await commit($0) }
     }
 
     private func commit(_ request: Request) async throws -> Response {

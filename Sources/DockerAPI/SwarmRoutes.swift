@@ -37,17 +37,17 @@ private struct JoinBody: Decodable {
 
 extension EngineRoutes {
     func addSwarm(_ router: inout Router) {
-        router.on(.POST, "/swarm/init") { try await initialize($0) }
-        router.on(.POST, "/swarm/join") { try await join($0) }
-        router.on(.POST, "/swarm/leave") { request in
-            _ = try await node.submit(.leaveSwarm(force: request.flag("force")))
+        router.on(.POST, "/swarm/init", access: .admin) { try await initialize($0) }
+        router.on(.POST, "/swarm/join", access: .admin) { try await join($0) }
+        router.on(.POST, "/swarm/leave", access: .admin) { request in
+            _ = try await node.submit(.leaveSwarm(force: request.flag("force")), as: request.principal)
             return Response(.ok)
         }
-        router.on(.GET, "/swarm") { _ in
+        router.on(.GET, "/swarm", access: .admin) { _ in
             guard let cluster = try await managed().cluster else { return Response(.serviceUnavailable) }
             return try Self.json(Hidden.strip(cluster, showsTokens: true))
         }
-        router.on(.POST, "/swarm/update") { request in
+        router.on(.POST, "/swarm/update", access: .admin) { request in
             let version = try request.requiredVersion("swarm")
             let spec = try await request.decode(ClusterSpec.self)
             _ = try await node.submit(
@@ -56,17 +56,17 @@ extension EngineRoutes {
                     SwarmRotation(
                         workerToken: request.flag("rotateWorkerToken"),
                         managerToken: request.flag("rotateManagerToken"),
-                        unlockKey: request.flag("rotateManagerUnlockKey"))))
+                        unlockKey: request.flag("rotateManagerUnlockKey"))), as: request.principal)
             return Response(.ok)
         }
-        router.on(.GET, "/swarm/unlockkey") { _ in
+        router.on(.GET, "/swarm/unlockkey", access: .admin) { _ in
             try Self.json(["UnlockKey": .string(try await node.unlockKey())] as JSONDocument)
         }
-        router.on(.POST, "/swarm/unlock") { request in
+        router.on(.POST, "/swarm/unlock", access: .admin) { request in
             try await node.unlock(try await request.decode(UnlockBody.self).UnlockKey ?? "")
             return Response(.ok)
         }
-        router.on(.GET, "/nodes") { request in
+        router.on(.GET, "/nodes", access: .viewer, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "label", "node.label", "role", "membership"])
             for (key, known) in [("role", ["manager", "worker"]), ("membership", ["accepted", "pending"])] {
                 for text in filters[key] ?? [] where !known.contains(text.lowercased()) {
@@ -86,17 +86,19 @@ extension EngineRoutes {
             }
             return try Self.json(nodes)
         }
-        router.on(.GET, "/nodes/{id}") { request in try Self.json(try await findNode(request.capture("id"))) }
-        router.on(.POST, "/nodes/{id}/update") { request in
+        router.on(.GET, "/nodes/{id}", access: .viewer, mayBlock: false) { request in
+            try Self.json(try await findNode(request.capture("id")))
+        }
+        router.on(.POST, "/nodes/{id}/update", access: .operator, mayBlock: false) { request in
             let found = try await findNode(request.capture("id"))
             let version = try request.requiredVersion("node")
             let spec = try await request.decode(NodeSpec.self)
-            _ = try await node.submit(.updateNode(id: found.id, version: version, spec))
+            _ = try await node.submit(.updateNode(id: found.id, version: version, spec), as: request.principal)
             return Response(.ok)
         }
-        router.on(.DELETE, "/nodes/{id}") { request in
+        router.on(.DELETE, "/nodes/{id}", access: .admin, mayBlock: false) { request in
             let found = try await findNode(request.capture("id"))
-            _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")))
+            _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")), as: request.principal)
             return Response(.ok)
         }
     }
@@ -138,7 +140,7 @@ extension EngineRoutes {
         }
         asked.spec = body.Spec ?? ClusterSpec()
         if body.AutoLockManagers == true { asked.spec.encryptionConfig = EncryptionConfig(autoLockManagers: true) }
-        guard case .created(let id, _) = try await node.submit(.initializeSwarm(asked)) else {
+        guard case .created(let id, _) = try await node.submit(.initializeSwarm(asked), as: request.principal) else {
             return Response(.ok)
         }
         return .json(.ok, JSONText.quoted(id))

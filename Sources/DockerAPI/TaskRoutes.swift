@@ -8,13 +8,13 @@ import SwarmNode
 
 extension EngineRoutes {
     func addTasks(_ router: inout Router) {
-        router.on(.GET, "/tasks") { try await listTasks($0) }
-        router.on(.GET, "/tasks/{id}") { request in
+        router.on(.GET, "/tasks", access: .viewer, mayBlock: false) { try await listTasks($0) }
+        router.on(.GET, "/tasks/{id}", access: .viewer, mayBlock: false) { request in
             var (text, writer) = (JSONBytes(), TaskWriter())
             try writer.write(try await findTask(request.capture("id")), to: &text)
             return .json(bytes: text.bytes)
         }
-        router.on(.GET, "/tasks/{id}/logs") { request in
+        router.on(.GET, "/tasks/{id}/logs", access: .deployer) { request in
             let task = try await findTask(request.capture("id"))
             return try logs(of: .task(task.id), task.spec, request)
         }

@@ -8,32 +8,32 @@ import SwarmNode
 
 extension EngineRoutes {
     func addVolumes(_ router: inout Router) {
-        router.on(.GET, "/volumes") { request in
+        router.on(.GET, "/volumes", access: .viewer) { request in
             let filters = try request.filters(["name", "driver", "label", "dangling"])
             let found = try await matching(filters)
             return try Self.json(
                 ["Volumes": .array(found.map(Self.document)), "Warnings": nil] as JSONDocument)
         }
-        router.on(.GET, "/volumes/{name}") { request in
+        router.on(.GET, "/volumes/{name}", access: .viewer) { request in
             try Self.json(Self.document(try await node.volumes.volume(request.capture("name"))))
         }
-        router.on(.POST, "/volumes/create") { request in
+        router.on(.POST, "/volumes/create", access: .operator) { request in
             let body = try await request.decode(VolumeBody.self)
             let driver = Driver(name: body.Driver ?? "", options: body.DriverOpts)
             let volume = try await node.volumes.createVolume(body.Name, driver: driver, labels: body.Labels ?? [:])
             await publish("create", volume.name, driver: volume.driver)
             return try Self.json(Self.document(volume), .created)
         }
-        router.on(.POST, "/volumes/prune") { try await pruneVolumes($0) }
+        router.on(.POST, "/volumes/prune", access: .operator) { try await pruneVolumes($0) }
         // Changes a cluster volume, of which there are none here.
-        router.on(.PUT, "/volumes/{name}") { request in
+        router.on(.PUT, "/volumes/{name}", access: .operator) { request in
             guard await node.localState().isManager else {
                 throw SwarmError(
                     .unavailable, "volume update only valid for cluster volumes, but swarm is unavailable")
             }
             throw SwarmError(.notFound, "volume \(request.capture("name")) not found")
         }
-        router.on(.DELETE, "/volumes/{name}") { request in
+        router.on(.DELETE, "/volumes/{name}", access: .operator) { request in
             let name = request.capture("name")
             let driver = try? await node.volumes.volume(name).driver
             try await node.volumes.removeVolume(name, force: request.flag("force"))

@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NIOHTTP1
+import SwarmModel
 
 /// Hands out the parts of one connection.
 ///
@@ -83,6 +84,7 @@ struct Connection: Sendable {
 
     let router: Router
     let peer: Peer
+    let usesTLS: Bool
     let presence: PeerPresence
     let guardian: Guardian
     let patience: Scheduled<Void>?
@@ -92,6 +94,7 @@ struct Connection: Sendable {
             let outbound = WireSender(channel: channel.channel)
             let parts = PartReader(inbound)
             var posted = 0
+            var known: Principal.Identity?
             while !presence.isDraining, let head = try await parts.nextHead() {
                 patience?.cancel()
                 if let refusal = guardian.refusal(of: head) {
@@ -102,7 +105,12 @@ struct Connection: Sendable {
                 if head.headers.first(name: "expect")?.lowercased() == "100-continue" {
                     parts.expectContinue { try await outbound.send(.proceed) }
                 }
-                let response = await router.respond(to: head, body: RequestBody(source: parts), peer: peer)
+                let identity =
+                    if let known { known } else {
+                        try await PeerIdentity.resolve(peer, on: channel.channel, usesTLS: usesTLS)
+                    }
+                known = identity
+                let response = await router.respond(to: head, body: RequestBody(source: parts), from: identity)
                 guard try await send(response, to: head, parts, outbound, &posted) else { break }
             }
             // The pipeline closes the channel once everything is flushed; until then input is of no interest.

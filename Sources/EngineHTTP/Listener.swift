@@ -139,8 +139,8 @@ package struct Listener: Sendable {
 
     private func serve(_ accepted: Accepted) async {
         let connection = Connection(
-            router: router, peer: accepted.peer, presence: accepted.presence, guardian: guardian,
-            patience: accepted.patience)
+            router: router, peer: accepted.peer, usesTLS: tls != nil, presence: accepted.presence,
+            guardian: guardian, patience: accepted.patience)
         do {
             // Where its bytes come and go: a request changes threads for what it asks of others alone. Routes that may
             // wait for a disk leave the loop, see `Router.offLoop`.

@@ -1,8 +1,9 @@
 package import NIOCore
 package import NIOHTTP1
+package import SwarmModel
 
 /// Who is at the other end.
-package enum Peer: Sendable {
+enum Peer: Sendable {
     /// From `SO_PEERCRED`: the process that connected, as the kernel saw it then.
     case unix(uid: UInt32, gid: UInt32, pid: Int32)
     case tcp(String)
@@ -16,7 +17,7 @@ package struct Request: Sendable {
     package let version: APIVersion?
     package let head: HTTPRequestHead
     package let body: RequestBody
-    package let peer: Peer
+    package let principal: Principal
     /// Filled in by the router.
     package internal(set) var captures: [String: String] = [:]
 
@@ -99,14 +100,19 @@ package struct APIError: Error, Sendable {
 /// One consumer, one pass: the handler of the request while it runs, then the connection, which skips the rest.
 package struct RequestBody: AsyncSequence, Sendable {
     package typealias Element = ByteBuffer
-    let source: PartReader
+    private let nextPart: @Sendable () async throws -> ByteBuffer?
+
+    init(source: PartReader) { nextPart = { try await source.nextBodyPart() } }
+
+    /// A body that comes from no connection. `nextPart` returns nil at the end.
+    package init(nextPart: @escaping @Sendable () async throws -> ByteBuffer?) { self.nextPart = nextPart }
 
     package struct AsyncIterator: AsyncIteratorProtocol {
-        let source: PartReader
-        package func next() async throws -> ByteBuffer? { try await source.nextBodyPart() }
+        let nextPart: @Sendable () async throws -> ByteBuffer?
+        package func next() async throws -> ByteBuffer? { try await nextPart() }
     }
 
-    package func makeAsyncIterator() -> AsyncIterator { AsyncIterator(source: source) }
+    package func makeAsyncIterator() -> AsyncIterator { AsyncIterator(nextPart: nextPart) }
 
     package func collect(upTo limit: Int) async throws -> ByteBuffer {
         var all = ByteBuffer()

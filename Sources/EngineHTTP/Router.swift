@@ -1,8 +1,22 @@
 package import NIOHTTP1
+package import SwarmModel
 
 /// Docker's routes: literal segments, `{name}` for one segment, `{name...}` for one or more (image names).
 package struct Router: Sendable {
     package typealias Handler = @Sendable (Request) async throws -> Response
+    /// Decides a caller's role. It may throw an ``APIError`` to reject the request.
+    package typealias Authenticator = @Sendable (Principal.Identity, HTTPRequestHead) async throws -> Principal
+    /// Receives every request's route (nil if none matched), its status and the time until its response began.
+    package typealias Observer = @Sendable (Declaration?, HTTPResponseStatus, Duration) -> Void
+
+    /// Access is decided by who can connect: by the socket's mode, or by the TLS client certificate.
+    package static let everyClientIsAdmin: Authenticator = { identity, _ in Principal(identity, role: .admin) }
+
+    package struct Declaration: Sendable {
+        package let method: HTTPMethod
+        package let pattern: String
+        package let access: AccessLevel
+    }
 
     private enum Piece: Sendable {
         case literal(String)
@@ -11,7 +25,7 @@ package struct Router: Sendable {
     }
 
     private struct Route: Sendable {
-        var method: HTTPMethod
+        var declaration: Declaration
         var pieces: [Piece]
         var handler: Handler
     }
@@ -21,21 +35,33 @@ package struct Router: Sendable {
     package let versions: ClosedRange<APIVersion>
 
     private let describe: @Sendable (any Error) -> APIError
-    private let unblocking: Set<String>
+    private let authenticate: Authenticator
+    private let observe: Observer
 
     /// - Parameters:
-    ///   - unblocking: patterns whose handlers wait for no disk: they run on the event loop of their connection.
+    ///   - authenticate: runs before the handler of every matched request.
     ///   - describe: what to answer for an error of a handler that is no ``APIError``.
     package init(
-        versions: ClosedRange<APIVersion>, unblocking: Set<String> = [],
+        versions: ClosedRange<APIVersion>,
+        authenticate: @escaping Authenticator = everyClientIsAdmin,
+        observe: @escaping Observer = { _, _, _ in },
         describe: @escaping @Sendable (any Error) -> APIError = { APIError(.internalServerError, "\($0)") }
     ) {
         self.versions = versions
-        self.unblocking = unblocking
+        self.authenticate = authenticate
+        self.observe = observe
         self.describe = describe
     }
 
-    package mutating func on(_ method: HTTPMethod, _ pattern: String, _ handler: @escaping Handler) {
+    package var declarations: [Declaration] { routes.values.joined().map(\.declaration) }
+
+    /// Declares a route.
+    ///
+    /// A handler that never waits for a disk may pass `mayBlock: false`, and then runs on its connection's event loop.
+    package mutating func on(
+        _ method: HTTPMethod, _ pattern: String, access: AccessLevel, mayBlock: Bool = true,
+        _ handler: @escaping Handler
+    ) {
         let pieces = pattern.split(separator: "/").map { text -> Piece in
             guard text.hasPrefix("{"), text.hasSuffix("}") else { return .literal(String(text)) }
             let name = text.dropFirst().dropLast()
@@ -44,8 +70,9 @@ package struct Router: Sendable {
         guard case .literal(let first)? = pieces.first else {
             preconditionFailure("pattern needs a literal start")
         }
-        let placed = unblocking.contains(pattern) ? handler : Self.offLoop(handler)
-        routes[first, default: []].append(Route(method: method, pieces: pieces, handler: placed))
+        let placed = mayBlock ? Self.offLoop(handler) : handler
+        let declaration = Declaration(method: method, pattern: pattern, access: access)
+        routes[first, default: []].append(Route(declaration: declaration, pieces: pieces, handler: placed))
     }
 
     /// The handler, and what it streams, on the global pool.
@@ -72,7 +99,19 @@ package struct Router: Sendable {
         }
     }
 
-    func respond(to head: HTTPRequestHead, body: RequestBody, peer: Peer) async -> Response {
+    package func respond(
+        to head: HTTPRequestHead, body: RequestBody, from identity: Principal.Identity
+    ) async -> Response {
+        let start = ContinuousClock.now
+        var matched: Declaration?
+        let response = await dispatch(head, body, identity, &matched)
+        observe(matched, response.status, .now - start)
+        return response
+    }
+
+    private func dispatch(
+        _ head: HTTPRequestHead, _ body: RequestBody, _ identity: Principal.Identity, _ matched: inout Declaration?
+    ) async -> Response {
         let (path, query) = Self.split(head.uri)
         var segments = path.split(separator: "/", omittingEmptySubsequences: true)
         var version: APIVersion?
@@ -93,14 +132,18 @@ package struct Router: Sendable {
                 )
             }
         }
-        var request = Request(
-            method: head.method, segments: segments.map(percentDecoded), query: query, version: version,
-            head: head, body: body, peer: peer)
-        for route in routes[request.segments.first ?? "", default: []] where route.method == head.method {
-            guard let captures = Self.match(route.pieces[...], request.segments[...]) else { continue }
-            request.captures = captures
+        let decoded = segments.map(percentDecoded)
+        for route in routes[decoded.first ?? "", default: []] where route.declaration.method == head.method {
+            guard let captures = Self.match(route.pieces[...], decoded[...]) else { continue }
+            let declaration = route.declaration
+            matched = declaration
             do {
-                return try await route.handler(request)
+                let principal = try await authenticate(identity, head)
+                try declaration.access.check(principal, operation: "\(head.method.rawValue) \(declaration.pattern)")
+                return try await route.handler(
+                    Request(
+                        method: head.method, segments: decoded, query: query, version: version, head: head, body: body,
+                        principal: principal, captures: captures))
             } catch let error as APIError {
                 return .error(error.status, error.message)
             } catch {

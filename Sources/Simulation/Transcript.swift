@@ -15,7 +15,7 @@ extension World {
         case .restored(let held): "remembers \(held.assignment.tasks.count) tasks"
         case .persisted(let sequence): "has written \(sequence)"
         case .deadlineReached: "wakes"
-        case .request(let ticket, _, _): "is asked \(ticket)"
+        case .request(let ticket, _, _, _): "is asked \(ticket)"
         case .bootstrap: "begins the cluster"
         case .read(let ticket): "is read \(ticket)"
         case .planned(let plan): "has a plan of \(plan.actions.count)"

@@ -18,7 +18,7 @@ enum DoctorRoute {
     private static let runtimeTimeout: Duration = .seconds(5)
 
     static func add(to router: inout Router, _ driver: NodeDriver) {
-        router.on(.GET, "/swarmd/doctor") { _ in
+        router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
             let daemon = await state(of: driver)
             let configuration = driver.configuration
             let host = try await NIOThreadPool.singleton.runIfActive {

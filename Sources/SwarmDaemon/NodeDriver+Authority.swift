@@ -57,7 +57,7 @@ extension NodeDriver {
                 let join = NodeJoin(
                     nodeID: node.id, role: "worker", description: said.description,
                     address: HostAndPort.host(of: said.address))
-                _ = try await submit(.joinSwarm(join))
+                _ = try await submit(.joinSwarm(join), as: .daemon)
                 return .success([])
             case ClusterCall.gossipKeys:
                 return .success(try ClusterCall.encode(cluster.gossipKeys ?? []))
@@ -102,7 +102,7 @@ extension NodeDriver {
             availability: asked.availability.isEmpty ? "active" : asked.availability,
             description: asked.description, address: advertised.isEmpty ? host : advertised)
         var certificate = try await issue(request, to: join.nodeID, by: cluster, role: join.role)
-        _ = try await submit(.joinSwarm(join))
+        _ = try await submit(.joinSwarm(join), as: .daemon)
         // Whoever is known is waited for when the root changes; it may have changed before this node was. When there is
         // no leader just now, the node is let in all the same: it is one already.
         if let changed = (try? await read())?.cluster, changed.rootEpoch != cluster.rootEpoch {

@@ -5,22 +5,30 @@ import LibCrypto
 package import Ports
 import Store
 package import SwarmCore
-import SwarmModel
+package import SwarmModel
 package import SwarmNode
 
 /// What the HTTP API asks of the node.
 extension NodeDriver: ControlPlane {
-    package nonisolated func submit(_ request: ControlRequest) async throws(SwarmError) -> ControlResponse {
+    package nonisolated func submit(
+        _ request: ControlRequest, as principal: Principal
+    ) async throws(SwarmError) -> ControlResponse {
         switch request {
-        case .initializeSwarm(let asked): try await initializeAndLock(asked)
+        case .initializeSwarm(let asked): try await initializeAndLock(asked, principal)
         case .leaveSwarm(let force): try await leave(force: force)
-        case .updateSwarm(let version, let spec, let rotation): try await updateSwarm(version, spec, rotation)
-        default: try await write(needsManager: true) { .request(ticket: $0, request, freshTokens: nil) }
+        case .updateSwarm(let version, let spec, let rotation):
+            try await updateSwarm(version, spec, rotation, principal)
+        default:
+            try await write(needsManager: true) {
+                .request(ticket: $0, request, freshTokens: nil, principal: principal)
+            }
         }
     }
 
     /// A forced new cluster keeps its settings, except that it can be locked.
-    private func initializeAndLock(_ asked: SwarmInitialization) async throws(SwarmError) -> ControlResponse {
+    private func initializeAndLock(
+        _ asked: SwarmInitialization, _ principal: Principal
+    ) async throws(SwarmError) -> ControlResponse {
         let response = try await initialize(asked)
         guard asked.forceNewCluster, asked.spec.encryptionConfig?.autoLockManagers == true,
             var cluster = try await read().cluster, cluster.spec.encryptionConfig?.autoLockManagers != true
@@ -29,7 +37,7 @@ extension NodeDriver: ControlPlane {
         do {
             _ = try await updateSwarm(
                 cluster.version.index, cluster.spec,
-                SwarmRotation(workerToken: false, managerToken: false, unlockKey: false))
+                SwarmRotation(workerToken: false, managerToken: false, unlockKey: false), principal)
         } catch {
             throw SwarmError(
                 error.code, "the new cluster runs but is not locked: run 'swarm update --autolock'",
@@ -39,7 +47,7 @@ extension NodeDriver: ControlPlane {
     }
 
     private func updateSwarm(
-        _ version: UInt64, _ spec: ClusterSpec, _ asked: SwarmRotation
+        _ version: UInt64, _ spec: ClusterSpec, _ asked: SwarmRotation, _ principal: Principal
     ) async throws(SwarmError) -> ControlResponse {
         try requireManager()
         let tokens = try freshTokens()
@@ -47,7 +55,7 @@ extension NodeDriver: ControlPlane {
         rotation.freshUnlockKey = UnlockKey.generate().text
         rotation.root = try await rootChange(version: version, spec)
         let complete = ControlRequest.updateSwarm(version: version, spec, rotation)
-        let response = try await write { .request(ticket: $0, complete, freshTokens: tokens) }
+        let response = try await write { .request(ticket: $0, complete, freshTokens: tokens, principal: principal) }
         // A follower learns a moment later what it has handed on.
         _ = try? await read()
         keepUnlockKey()

@@ -224,7 +224,7 @@ package protocol ControlPlane: Sendable {
     func unlock(_ key: String) async throws(SwarmError)
     /// What a manager is locked with; empty when managers are not locked.
     func unlockKey() async throws(SwarmError) -> String
-    func submit(_ request: ControlRequest) async throws(SwarmError) -> ControlResponse
+    func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse
     func localState() async -> LocalSwarmState
     /// Events from now on, after those of the bounded history that are not older than `since`; together what became
     /// known together.

@@ -22,7 +22,7 @@ package indirect enum NodeEvent: Sendable {
     case restored(HeldAssignment)
     case persisted(sequence: UInt64)
     case deadlineReached
-    case request(ticket: UInt64, ControlRequest, freshTokens: JoinTokens?)
+    case request(ticket: UInt64, ControlRequest, freshTokens: JoinTokens?, principal: Principal = .daemon)
     /// Actions that the node itself needs agreed on, such as a swarm's first objects.
     case bootstrap(ticket: UInt64, [StoreAction])
     /// Asks for a moment at which this node's store is linearizable; answered by `.readable`.

@@ -189,8 +189,9 @@ extension NodeMachine {
             return Pipeline.Write(
                 transaction: Transaction(actions: actions, time: time),
                 respond: (pending.origin, .created(nodeID, warnings: [])))
-        case .request(let request, let tokens):
+        case .request(let request, let tokens, let principal):
             var handler = RequestHandler(store: ahead, time: time, nodeID: nodeID, freshTokens: tokens)
+            handler.principal = principal
             handler.unreachable = deadNodes.union(absentNodes)
             if case .updateNode = request { handler.voters = certainVoters(ahead) }
             do throws(SwarmError) {

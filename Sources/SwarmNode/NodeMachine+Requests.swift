@@ -7,7 +7,7 @@ import SwarmModel
 /// A write that waits for its turn, or for a leader.
 struct PendingRequest: Sendable {
     enum Body: Sendable {
-        case request(ControlRequest, JoinTokens?)
+        case request(ControlRequest, JoinTokens?, Principal)
         case bootstrap([StoreAction])
     }
     var origin: RequestOrigin
@@ -95,7 +95,7 @@ extension NodeMachine {
             switch (pending.origin, pending.body) {
             case (.peer(let node, let number), _): effects += post(.refused(number: number), to: node)
             case (.client, .bootstrap): kept.append(pending)
-            case (.client, .request(let request, let tokens)):
+            case (.client, .request(let request, let tokens, _)):
                 guard let leader, leader.nodeID != nodeID, leader != pending.refusedBy else {
                     kept.append(pending)
                     continue

@@ -244,8 +244,8 @@ package struct NodeMachine: Sendable {
             effects += absorb(agent.receive(.restored(held.assignment), at: time), at: now, time)
         case .persisted(let sequence): effects += persisted(sequence, at: now, time: time)
         case .deadlineReached: effects += deadline(at: now, time: time)
-        case .request(let ticket, let request, let tokens):
-            effects += enqueue(.client(ticket: ticket), .request(request, tokens), at: now)
+        case .request(let ticket, let request, let tokens, let principal):
+            effects += enqueue(.client(ticket: ticket), .request(request, tokens, principal), at: now)
         case .bootstrap(let ticket, let actions):
             effects += enqueue(.client(ticket: ticket), .bootstrap(actions), at: now)
         case .read(let ticket): effects += read(ticket, at: now, time: time)
@@ -371,13 +371,13 @@ package struct NodeMachine: Sendable {
             guard mayCommand(source) else {
                 return answer(.peer(source, number: number), .failure(Self.noManager(source)))
             }
-            return enqueue(.peer(source, number: number), .request(request, tokens), at: now)
+            return enqueue(.peer(source, number: number), .request(request, tokens, .daemon), at: now)
         case .ask(let number, let request, let claim):
             guard let manager, manager.claim == claim, store.nodes[source] != nil else {
                 return post(.refused(number: number), to: source)
             }
             let own = ControlRequest.attachment(nodeID: source, request)
-            return enqueue(.peer(source, number: number), .request(own, nil), at: now)
+            return enqueue(.peer(source, number: number), .request(own, nil, .daemon), at: now)
         case .answer(let number, let result): return answered(number, result, by: source)
         case .refused(let number): return refused(number, by: source, at: now)
         }

@@ -10,6 +10,8 @@ package struct RequestHandler {
     package var nodeID: ObjectID
     /// Fresh join-token secrets, drawn at the edge from the system's generator.
     package var freshTokens: JoinTokens?
+    /// The caller, as authenticated by the manager that received the request.
+    package var principal = Principal.daemon
 
     /// Nodes whose daemon does not answer, whatever became of their machine.
     package var unreachable: Set<ObjectID> = []
@@ -28,6 +30,10 @@ package struct RequestHandler {
     package func handle(
         _ request: ControlRequest, using generator: inout some RandomNumberGenerator
     ) throws(SwarmError) -> Outcome {
+        // Routes check the exact level. This stops a write from a route that was declared as read-only by mistake.
+        guard principal.role > .viewer else {
+            throw SwarmError(.permissionDenied, "\(principal) has the role viewer, which cannot change the swarm")
+        }
         let outcome = try self.outcome(of: request, using: &generator)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
         return outcome

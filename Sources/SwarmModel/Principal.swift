@@ -1,0 +1,54 @@
+/// A set of rights. Each role includes the rights of the roles before it.
+package enum Role: String, Sendable, Codable, CaseIterable, Comparable {
+    /// Lists and inspects objects.
+    case viewer
+    /// Changes services, networks, secrets and configs, and reads logs.
+    case deployer
+    /// Manages nodes, images, volumes and running containers.
+    case `operator`
+    /// Manages the swarm and its credentials, and creates standalone containers.
+    case admin
+
+    package static func < (left: Role, right: Role) -> Bool { left.rank < right.rank }
+
+    private var rank: Int {
+        switch self {
+        case .viewer: 0
+        case .deployer: 1
+        case .operator: 2
+        case .admin: 3
+        }
+    }
+}
+
+/// The authenticated caller of a request.
+///
+/// Managers forward it to the leader, so the names of its properties, cases and labels are part of the peer protocol.
+package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
+    package enum Identity: Sendable, Hashable, Codable {
+        /// A process on a Unix socket, as the kernel reported it.
+        case unix(uid: UInt32, gid: UInt32, pid: Int32)
+        /// A TLS client, by the common name of its verified certificate.
+        case certificate(name: String, address: String)
+        /// A client of `--insecure-tcp`.
+        case tcp(address: String)
+        /// A daemon that acts for itself, or that is too old to name its caller.
+        case daemon
+    }
+
+    package var identity: Identity
+    package var role: Role
+
+    package init(_ identity: Identity, role: Role) { (self.identity, self.role) = (identity, role) }
+
+    package static let daemon = Principal(.daemon, role: .admin)
+
+    package var description: String {
+        switch identity {
+        case .unix(let uid, _, let pid): "user \(uid) (process \(pid))"
+        case .certificate(let name, let address): "certificate \(name.debugDescription) at \(address)"
+        case .tcp(let address): "the client at \(address)"
+        case .daemon: "swarmd"
+        }
+    }
+}
