@@ -1,6 +1,5 @@
 import FoundationEssentials
 package import Logging
-import RegistryClient
 package import SwarmCore
 package import SwarmModel
 
@@ -42,148 +41,24 @@ package struct DaemonConfiguration: Sendable, Equatable {
 
     package static let file = "/etc/swarmd/swarmd.env"
 
-    /// Keys as the environment and the file name them; flags are the same in lower case with dashes.
-    private static let keys = [
-        "DATA_DIR", "RUN_DIR", "HOST", "CONTAINERD", "CGROUP_PARENT", "LOG_LEVEL", "INSECURE_REGISTRY",
-        "GOSSIP_PORT", "GOSSIP_PROFILE", "TLSVERIFY", "TLSCACERT", "TLSCERT", "TLSKEY", "INSECURE_TCP",
-        "LABEL", "NODE_GENERIC_RESOURCE", "METRICS_ADDR", "GROUP", "DOCKER_PATHS",
-    ]
-    /// Flags that need no value.
-    private static let switches: Set = ["--tlsverify", "--insecure-tcp", "--prefer-offline-images"]
+    /// The texts from which ``genericResources`` are parsed together.
+    var genericTerms: [String] = []
 
-    /// Where the values of a list come from: those of one place add up, and replace those of a place that comes later.
-    private var places: [String: String] = [:]
-    private var genericTerms: [String] = []
-    private var mirrorTerms: [String] = []
+    /// The defaults.
+    init() {}
 
     /// - Throws: `.invalidArgument` with the name of a key that is not known.
     package init(
         arguments: [String], environment: [String: String], fileText: String?
     ) throws(SwarmError) {
         registries = RegistryOptions(environment: environment)
-        for (number, line) in (fileText ?? "").split(separator: "\n", omittingEmptySubsequences: false)
-            .enumerated()
-        {
-            let text = line.trimmingPrefix { $0 == " " }
-            guard !text.isEmpty, !text.hasPrefix("#") else { continue }
-            let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(
-                String.init)
-            guard parts.count == 2, parts[0].hasPrefix("SWARMD_") else {
-                let shown = ProxySettings.masked(String(text))
-                throw SwarmError(
-                    .invalidArgument, "\(Self.file), line \(number + 1): \(shown): expected SWARMD_KEY=value")
-            }
-            try set(String(parts[0].dropFirst(7)), parts[1], "\(Self.file), line \(number + 1)")
-        }
-        for (name, value) in environment.sorted(by: { $0.key < $1.key }) where name.hasPrefix("SWARMD_") {
-            try set(String(name.dropFirst(7)), value, "the environment")
-        }
-        var rest = arguments[...]
-        while let flag = rest.popFirst() {
-            guard flag.hasPrefix("--") else {
-                throw SwarmError(.invalidArgument, "\(flag): swarmd takes no arguments, only --flags")
-            }
-            if flag == "--remove-everything" {
-                removesEverything = true
-                continue
-            }
-            if flag == "--stop-containers" {
-                stopsContainers = true
-                continue
-            }
-            if Self.switches.contains(flag) {
-                try set(Self.key(flag.dropFirst(2)), "true", "the command line")
-                continue
-            }
-            let parts = flag.dropFirst(2).split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let name = Self.key(parts[0])
-            guard let value = parts.count == 2 ? String(parts[1]) : rest.popFirst() else {
-                throw SwarmError(.invalidArgument, "\(flag) needs a value")
-            }
-            try set(name, value, "the command line")
-        }
+        var parser = SettingsParser(self)
+        try parser.read(file: fileText ?? "", named: Self.file)
+        try parser.read(environment: environment)
+        try parser.read(arguments: arguments)
+        self = parser.configuration
         _ = try addresses()
         try registries.validate()
-    }
-
-    private static func key(_ flag: some StringProtocol) -> String { flag.uppercased().replacing("-", with: "_") }
-
-    private mutating func set(_ key: String, _ value: String, _ place: String) throws(SwarmError) {
-        switch key {
-        case "DATA_DIR": dataDirectory = value
-        case "RUN_DIR": runDirectory = value
-        case "GROUP": socketGroup = value.isEmpty ? nil : value
-        case "DOCKER_PATHS": usesDockerPaths = try Self.isOn(value, key, place)
-        case "HOST":
-            add(value.split(separator: ",").map(String.init), to: \.hosts, key, place)
-        case "LABEL":
-            guard value.contains("="), !value.hasPrefix("=") else {
-                throw SwarmError(.invalidArgument, "bad attribute format: \(value) in \(place): must be key=value")
-            }
-            add([value], to: \.labels, key, place)
-        case "NODE_GENERIC_RESOURCE":
-            add(value.split(separator: ",").map(String.init), to: \.genericTerms, key, place)
-            genericResources = try GenericResource.parse(genericTerms)
-        case "TLSCACERT": tls.authority = value
-        case "TLSCERT": tls.certificate = value
-        case "TLSKEY": tls.key = value
-        case "TLSVERIFY": tls.isOn = try Self.isOn(value, key, place)
-        case "INSECURE_TCP": tls.allowsPlain = try Self.isOn(value, key, place)
-        case "METRICS_ADDR":
-            if !value.isEmpty { _ = try APIAddress("tcp://" + value) }
-            metricsAddress = value.isEmpty ? nil : value
-        case "CONTAINERD": containerdSocket = value.isEmpty ? nil : value
-        case "CGROUP_PARENT": cgroupParent = value
-        case "LOG_LEVEL":
-            guard let level = Logger.Level(rawValue: value) else {
-                let known = Logger.Level.allCases.map(\.rawValue).joined(separator: ", ")
-                throw SwarmError(.invalidArgument, "log level \(value) in \(place): must be one of \(known)")
-            }
-            logLevel = level
-        case "INSECURE_REGISTRY":
-            let entries = value.split(whereSeparator: { $0 == "," || $0 == " " }).map(String.init)
-            insecureRegistries += entries
-        case "REGISTRY_MIRROR":
-            add(value.split { $0 == "," || $0.isWhitespace }.map(String.init), to: \.mirrorTerms, key, place)
-            registries.mirrors = try mirrorTerms.map(RegistryMirror.init)
-        case "PREFER_OFFLINE_IMAGES": registries.prefersOfflineImages = try Self.isOn(value, key, place)
-        case "GOSSIP_PORT":
-            guard let port = UInt16(value), port > 0 else {
-                throw SwarmError(.invalidArgument, "gossip port \(value) in \(place): must be 1 to 65535")
-            }
-            gossipPort = port
-        case "GOSSIP_PROFILE":
-            guard let profile = GossipProfile(rawValue: value) else {
-                throw SwarmError(
-                    .invalidArgument, "gossip profile \(value) in \(place): must be lan, wan or local")
-            }
-            gossipProfile = profile
-        default:
-            if try registries.set(key, value, place) { return }
-            let known = (Self.keys + RegistryOptions.keys).map { "SWARMD_" + $0 }.joined(separator: ", ")
-            throw SwarmError(
-                .invalidArgument, "unknown setting SWARMD_\(key) in \(place); known are \(known)")
-        }
-    }
-
-    private mutating func add(
-        _ values: [String], to list: WritableKeyPath<Self, [String]>, _ key: String, _ place: String
-    ) {
-        // All lines of the file are one place.
-        let source = place.split(separator: ",").first.map(String.init) ?? place
-        if places[key] != source { self[keyPath: list] = [] }
-        places[key] = source
-        self[keyPath: list] += values
-    }
-
-    private static func isOn(_ value: String, _ key: String, _ place: String) throws(SwarmError) -> Bool {
-        switch value.lowercased() {
-        case "1", "true", "yes", "on": return true
-        case "0", "false", "no", "off", "": return false
-        default:
-            throw SwarmError(.invalidArgument, "SWARMD_\(key)=\(value) in \(place): must be true or false")
-        }
     }
 
     /// The API's addresses.
