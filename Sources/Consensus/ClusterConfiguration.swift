@@ -26,7 +26,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     }
 
     /// Whether those for whom `condition` holds are a majority: of both sets in a joint configuration.
-    func hasQuorum(_ condition: (MemberID) -> Bool) -> Bool {
+    package func hasQuorum(_ condition: (MemberID) -> Bool) -> Bool {
         func majority(_ set: Set<MemberID>) -> Bool { set.filter(condition).count > set.count / 2 }
         return majority(voters) && (outgoing.isEmpty || majority(outgoing))
     }

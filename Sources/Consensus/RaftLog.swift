@@ -24,7 +24,7 @@ package struct RaftLog: Sendable, Equatable {
         return entries[Int(index - snapshotIndex - 1)].term
     }
 
-    func entries(from first: LogIndex, through last: LogIndex) -> ArraySlice<Entry> {
+    package func entries(from first: LogIndex, through last: LogIndex) -> ArraySlice<Entry> {
         guard first > snapshotIndex, first <= last, last <= lastIndex else { return [] }
         return entries[Int(first - snapshotIndex - 1)...Int(last - snapshotIndex - 1)]
     }

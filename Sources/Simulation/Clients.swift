@@ -37,6 +37,7 @@ struct Clients {
     private var answers = 0
     private(set) var acknowledged = 0
     private(set) var refused = 0
+    private(set) var lastError: SwarmError?
     private(set) var readsServed = 0
     private var joined: [UInt64: Int] = [:]
     /// As far as anybody has come.
@@ -95,6 +96,7 @@ struct Clients {
             try succeeded(entry, response, ticket, checker)
         case .failure(let error):
             refused += 1
+            lastError = error
             try checkRefusal(entry, versions.removeValue(forKey: ticket), error, checker)
             let isDoubtful = error.code == .unavailable || error.code == .notLeader
             if isDoubtful { doubt(entry.operation) }

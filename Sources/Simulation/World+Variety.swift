@@ -113,7 +113,7 @@ extension World {
         checker.leaving.insert(nodes[node].id)
         nodes[node].hasLeft = true
         try step(node, .leave)
-        schedule(.gone(node: node, at: now + NodeMachine.farewellTimeout.wholeNanoseconds), after: 2_000_000_000)
+        schedule(.gone(node: node, at: now + NodeMachine.departureTimeout.wholeNanoseconds), after: 2_000_000_000)
     }
 
     /// As the daemon does it: not before nobody needs its vote, if that is soon.

@@ -171,12 +171,14 @@ extension NodeMachine {
                 case .configuration:
                     if let ticket = applied.ticket, ticket == manager?.membershipTicket {
                         manager?.membershipTicket = nil
+                        // The next manager to be removed may be waiting to leave.
+                        manager?.membershipAt = now
                     }
                     manager?.nodesToCheck = .all
                     manager?.mustCheckVoters = true
                 case .command:
                     do throws(SwarmError) {
-                        effects += try apply(applied, &affected)
+                        effects += try apply(applied, &affected, at: now)
                     } catch { return effects + [.fatal(error)] }
                 }
             }
@@ -187,7 +189,7 @@ extension NodeMachine {
     }
 
     private mutating func apply(
-        _ applied: AppliedEntry, _ affected: inout AffectedNodes
+        _ applied: AppliedEntry, _ affected: inout AffectedNodes, at now: Instant
     ) throws(SwarmError) -> [NodeEffect] {
         let write = manager?.pipeline.takeFirst(ticket: applied.ticket)
         let transaction =
@@ -206,7 +208,9 @@ extension NodeMachine {
             if let (origin, response) = write.respond {
                 let stale = SwarmError(
                     .outdatedVersion, "rpc error: code = Unknown desc = update out of sequence")
-                effects += answer(origin, commit.rejected.isEmpty ? .success(response) : .failure(stale))
+                effects +=
+                    commit.rejected.isEmpty
+                    ? respond(response, to: origin, after: commit, at: now) : answer(origin, .failure(stale))
             }
             if let messages = manager?.settle(write, commit) { effects += post(messages) }
             effects += keep(write.promises)

@@ -10,6 +10,7 @@ extension NodeMachine {
     mutating func proceed(at now: Instant, time: Timestamp) -> [NodeEffect] {
         var effects = forwardWaiting(at: now) + askWaitingReads(at: now, time)
         if manager != nil { effects += lead(at: now, time: time) }
+        effects += finishDemotions(at: now)
         guard savingSnapshot == nil, isManager, isLogLong || lacksImage || lacksAuthority,
             let term = raft.log.term(at: store.index)
         else { return effects }
@@ -194,6 +195,9 @@ extension NodeMachine {
             handler.principal = principal
             handler.unreachable = deadNodes.union(absentNodes)
             if case .updateNode = request { handler.voters = certainVoters(ahead) }
+            if case .removeNode(let id, _) = request {
+                handler.isTargetVoting = raft.membership.isVoter(Self.memberID(of: id))
+            }
             do throws(SwarmError) {
                 let outcome = try handler.handle(request, using: &generator)
                 guard outcome.actions.isEmpty else {

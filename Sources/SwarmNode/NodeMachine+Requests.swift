@@ -35,11 +35,7 @@ struct PendingRead: Sendable {
 
 /// Clients talk to any node; the leader carries out.
 extension NodeMachine {
-    static let noLeader = SwarmError(
-        .notLeader,
-        "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are "
-            + "online. Make sure more than half of the managers are online. If they are lost for good, run "
-            + "\"swarm init --force-new-cluster\" on a manager that is left.")
+    static let noLeader = SwarmError(.notLeader, QuorumStatus.noLeader)
     static let unknownOutcome = SwarmError(
         .unavailable,
         "the leader was lost before it answered: the change may or may not have been made; look before you try again"
@@ -131,7 +127,7 @@ extension NodeMachine {
         request.pending.refusals += 1
         request.pending.refusedBy = request.leader
         guard request.pending.refusals < Self.forwardsMax, request.pending.failsAt > now else {
-            return answer(request.pending.origin, .failure(Self.noLeader))
+            return answer(request.pending.origin, .failure(quorumStatus.error))
         }
         waiting.append(request.pending)
         return []
@@ -156,13 +152,13 @@ extension NodeMachine {
             effects += answer(request.pending.origin, .failure(Self.unknownOutcome))
         }
         for read in waitingReads where read.failsAt <= now {
-            effects.append(.readable(ticket: read.ticket, .failure(Self.noLeader)))
+            effects.append(.readable(ticket: read.ticket, .failure(quorumStatus.error)))
         }
         waitingReads.removeAll { $0.failsAt <= now }
         guard manager == nil else { return effects }
         let overdue = waiting.filter { $0.failsAt <= now }
         waiting.removeAll { $0.failsAt <= now }
-        for pending in overdue { effects += answer(pending.origin, .failure(Self.noLeader)) }
+        for pending in overdue { effects += answer(pending.origin, .failure(quorumStatus.error)) }
         return effects
     }
 
@@ -188,7 +184,7 @@ extension NodeMachine {
     /// Nobody answered the read: it waits for another leader, or a moment for the same one.
     mutating func unanswered(_ read: PendingRead, at now: Instant) -> [NodeEffect] {
         guard read.failsAt > now, waitingReads.count < Self.maximumWaitingRequests else {
-            return [.readable(ticket: read.ticket, .failure(Self.noLeader))]
+            return [.readable(ticket: read.ticket, .failure(quorumStatus.error))]
         }
         if waitingReads.isEmpty { readsRetryAt = now + Self.readRetry }
         waitingReads.append(read)

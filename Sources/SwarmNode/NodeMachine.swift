@@ -85,6 +85,8 @@ package struct NodeMachine: Sendable {
     var wasMember = false
     /// Its leader says that this node is not a manager, though its own log does not.
     var isDismissed = false
+    var stalls: StallDetector
+    var demotions: [PendingDemotion] = []
 
     // Gossip
     package internal(set) var deadNodes: Set<ObjectID> = []
@@ -95,7 +97,7 @@ package struct NodeMachine: Sendable {
     package internal(set) var unheard: [ObjectID: Int] = [:]
     /// Whether the others were told that this node leaves.
     package internal(set) var hasSaidFarewell = false
-    private var isLeaving = false
+    var departure: Departure?
     private var mustStoreAssignment = false
     /// Tasks that other nodes are hearing of that they take nothing more, the first one first.
     private var withdrawals: [(endsAt: Instant, task: ObjectID)] = []
@@ -117,6 +119,7 @@ package struct NodeMachine: Sendable {
         self.codec = codec
         self.setup = setup
         facts = allocationFacts
+        stalls = StallDetector(heartbeatInterval: setup.raft.heartbeatInterval)
         (epoch, isForced) = (setup.epoch, setup.isForced)
         generator = SeededGenerator(seed: seed)
         // Not from 1: what was asked before a restart may be answered after it, and is no answer to what is asked then.
@@ -140,11 +143,6 @@ package struct NodeMachine: Sendable {
     // MARK: Queries
 
     package var isLeader: Bool { manager != nil }
-    /// Whether a node that leaves may stop: everybody was told, and no quorum waits for its vote. A manager that cannot
-    /// be spared never may, and goes after ``farewellTimeout``.
-    package var mayGo: Bool { hasSaidFarewell && !isLeader && !isManager }
-    /// Containers' grace periods aside, leaving takes at most so long.
-    package static let farewellTimeout: Duration = .seconds(5)
     /// Whether the store is as new as it was when this node stopped: before, it is the last snapshot's.
     package var hasCaughtUp: Bool { isLeader || raft.commitIndex >= recoveredIndex }
     /// Whether this node takes part in consensus, as far as it knows.
@@ -190,7 +188,10 @@ package struct NodeMachine: Sendable {
             let wait = max(.zero, instant - now)
             next = next.map { min($0, wait) } ?? wait
         }
-        if keepsTime { consider(raft.nextDeadline) }
+        if keepsTime, let due = raft.nextDeadline { consider(min(due, stalls.nextDeadline ?? due)) }
+        consider(departure?.nextDeadline)
+        consider(demotions.first?.respondsAt)
+        consider(manager?.search?.nextAt)
         consider(gossip?.nextDeadline)
         consider(nextHostDeadline)
         consider(session.nextDeadline)
@@ -219,6 +220,10 @@ package struct NodeMachine: Sendable {
         _ events: some Collection<NodeEvent>, at now: Instant, time: Timestamp
     ) -> [NodeEffect] {
         manager?.noticeOwnPause(at: now)
+        if let stall = stalls.step(at: now) {
+            raft.discount(stall: stall)
+            departure?.discount(stall: stall)
+        }
         var effects: [NodeEffect] = []
         for event in events { effects += handle(event, at: now, time: time) }
         return effects + settle(at: now, time: time)
@@ -293,20 +298,8 @@ package struct NodeMachine: Sendable {
         let withdrawn = withdrawals.prefix { $0.endsAt <= now }.map(\.task)
         withdrawals.removeFirst(withdrawn.count)
         for task in withdrawn { effects += absorb(agent.receive(.task(task, .withdrawn), at: time), at: now, time) }
-        effects += failOverdue(at: now)
-        return effects
-    }
-
-    private mutating func leave(at now: Instant, time: Timestamp) -> [NodeEffect] {
-        isLeaving = true
-        leftNodes.insert(nodeID)
-        manager?.nodesToCheck = .all
-        var effects = absorb(agent.receive(.leave, at: time), at: now, time)
-        effects += hear(.leave, at: now, time: time)
-        if raft.isLeader {
-            effects += interpret(raft.receive(.transferLeadership(to: nil), at: now), at: now, time)
-        }
-        return effects
+        departure?.check(at: now)
+        return effects + searchForNodes(at: now) + failOverdue(at: now)
     }
 
     private mutating func accept(_ result: Plan) {
@@ -353,7 +346,8 @@ package struct NodeMachine: Sendable {
                 return epoch < self.epoch ? announceLeader(to: source) : []
             }
             // Promoted on its way out: a leader that has not heard the farewell would soon wait for this node's vote.
-            guard isManager || !isLeaving else { return [] }
+            guard isManager || departure == nil else { return [] }
+            extendDeparture(at: now)
             nodeIDs[message.from] = source
             if case .append = message.body { isDismissed = false }
             let effects = interpret(raft.receive(.received(message), at: now), at: now, time)
@@ -459,7 +453,10 @@ package struct NodeMachine: Sendable {
                 mustStoreAssignment = true
                 effects += absorb(agent.receive(.assigned(assignment), at: time), at: now, time)
                 noticeDismissal()
-            case .epochChanged(let epoch): effects += abandonLog(for: epoch, at: now, time)
+            case .epochChanged(let epoch):
+                effects += abandonLog(for: epoch, at: now, time)
+                // The new cluster's state may be older than what this node has reported.
+                effects += follow(.statuses(agent.reported), at: now, time)
             case .removed:
                 // Whatever its log says, nobody waits for its vote.
                 isDismissed = true

@@ -82,7 +82,7 @@ package struct AgentMachine: Sendable {
     }
     var generator: SeededGenerator
     let facts: AgentFacts
-    private var reported: [ObjectID: TaskStatus] = [:]
+    private(set) var reported: [ObjectID: TaskStatus] = [:]
     /// Whether anything happened that names, balancers or interfaces depend on; most events are none of theirs.
     private var isNetworkStale = true
     private var lastNetworking: DesiredNetworking?

@@ -64,7 +64,9 @@ extension ManagerMachine {
                 }
             }
             // Also this leader itself: it may have been elected on its way out, or found nobody to hand over to.
-            if view.left.contains(node.id), node.spec.role == "manager", keepsQuorum(without: node.id, store, view) {
+            if view.left.contains(node.id), node.spec.role == "manager",
+                view.configuration.keepsQuorum(without: view.left, dead: view.dead)
+            {
                 wanted.spec.role = "worker"
             }
             if view.isForced, node.id != view.nodeID, node.spec.role == "manager" {
@@ -86,12 +88,6 @@ extension ManagerMachine {
         return ManagerStatus(
             leader: isSelf ? true : nil, reachability: isDead && !isSelf ? "unreachable" : "reachable",
             addr: address)
-    }
-
-    private func keepsQuorum(without id: ObjectID, _ store: ObjectStore, _ view: ClusterView) -> Bool {
-        let others = view.configuration.voters.subtracting([NodeMachine.memberID(of: id)])
-        let dead = Set(view.dead.map { NodeMachine.memberID(of: $0) })
-        return !others.isEmpty && others.subtracting(dead).count > others.count / 2
     }
 
     /// The managers that the store asks for, as far as they can be had now; nil when consensus has them already.

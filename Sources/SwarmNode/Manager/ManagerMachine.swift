@@ -49,12 +49,14 @@ struct ManagerMachine: Sendable {
     var membershipAt: Instant
     /// Changes of managers that a new one did not catch up for.
     var membershipsInVain = 0
+    var search: NodeSearch?
 
     init(claim: LeaderClaim, _ store: ObjectStore, setup: ClusterSetup, at now: Instant) {
         self.claim = claim
         pipeline = Pipeline(on: store, batchesMax: setup.batchesMax)
         dispatcher = Dispatcher(claim: claim, configuration: setup.dispatch, at: now)
         (membershipAt, steppedAt) = (now, now)
+        if claim.epoch > 0 { search = NodeSearch(at: now) }
     }
 
     /// Must come before anything is made of an event: a leader that was stopped for a while would else take everybody

@@ -13,6 +13,12 @@ extension RequestHandler {
                 + "It must be demoted to worker before removal"
             throw Self.rpc(.failedPrecondition, text)
         }
+        if isTargetVoting, !unreachable.contains(id) {
+            let text =
+                "node \(id) is a member of the raft cluster until its demotion completes, and the quorum may need its "
+                + "vote. Try again when \"node ls\" shows no manager status for it"
+            throw Self.rpc(.failedPrecondition, text)
+        }
         if node.status.state == "ready" && !force {
             throw Self.rpc(.failedPrecondition, "node \(id) is not down and can't be removed")
         }

@@ -17,6 +17,8 @@ package struct RequestHandler {
     package var unreachable: Set<ObjectID> = []
     /// Managers that vote in consensus, whatever comes of a change under way; nil when all of them are taken to.
     package var voters: Set<ObjectID>?
+    /// Whether consensus still counts the vote of the node that is to be removed.
+    var isTargetVoting = false
 
     package init(store: ObjectStore, time: Timestamp, nodeID: ObjectID, freshTokens: JoinTokens? = nil) {
         (self.store, self.time, self.nodeID, self.freshTokens) = (store, time, nodeID, freshTokens)
