@@ -1,7 +1,7 @@
 import HashTreeCollections
 package import SwarmModel
 
-/// All replicated objects at one log index. Copying it is a snapshot (persistent tables, `Decisions/0002`).
+/// All replicated objects at one log index. Copying it is a snapshot (persistent tables, decision 2).
 package struct ObjectStore: Sendable {
     /// The log index of the last applied transaction.
     package internal(set) var index: UInt64 = 0
