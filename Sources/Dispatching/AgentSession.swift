@@ -25,6 +25,8 @@ package struct AgentSession: Sendable {
     package let nodeID: ObjectID
     let configuration: DispatchConfiguration
     package var mutations: DispatchMutations = []
+    /// Reported to the leader with every request for a session and every heartbeat.
+    package var featureLevel = FeatureLevel.newest
     /// The highest leadership that this node has heard of.
     package private(set) var leader: LeaderClaim?
     package private(set) var epoch: UInt64 {
@@ -174,7 +176,7 @@ package struct AgentSession: Sendable {
         let held = assignmentEpoch == epoch ? assignment?.fingerprints ?? [:] : [:]
         var unanswered: LeaderClaim?
         if node == leader?.nodeID { asked = leader } else if asked == leader { unanswered = asked }
-        return [.send(.open(attempt: attempt, held: held, unanswered: unanswered), to: node)]
+        return [.send(.open(attempt: attempt, held: held, unanswered: unanswered, level: featureLevel), to: node)]
     }
 
     private mutating func deadline(at now: Instant) -> [Effect] {
@@ -211,7 +213,8 @@ package struct AgentSession: Sendable {
         }
         nextBeatAt = now + configuration.beatInterval
         // To the leader itself in any case: its answer ends the detour.
-        return [leader, relay].compactMap(\.self).map { .send(.beat(session, version: version), to: $0) }
+        let beat = AgentMessage.beat(session, version: version, level: featureLevel)
+        return [leader, relay].compactMap(\.self).map { .send(beat, to: $0) }
     }
 
     // MARK: Messages

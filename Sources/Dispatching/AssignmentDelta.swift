@@ -1,4 +1,3 @@
-import SwarmCore
 package import SwarmModel
 
 /// Names one item of an assignment.
@@ -45,52 +44,6 @@ package enum AssignmentItem: Sendable, Equatable {
     }
     private static let endpointBytes = 200
     private static let objectBytes = 1000
-}
-
-extension ServiceEndpoints {
-    var fingerprint: UInt64 {
-        var hash = Fingerprint()
-        hash.mix(name)
-        hash.mix(isRoundRobin ? 1 : 0)
-        hash.mix(virtualIPs)
-        for network in networks {
-            hash.mix(network)
-            for alias in aliases[network] ?? [] { hash.mix(alias) }
-        }
-        for port in ports {
-            hash.mix(UInt64(port.targetPort ?? 0) << 32 | UInt64(port.publishedPort ?? 0))
-            hash.mix((port.proto ?? "") + "/" + (port.publishMode ?? ""))
-        }
-        for endpoint in endpoints {
-            for text in [endpoint.taskID, endpoint.nodeID, endpoint.containerID, endpoint.hostname] { hash.mix(text) }
-            hash.mix(UInt64(endpoint.nodeAddress?.value ?? 0) << 1 | (endpoint.isServing ? 1 : 0))
-            hash.mix(endpoint.addresses)
-        }
-        return hash.value
-    }
-}
-
-/// FNV-1a over words, equal on every node.
-struct Fingerprint {
-    private(set) var value: UInt64 = 0xcbf2_9ce4_8422_2325
-
-    mutating func mix(_ word: UInt64) {
-        for shift in stride(from: 0, to: 64, by: 8) {
-            value = (value ^ (word >> UInt64(shift) & 255)) &* 0x100_0000_01b3
-        }
-    }
-    mutating func mix(_ text: String) {
-        for byte in text.utf8 { value = (value ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        mix(UInt64(text.utf8.count))
-    }
-    mutating func mix(_ addresses: [ObjectID: IPv4Address]) {
-        func add(_ entry: (key: ObjectID, value: IPv4Address)) {
-            mix(entry.key)
-            mix(UInt64(entry.value.value))
-        }
-        // Sorting allocates, and most tasks have one address.
-        if addresses.count == 1 { addresses.forEach(add) } else { addresses.sorted { $0.key < $1.key }.forEach(add) }
-    }
 }
 
 /// What turns one assignment into the next one.

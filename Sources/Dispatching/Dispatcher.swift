@@ -68,6 +68,9 @@ package struct Dispatcher: Sendable {
     package func hasSession(_ node: ObjectID) -> Bool { sessions[node] != nil }
     package func lastHeard(_ node: ObjectID) -> Instant? { lastHeard[node] }
 
+    /// Sends the node nothing more until it opens a new session.
+    package mutating func endSession(of node: ObjectID) { sessions[node] = nil }
+
     // MARK: Down
 
     /// Tells nodes that have not heard of this leader, and sends every session what it lacks.
@@ -273,9 +276,9 @@ package struct Dispatcher: Sendable {
             return outcome
         }
         switch message {
-        case .open(let attempt, let held, _):
+        case .open(let attempt, let held, _, _):
             outcome.messages = open(node, attempt, held, store, managers: managers, at: now)
-        case .beat(let id, let version):
+        case .beat(let id, let version, _):
             guard let session = known(id, node, &outcome) else { break }
             lastHeard[node] = now
             outcome.messages.append(Outgoing(node: node, message: .beatAnswered(id)))

@@ -9,10 +9,13 @@ import SwarmModel
 struct EndpointDirectory: Sendable {
     /// What a node is told of one service.
     struct View: Sendable {
-        var service: ServiceEndpoints
-        var fingerprint: UInt64
+        private let hashed: EndpointFingerprint
+        var service: ServiceEndpoints { hashed.service }
+        var fingerprint: UInt64 { hashed.value }
 
-        init(_ service: ServiceEndpoints) { (self.service, fingerprint) = (service, service.fingerprint) }
+        init(_ service: ServiceEndpoints, after former: View? = nil) {
+            hashed = EndpointFingerprint(service, after: former?.hashed)
+        }
     }
     struct Entry: Sendable {
         /// For nodes that are on all of the networks.
@@ -21,6 +24,8 @@ struct EndpointDirectory: Sendable {
         var networks: [ObjectID]
         /// For other nodes, by those of the networks that they are on.
         var parts: [[ObjectID]: View] = [:]
+        /// The parts before the last change, so that their unchanged tasks are not hashed again.
+        var formerParts: [[ObjectID]: View] = [:]
     }
     private var entries: [ObjectID: Entry] = [:]
     /// By network: the services that have a name or an address there.
@@ -55,7 +60,9 @@ struct EndpointDirectory: Sendable {
                 service.endpoints.removeAll { $0.taskID == taskID }
             }
         }
-        entries[id] = Entry(whole: View(service), networks: keepsNetworks ? entry.networks : service.allNetworks)
+        entries[id] = Entry(
+            whole: View(service, after: entry.whole), networks: keepsNetworks ? entry.networks : service.allNetworks,
+            formerParts: entry.parts)
     }
 
     mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {
@@ -75,7 +82,7 @@ struct EndpointDirectory: Sendable {
         if entry.networks.allSatisfy(isOwn) { return entry.whole }
         let shared = entry.networks.filter(isOwn)
         if let known = entry.parts[shared] { return known }
-        let part = View(entry.whole.service.restricted(to: shared))
+        let part = View(entry.whole.service.restricted(to: shared), after: entry.formerParts[shared])
         entries[id]?.parts[shared] = part
         return part
     }

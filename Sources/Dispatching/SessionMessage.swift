@@ -63,9 +63,10 @@ package enum AgentMessage: Sendable, Equatable {
     /// Asks for a session; `held` is empty when the agent knows nothing. `attempt` comes back with the answer; it is
     /// the same as long as `held` is, however often it is asked.
     /// Another manager than the leader is told which leader did not answer: if it hears that one, it passes this on.
-    case open(attempt: UInt64, held: [AssignmentKey: UInt64], unanswered: LeaderClaim? = nil)
+    case open(
+        attempt: UInt64, held: [AssignmentKey: UInt64], unanswered: LeaderClaim? = nil, level: FeatureLevel = .newest)
     /// A sign of life, and how far the assignments have arrived.
-    case beat(SessionID, version: UInt64)
+    case beat(SessionID, version: UInt64, level: FeatureLevel = .newest)
     /// A step is missing or did not fit: everything once more.
     case resynchronize(SessionID)
     case statuses(SessionID, number: UInt64, [ObjectID: TaskStatus])
@@ -73,8 +74,16 @@ package enum AgentMessage: Sendable, Equatable {
     /// For whom it is, whoever gets it.
     package var leader: LeaderClaim? {
         switch self {
-        case .open(_, _, let unanswered): unanswered
-        case .beat(let session, _), .resynchronize(let session), .statuses(let session, _, _): session.leader
+        case .open(_, _, let unanswered, _): unanswered
+        case .beat(let session, _, _), .resynchronize(let session), .statuses(let session, _, _): session.leader
+        }
+    }
+
+    /// The level that the sender's daemon supports, in the messages that report it.
+    package var featureLevel: FeatureLevel? {
+        switch self {
+        case .open(_, _, _, let level), .beat(_, _, let level): level
+        case .resynchronize, .statuses: nil
         }
     }
 }

@@ -106,10 +106,10 @@ private actor AgentStateWorker {
 
     func load() -> HeldAssignment? {
         do throws(SwarmError) {
-            guard let (head, items) = try read() else { return nil }
+            guard let (head, items, fingerprints) = try read() else { return nil }
             var assignment = Assignment(nodeID: head.nodeID)
             assignment.apply(AssignmentDelta(changed: items))
-            written = (head, assignment.fingerprints)
+            written = (head, fingerprints)
             return HeldAssignment(epoch: head.epoch, assignment: assignment)
         } catch {
             warn(
@@ -121,28 +121,29 @@ private actor AgentStateWorker {
         }
     }
 
-    private func read() throws(SwarmError) -> (Head, [AssignmentItem])? {
+    /// Returns the fingerprints as they are stored: another release may compute others for the same endpoints.
+    private func read() throws(SwarmError) -> (Head, [AssignmentItem], [AssignmentKey: UInt64])? {
         let connection = try open()
         guard let row = try connection.query("SELECT record FROM held").first else { return nil }
         guard case .blob(let sealed) = row[0] else { throw damaged("head", "it is none") }
         let head: Head = try decode(try seal.open(sealed, at: Self.headPlace), "head")
         var items: [AssignmentItem] = []
+        var fingerprints: [AssignmentKey: UInt64] = [:]
         try connection.forEachRow("SELECT key, fingerprint, record FROM item ORDER BY key") { row throws(SwarmError) in
             guard case .text(let text) = row[0], case .integer(let number) = row[1], case .blob(let sealed) = row[2],
                 let key = AssignmentKey(text: text)
             else { throw damaged("table of items", "a row is no item") }
             let place = Self.place(of: key, UInt64(bitPattern: number))
             let item = try decode(key, try seal.open(sealed, at: place))
-            guard item.key == key, item.fingerprint == UInt64(bitPattern: number) else {
-                throw damaged(place.name, "it is another one")
-            }
+            guard item.key == key else { throw damaged(place.name, "it is another one") }
+            fingerprints[key] = UInt64(bitPattern: number)
             items.append(item)
         }
         var expected = head
         (expected.count, expected.digest) = (items.count, 0)
-        for item in items { expected.digest &+= Self.digest(item.key, item.fingerprint) }
+        for (key, fingerprint) in fingerprints { expected.digest &+= Self.digest(key, fingerprint) }
         guard expected == head else { throw damaged("table of items", "\(items.count) of \(head.count) are there") }
-        return (head, items)
+        return (head, items, fingerprints)
     }
 
     private func decode(_ key: AssignmentKey, _ bytes: [UInt8]) throws(SwarmError) -> AssignmentItem {
@@ -196,11 +197,12 @@ private actor AgentStateWorker {
             if known == nil { try connection.execute("DELETE FROM item") }
             for key in delta.removed { try connection.execute("DELETE FROM item WHERE key = ?", [.text(key.text)]) }
             for item in delta.changed {
-                let place = Self.place(of: item.key, item.fingerprint)
+                let fingerprint = fingerprints[item.key] ?? item.fingerprint
+                let place = Self.place(of: item.key, fingerprint)
                 try connection.execute(
                     "INSERT OR REPLACE INTO item VALUES (?, ?, ?)",
                     [
-                        .text(item.key.text), .integer(Int64(bitPattern: item.fingerprint)),
+                        .text(item.key.text), .integer(Int64(bitPattern: fingerprint)),
                         .blob(seal.close(Self.encode(item), at: place)),
                     ])
             }

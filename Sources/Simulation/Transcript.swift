@@ -67,8 +67,8 @@ extension World {
         case .raft(let message, _): "raft \(message.term) \(describe(message.body))"
         case .relayToLeader(let message, let node): "of \(node): \(describe(.toManager(message)))"
         case .relayToAgent(let message, let node): "for \(node): \(describe(.toAgent(message)))"
-        case .toManager(.open(let attempt, let held, _)): "open \(attempt) holding \(held.count)"
-        case .toManager(.beat(let id, let version)): "beat \(id.leader.term)/\(id.number) at \(version)"
+        case .toManager(.open(let attempt, let held, _, _)): "open \(attempt) holding \(held.count)"
+        case .toManager(.beat(let id, let version, _)): "beat \(id.leader.term)/\(id.number) at \(version)"
         case .toManager(.resynchronize(let id)): "resynchronize \(id.leader.term)/\(id.number)"
         case .toManager(.statuses(let id, let number, let statuses)):
             "statuses \(id.leader.term)/\(id.number) #\(number): \(statuses.count)"
@@ -85,6 +85,7 @@ extension World {
         case .answer(let number, let result): "answer \(number): \(describe(result))"
         case .ask(let number, let request, _): "ask \(number) \(request)"
         case .refused(let number): "refused \(number)"
+        case .withFields(let inner, _): describe(inner)
         }
     }
 

@@ -82,9 +82,9 @@ extension World {
         guard let target = index(of: route.nodeID), nodes.indices.contains(target) else { return }
         // A call is one stream: it arrives once or never.
         let isCall: Bool
-        switch message {
+        switch message.withoutFields {
         case .request, .ask, .answer, .refused: isCall = true
-        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent: isCall = false
+        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent, .withFields: isCall = false
         }
         let delays = network.delays(
             node, target, loss: network.messageLoss, mayDouble: !isCall, using: &generator)

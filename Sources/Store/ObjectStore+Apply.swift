@@ -56,6 +56,7 @@ extension ObjectStore {
             case .network: networks.named(name)?.id
             case .secret: secrets.named(name)?.id
             case .config: configs.named(name)?.id
+            case .resource: resources.named(name)?.id
             case .cluster, .node, .task: nil
             }
         return holder == nil || holder == object.id
@@ -72,6 +73,7 @@ extension ObjectStore {
         case .secret(let secret): secrets.put(secret)
         case .config(let config): configs.put(config)
         case .task(let task): tasks.put(task)
+        case .resource(let resource): resources.put(resource)
         }
     }
 
@@ -86,6 +88,7 @@ extension ObjectStore {
         case .secret: secrets.remove(object.id)
         case .config: configs.remove(object.id)
         case .task: tasks.remove(object.id)
+        case .resource: resources.remove(object.id)
         }
     }
 
@@ -124,6 +127,13 @@ extension ObjectStore {
             }
         case .network, .cluster: surroundingsChangedAt = index
         case .secret, .config: usage.replaceFile(before, with: after)
+        case .resource(let resource):
+            usage.replaceResource(before, with: after)
+            guard after != nil else { return resourcesByKind.remove(resource.id, under: resource.spec.kind) }
+            resourcesByKind.insert(resource.id, under: resource.spec.kind)
+            guard resource.id == FeatureUse.kind else { return }
+            // A record that cannot be read is from a newer release.
+            featureLevelInUse = (try? resource.spec.payload(as: FeatureUse.self).level) ?? FeatureLevel(rawValue: .max)
         case nil: break
         }
     }

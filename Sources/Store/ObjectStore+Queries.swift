@@ -6,7 +6,7 @@ extension ObjectStore {
     /// Objects of all kinds.
     package var count: Int {
         nodes.count + services.count + networks.count + secrets.count + configs.count + tasks.count
-            + (cluster == nil ? 0 : 1)
+            + resources.count + (cluster == nil ? 0 : 1)
     }
 
     /// The services whose template refers to a secret, in the order of their names.

@@ -1,4 +1,5 @@
 import HashTreeCollections
+package import SwarmCore
 package import SwarmModel
 
 /// All replicated objects at one log index. Copying it is a snapshot (persistent tables, decision 2).
@@ -12,6 +13,11 @@ package struct ObjectStore: Sendable {
     package internal(set) var secrets = Table<Secret>(isOrdered: false)
     package internal(set) var configs = Table<Config>(isOrdered: false)
     package internal(set) var tasks = Table<SwarmTask>(isOrdered: false)
+    package internal(set) var resources = Table<CustomResource>()
+    /// The highest level of any feature that a request has used. It never falls.
+    package internal(set) var featureLevelInUse = FeatureLevel.base
+    /// Parts of the snapshot outside any object that this build does not know.
+    package internal(set) var unknownFields = UnknownFields()
     /// Tasks that wait for the planner: for their addresses, for a node, to be forgotten.
     var newTasks: TreeSet<ObjectID> = []
     var pendingTasks: TreeSet<ObjectID> = []
@@ -27,6 +33,7 @@ package struct ObjectStore: Sendable {
     var tasksByNode = MultiIndex()
     var tasksByNetwork = MultiIndex()
     var servicesByNetwork = MultiIndex()
+    var resourcesByKind = MultiIndex()
     package internal(set) var usage = SwarmUsage()
 
     package init() {}
@@ -70,6 +77,13 @@ package struct ObjectStore: Sendable {
     package func services(onNetwork id: ObjectID) -> [Service] {
         servicesByNetwork[id].compactMap { services[$0] }
     }
+    /// The custom resources of one kind, by identifier.
+    package func resources(ofKind kind: String) -> [CustomResource] {
+        resourcesByKind[kind].compactMap { resources[$0] }
+    }
+    package func resource(ofKind kind: String, named name: String) -> CustomResource? {
+        resources.named(CustomResourceSpec.uniqueName(kind: kind, name: name))
+    }
 }
 
 /// Reads one object of any kind.
@@ -83,6 +97,7 @@ extension ObjectStore {
         case .secret: secrets[id].map { .secret($0) }
         case .config: configs[id].map { .config($0) }
         case .task: tasks[id].map { .task($0) }
+        case .resource: resources[id].map { .resource($0) }
         }
     }
 }

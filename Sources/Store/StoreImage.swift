@@ -1,57 +1,94 @@
-package import SwarmModel
+package import SwarmCore
+import SwarmModel
 
-/// The whole store as plain lists, for snapshots on disk and to followers.
-package struct StoreImage: Sendable, Equatable, Codable {
+/// The whole store as one list, for snapshots on disk and to followers.
+package struct StoreImage: Sendable, Equatable {
     package var index: UInt64
-    package var cluster: Cluster?
-    package var nodes: [Node]
-    package var services: [Service]
-    package var networks: [Network]
-    package var secrets: [Secret]
-    package var configs: [Config]
-    package var tasks: [SwarmTask]
+    /// In the order of ``ObjectKind``, then of their identifiers, so that equal stores have equal images.
+    package var objects: [StoreObject]
+    package var unknownFields = UnknownFields()
 
-    enum CodingKeys: CodingKey { case index, cluster, nodes, services, networks, secrets, configs, tasks }
-
-    /// Lists every object in the order of its identifier, so that equal stores have equal images.
     package init(_ store: ObjectStore) {
         index = store.index
-        cluster = store.cluster
-        nodes = store.nodes.sorted
-        services = store.services.sorted
-        networks = store.networks.sorted
-        secrets = store.secrets.sorted
-        configs = store.configs.sorted
-        tasks = store.tasks.sorted
+        objects = ObjectKind.allCases.flatMap { StoreTable(of: $0).objects(store) }
+        unknownFields = store.unknownFields
     }
 
     /// The store that this image was taken of, indexes rebuilt.
     package var store: ObjectStore {
         var store = ObjectStore()
         store.index = index
-        if let cluster { store.put(.cluster(cluster), replacing: nil) }
-        for node in nodes { store.put(.node(node), replacing: nil) }
-        // A service's usage includes the size of its networks.
-        for network in networks { store.put(.network(network), replacing: nil) }
-        for service in services { store.put(.service(service), replacing: nil) }
-        for secret in secrets { store.put(.secret(secret), replacing: nil) }
-        for config in configs { store.put(.config(config), replacing: nil) }
-        for task in tasks { store.put(.task(task), replacing: nil) }
+        store.unknownFields = unknownFields
+        for object in objects { store.put(object, replacing: nil) }
         return store
     }
 }
 
+extension StoreImage: KeepsUnknownFields {
+    package init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: ImageKey.self)
+        let format = try container.decodeIfPresent(Int.self, forKey: .formatVersion)
+        try DataFormat.check(format ?? 1, of: "the snapshot of the swarm's state")
+        index = try container.decode(UInt64.self, forKey: format == nil ? .index : .appliedIndex)
+        objects = try ObjectKind.allCases.flatMap { try StoreTable(of: $0).decode(container) }
+    }
+
+    package func encode(to encoder: any Encoder) throws { try store.encode(to: encoder) }
+}
+
 /// The form of the store's image, written without making one.
-extension ObjectStore: Encodable {
+extension ObjectStore: Encodable, WritesUnknownFields {
+    /// The first format with custom resources.
+    private static let resourcesFormat = 3
+
     package func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: StoreImage.CodingKeys.self)
-        try container.encode(index, forKey: .index)
-        try container.encodeIfPresent(cluster, forKey: .cluster)
-        try container.encode(nodes, forKey: .nodes)
-        try container.encode(services, forKey: .services)
-        try container.encode(networks, forKey: .networks)
-        try container.encode(secrets, forKey: .secrets)
-        try container.encode(configs, forKey: .configs)
-        try container.encode(tasks, forKey: .tasks)
+        var container = encoder.container(keyedBy: ImageKey.self)
+        // Other managers read the image, so it has the oldest format that can hold it.
+        if resources.isEmpty {
+            try container.encode(index, forKey: .index)
+        } else {
+            try container.encode(Self.resourcesFormat, forKey: .formatVersion)
+            // Releases that check no version would drop the resources. Without `index` they reject the image.
+            try container.encode(index, forKey: .appliedIndex)
+        }
+        for kind in ObjectKind.allCases { try StoreTable(of: kind).encode(self, &container) }
+    }
+}
+
+private enum ImageKey: CodingKey {
+    case formatVersion, index, appliedIndex
+    case cluster, nodes, networks, services, secrets, configs, tasks, resources
+}
+
+/// How the objects of one kind are listed, written and read. The compiler requires one for every kind.
+private struct StoreTable {
+    let objects: (ObjectStore) -> [StoreObject]
+    let encode: (ObjectStore, inout KeyedEncodingContainer<ImageKey>) throws -> Void
+    let decode: (KeyedDecodingContainer<ImageKey>) throws -> [StoreObject]
+
+    init(of kind: ObjectKind) {
+        switch kind {
+        case .cluster:
+            objects = { $0.cluster.map { [.cluster($0)] } ?? [] }
+            encode = { try $1.encodeIfPresent($0.cluster, forKey: .cluster) }
+            decode = { try $0.decodeIfPresent(Cluster.self, forKey: .cluster).map { [.cluster($0)] } ?? [] }
+        case .node: self = Self(.nodes, \.nodes, StoreObject.node)
+        case .network: self = Self(.networks, \.networks, StoreObject.network)
+        case .service: self = Self(.services, \.services, StoreObject.service)
+        case .secret: self = Self(.secrets, \.secrets, StoreObject.secret)
+        case .config: self = Self(.configs, \.configs, StoreObject.config)
+        case .task: self = Self(.tasks, \.tasks, StoreObject.task)
+        case .resource: self = Self(.resources, \.resources, StoreObject.resource, isOptional: true)
+        }
+    }
+
+    /// An optional table is missing in the images of earlier releases.
+    private init<Object>(
+        _ key: ImageKey, _ table: KeyPath<ObjectStore, Table<Object>>, _ wrap: @escaping (Object) -> StoreObject,
+        isOptional: Bool = false
+    ) {
+        objects = { $0[keyPath: table].sorted.map(wrap) }
+        encode = { try $1.encode($0[keyPath: table], forKey: key) }
+        decode = { isOptional && !$0.contains(key) ? [] : try $0.decode([Object].self, forKey: key).map(wrap) }
     }
 }

@@ -12,6 +12,7 @@ extension StoreObject {
         case .secret: .secret
         case .config: .config
         case .task: .task
+        case .resource: .resource
         }
     }
 
@@ -24,6 +25,7 @@ extension StoreObject {
         case .secret(let value): value
         case .config(let value): value
         case .task(let value): value
+        case .resource(let value): value
         }
     }
 
@@ -49,6 +51,7 @@ extension StoreObject {
         case .secret(let value): self = .secret(stamped(value))
         case .config(let value): self = .config(stamped(value))
         case .task(let value): self = .task(stamped(value))
+        case .resource(let value): self = .resource(stamped(value))
         }
     }
 }

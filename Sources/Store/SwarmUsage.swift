@@ -40,6 +40,8 @@ package struct SwarmUsage: Sendable {
     package private(set) var dynamicPorts = 0
     /// The size of all secrets and configs.
     package private(set) var fileBytes = 0
+    /// The size of all custom resources.
+    package private(set) var resourceBytes = 0
     private var fixedTasks = 0
     private var fixedBytes = 0
     private var tasksPerNode = 0
@@ -67,6 +69,12 @@ package struct SwarmUsage: Sendable {
     /// Accounts for a secret or config that is created, changed or removed.
     package mutating func replaceFile(_ old: StoreObject?, with new: StoreObject?) {
         fileBytes += Self.size(ofFile: new) - Self.size(ofFile: old)
+    }
+
+    /// Accounts for a custom resource that is created, changed or removed.
+    package mutating func replaceResource(_ old: StoreObject?, with new: StoreObject?) {
+        if case .resource(let resource) = old { resourceBytes -= resource.spec.size }
+        if case .resource(let resource) = new { resourceBytes += resource.spec.size }
     }
 
     private mutating func add(_ usage: ServiceUsage, sign: Int) {

@@ -4,11 +4,12 @@ package import SwarmModel
 /// One object of any kind; in a box, since a task or a service is large and actions are handed on many times.
 package indirect enum StoreObject: Sendable, Equatable {
     case cluster(Cluster), node(Node), service(Service), network(Network), secret(Secret), config(Config)
-    case task(SwarmTask)
+    case task(SwarmTask), resource(CustomResource)
 }
 
+/// Snapshots are loaded in this order: a service's usage includes the size of its networks.
 package enum ObjectKind: String, Sendable, Codable, CaseIterable {
-    case cluster, node, service, network, secret, config, task
+    case cluster, node, network, service, secret, config, task, resource
 }
 
 /// One write. `update` is refused when the stored version differs from the object's.

@@ -55,19 +55,23 @@ extension StoreObject: Codable {
             case .secret: .secret(try object(kind))
             case .config: .config(try object(kind))
             case .task: .task(try object(kind))
+            case .resource: .resource(try object(kind))
             }
     }
 
     private init(_ kind: ObjectKind, from decoder: any Decoder) throws {
+        // Through a container, so that the object keeps its unknown fields.
+        let container = try decoder.singleValueContainer()
         self =
             switch kind {
-            case .cluster: .cluster(try Cluster(from: decoder))
-            case .node: .node(try Node(from: decoder))
-            case .service: .service(try Service(from: decoder))
-            case .network: .network(try Network(from: decoder))
-            case .secret: .secret(try Secret(from: decoder))
-            case .config: .config(try Config(from: decoder))
-            case .task: .task(try SwarmTask(from: decoder))
+            case .cluster: .cluster(try container.decode(Cluster.self))
+            case .node: .node(try container.decode(Node.self))
+            case .service: .service(try container.decode(Service.self))
+            case .network: .network(try container.decode(Network.self))
+            case .secret: .secret(try container.decode(Secret.self))
+            case .config: .config(try container.decode(Config.self))
+            case .task: .task(try container.decode(SwarmTask.self))
+            case .resource: .resource(try container.decode(CustomResource.self))
             }
     }
 
@@ -80,6 +84,7 @@ extension StoreObject: Codable {
         case .secret(let secret): try Store.encode(ObjectKind.secret, secret, to: encoder)
         case .config(let config): try Store.encode(ObjectKind.config, config, to: encoder)
         case .task(let task): try Store.encode(ObjectKind.task, task, to: encoder)
+        case .resource(let resource): try Store.encode(ObjectKind.resource, resource, to: encoder)
         }
     }
 }

@@ -14,7 +14,7 @@ extension SwarmEvent {
         case .network(let network): (type, name) = ("network", network.spec.name)
         case .secret(let secret): (type, name) = ("secret", secret.spec.name)
         case .config(let config): (type, name) = ("config", config.spec.name)
-        case .cluster, .task: return nil
+        case .cluster, .task, .resource: return nil
         }
         var attributes = EventAttributes.changes(change.before, change.after)
         attributes["name"] = name

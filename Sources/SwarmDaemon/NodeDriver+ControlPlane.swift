@@ -109,7 +109,7 @@ extension NodeDriver: ControlPlane {
         for change in commit.changes {
             switch change.after ?? change.before {
             case .cluster: keepUnlockKey()
-            case .task, nil: break
+            case .task, .resource, nil: break
             case .service, .node, .network, .secret, .config: hub.publish(.change(change, commit.time))
             }
         }

@@ -230,6 +230,7 @@ extension PeerMessage {
         switch self {
         case .raft, .toAgent, .relayToLeader, .relayToAgent, .request, .answer, .refused: true
         case .toManager, .ask: false
+        case .withFields(let message, _): message.needsManager
         }
     }
 }

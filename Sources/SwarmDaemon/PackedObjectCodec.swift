@@ -25,6 +25,8 @@ struct PackedObjectCodec: ObjectCodec {
         do {
             return Packed.isPacked(bytes)
                 ? try Packed.decode(Value.self, from: bytes) : try JSONDecoder().decode(Value.self, from: Data(bytes))
+        } catch let newerFormat as SwarmError {
+            throw newerFormat
         } catch {
             throw SwarmError(
                 .internal, "a \(what) cannot be read; was it written by a newer swarmd?", cause: "\(error)")

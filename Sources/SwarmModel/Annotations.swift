@@ -17,7 +17,7 @@ package struct ObjectVersion: Sendable, Hashable, Codable {
 }
 
 /// What every stored object has.
-package protocol SwarmObject: Sendable, Codable, Equatable {
+package protocol SwarmObject: Sendable, Equatable, KeepsUnknownFields {
     var id: ObjectID { get }
     var version: ObjectVersion { get set }
     var createdAt: Timestamp { get set }

@@ -198,6 +198,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: ClusterSpec
     /// The root that all nodes believe, and the name and key of the one that certificates are issued from.
     package var tlsInfo: TLSInfo

@@ -21,7 +21,13 @@ extension EndpointSpec: ZeroDecodable { static var zeroValue: EndpointSpec { End
 extension Endpoint: ZeroDecodable { static var zeroValue: Endpoint { Endpoint() } }
 extension NodeSpec: ZeroDecodable { static var zeroValue: NodeSpec { NodeSpec() } }
 extension NodeStatus: ZeroDecodable { static var zeroValue: NodeStatus { NodeStatus() } }
-extension NodeDescription: ZeroDecodable { static var zeroValue: NodeDescription { NodeDescription() } }
+extension NodeDescription: ZeroDecodable {
+    static var zeroValue: NodeDescription {
+        var description = NodeDescription()
+        description.featureLevel = .base
+        return description
+    }
+}
 extension Platform: ZeroDecodable { static var zeroValue: Platform { Platform() } }
 extension Resources: ZeroDecodable { static var zeroValue: Resources { Resources() } }
 extension EngineDescription: ZeroDecodable { static var zeroValue: EngineDescription { EngineDescription() } }

@@ -94,6 +94,7 @@ package struct Network: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: NetworkSpec
     /// The VXLAN identifier, as Docker shows it.
     package var driverState: Driver?

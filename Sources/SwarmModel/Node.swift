@@ -92,6 +92,8 @@ package struct NodeDescription: Sendable, Hashable, Codable {
     package var resources: Resources
     package var engine: EngineDescription
     package var tlsInfo: TLSInfo
+    /// Ours, hidden from clients. A new description has this build's level; see ``featureLevel``.
+    package var reportedFeatureLevel: FeatureLevel? = .newest
 
     package init(
         hostname: String? = nil, platform: Platform = Platform(), resources: Resources = Resources(),
@@ -106,7 +108,7 @@ package struct NodeDescription: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case hostname = "Hostname", platform = "Platform", resources = "Resources", engine = "Engine",
-            tlsInfo = "TLSInfo"
+            tlsInfo = "TLSInfo", reportedFeatureLevel = "FeatureLevel"
     }
 }
 
@@ -151,6 +153,7 @@ package struct Node: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: NodeSpec
     package var description: NodeDescription
     package var status: NodeStatus

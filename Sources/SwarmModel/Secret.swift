@@ -32,6 +32,7 @@ package struct Secret: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: SecretSpec
 
     package init(
@@ -82,6 +83,7 @@ package struct Config: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: ConfigSpec
 
     package init(

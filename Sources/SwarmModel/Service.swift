@@ -266,6 +266,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var spec: ServiceSpec
     package var previousSpec: ServiceSpec?
     package var endpoint: Endpoint

@@ -116,6 +116,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var version: ObjectVersion
     package var createdAt: Timestamp
     package var updatedAt: Timestamp
+    package var unknownFields = UnknownFields()
     package var name: String?
     package var labels: [String: String]
     package var spec: TaskSpec

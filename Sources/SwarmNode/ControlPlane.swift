@@ -28,6 +28,7 @@ package indirect enum ControlRequest: Sendable, Equatable {
     case joinSwarm(NodeJoin)
     /// For a standalone container of that node; asking twice changes nothing.
     case attachment(nodeID: ObjectID, AttachmentRequest)
+    case resource(ResourceRequest)
 }
 
 /// What a node asks for its own standalone containers; any node may, and for no other.

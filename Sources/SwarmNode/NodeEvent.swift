@@ -114,6 +114,8 @@ package enum PeerMessage: Sendable, Equatable {
     case answer(number: UInt64, Result<ControlResponse, SwarmError>)
     /// Not carried out, and never will be.
     case refused(number: UInt64)
+    /// Another message with optional fields; see ``PeerField``.
+    indirect case withFields(PeerMessage, PeerFields)
 
     /// Whether it counts because a manager says it. All else is judged by what the store knows of its sender, who is
     /// answered: a node that was removed learns so.
@@ -121,6 +123,7 @@ package enum PeerMessage: Sendable, Equatable {
         switch self {
         case .raft, .toAgent, .relayToAgent, .answer, .refused: true
         case .toManager, .relayToLeader, .request, .ask: false
+        case .withFields(let message, _): message.isBelieved
         }
     }
 }
@@ -153,6 +156,8 @@ package struct ClusterSetup: Sendable {
     package var batchesMax = Pipeline.batchesMax
     package var raft = RaftConfiguration()
     package var dispatch = DispatchConfiguration()
+    /// The level that this node supports; tests lower it to stand in for an older release.
+    package var featureLevel = FeatureLevel.newest
 
     package init() {}
 }

@@ -10,6 +10,7 @@ extension NodeMachine {
         if !state.snapshot.isEmpty {
             do throws(SwarmError) {
                 store = try codec.decodeImage(state.snapshot).store
+                try store.checkReadable(at: setup.featureLevel)
             } catch { return [.fatal(error)] }
         }
         (lastSnapshot, savedAuthority) = (state.snapshotIndex, authority)
@@ -34,7 +35,7 @@ extension NodeMachine {
         if nodeIDs[message.to] == nil {
             for node in store.nodes.sorted { nodeIDs[Self.memberID(of: node.id)] = node.id }
         }
-        guard let node = nodeIDs[message.to] else { return [] }
+        guard let node = nodeIDs[message.to], manager?.levels.outdated.contains(node) != true else { return [] }
         return post(.raft(message, epoch: epoch), to: node)
     }
 
@@ -162,6 +163,7 @@ extension NodeMachine {
             case .snapshot(let snapshot):
                 do throws(SwarmError) {
                     store = try codec.decodeImage(snapshot.image).store
+                    try store.checkReadable(at: setup.featureLevel)
                 } catch { return effects + [.fatal(error)] }
                 (lastSnapshot, savingSnapshot, savedAuthority) = (snapshot.index, nil, authority)
                 affected.all = true
@@ -194,7 +196,12 @@ extension NodeMachine {
         let write = manager?.pipeline.takeFirst(ticket: applied.ticket)
         let transaction =
             if let write { write.transaction } else { try codec.decodeTransaction(applied.entry.payload) }
+        let levelInUse = store.featureLevelInUse
         let commit = store.apply(transaction, at: applied.entry.index)
+        if store.featureLevelInUse != levelInUse {
+            try store.checkReadable(at: setup.featureLevel)
+            manager?.nodesToCheck = .all
+        }
         for change in commit.changes where (change.after ?? change.before)?.kind == .node {
             if let id = (change.after ?? change.before)?.id { manager?.nodesToCheck.insert(id) }
             manager?.mustCheckVoters = true
@@ -294,6 +301,7 @@ private struct AffectedNodes {
             case (nil, .node(let node)): nodes.insert(node.id)
             // Tasks that use it come later.
             case (nil, .secret), (nil, .config): break
+            case (.resource, _), (_, .resource): break
             default: all = true
             }
         }

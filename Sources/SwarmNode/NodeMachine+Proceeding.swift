@@ -193,7 +193,7 @@ extension NodeMachine {
         case .request(let request, let tokens, let principal):
             var handler = RequestHandler(store: ahead, time: time, nodeID: nodeID, freshTokens: tokens)
             handler.principal = principal
-            handler.unreachable = deadNodes.union(absentNodes)
+            handler.unreachable = deadNodes.union(absentNodes).union(manager?.levels.outdated ?? [])
             if case .updateNode = request { handler.voters = certainVoters(ahead) }
             if case .removeNode(let id, _) = request {
                 handler.isTargetVoting = raft.membership.isVoter(Self.memberID(of: id))
@@ -276,7 +276,7 @@ extension Commit {
     fileprivate func concernsPlanner(of store: ObjectStore) -> Bool {
         changes.contains { change in
             switch change.after?.kind ?? change.before?.kind {
-            case .secret, .config, nil: false
+            case .secret, .config, .resource, nil: false
             case .task: !change.isProgress(in: store)
             case .cluster, .node, .service, .network: true
             }

@@ -96,6 +96,16 @@ extension NodeMachine {
                     kept.append(pending)
                     continue
                 }
+                // An older leader would store a label that it does not know, so this node checks too.
+                let features = request.requiredFeatures(in: store)
+                guard features.isEmpty || hasCaughtUp && store.cluster != nil else {
+                    kept.append(pending)
+                    continue
+                }
+                do throws(SwarmError) { for feature in features { try store.require(feature) } } catch {
+                    effects += answer(pending.origin, .failure(error))
+                    continue
+                }
                 let number = nextForward
                 nextForward += 1
                 forwarded[number] = ForwardedRequest(

@@ -132,6 +132,7 @@ package struct NodeMachine: Sendable {
         session = AgentSession(
             nodeID: nodeID, epoch: setup.epoch, seed: generator.next(), configuration: setup.dispatch,
             managers: setup.managers)
+        session.featureLevel = setup.featureLevel
         nodeIDs[id] = nodeID
         gossip = setup.gossip.map {
             MembershipMachine(
@@ -333,7 +334,8 @@ package struct NodeMachine: Sendable {
     // MARK: Peers
 
     private mutating func receive(
-        _ message: PeerMessage, from source: ObjectID, at now: Instant, time: Timestamp
+        _ message: PeerMessage, fields: PeerFields = PeerFields(), from source: ObjectID, at now: Instant,
+        time: Timestamp
     ) -> [NodeEffect] {
         guard !isRefused(message, from: source) else {
             unheard[source, default: 0] += 1
@@ -374,6 +376,7 @@ package struct NodeMachine: Sendable {
             return enqueue(.peer(source, number: number), .request(own, nil, .daemon), at: now)
         case .answer(let number, let result): return answered(number, result, by: source)
         case .refused(let number): return refused(number, by: source, at: now)
+        case .withFields(let inner, let own): return receive(inner, fields: own, from: source, at: now, time: time)
         }
     }
 
@@ -400,45 +403,6 @@ package struct NodeMachine: Sendable {
         let known = contact.map { $0.metadata.addresses + [$0.address.host] } ?? []
         let addresses = known.isEmpty ? [store.nodes[node]?.status.addr].compactMap { $0 } : known
         return PeerRoute(nodeID: node, addresses: addresses)
-    }
-
-    /// To each agent the way by which it is heard.
-    mutating func post(_ messages: [Dispatcher.Outgoing]) -> [NodeEffect] {
-        messages.flatMap { outgoing -> [NodeEffect] in
-            guard let relay = manager?.relays[outgoing.node] else {
-                return post(.toAgent(outgoing.message), to: outgoing.node)
-            }
-            return post(.relayToAgent(outgoing.message, of: outgoing.node), to: relay)
-        }
-    }
-
-    /// An agent speaks to this node as its manager.
-    /// - Parameter source: the agent's node, or the manager that passes on what it says.
-    private mutating func serve(
-        _ message: AgentMessage, of node: ObjectID, from source: ObjectID, at now: Instant
-    ) -> [NodeEffect] {
-        guard manager != nil else {
-            // Once is enough: the other manager took this one for the leader.
-            guard source == node else { return [] }
-            if isManager, let leader = knownLeader, leader == message.leader {
-                return post(.relayToLeader(message, of: node), to: leader.nodeID)
-            }
-            guard case .open = message else { return [] }
-            return post(.toAgent(.notLeader(knownLeader)), to: node)
-        }
-        let managers = managerIDs
-        guard
-            let outcome = manager?.dispatcher.receive(message, from: node, store, managers: managers, at: now)
-        else {
-            return []
-        }
-        manager?.report(outcome)
-        manager?.heard(node, through: source == node ? nil : source, store, at: now)
-        if case .open = message {
-            manager?.nodesToCheck.insert(node)
-            manager?.mustCheckVoters = true
-        }
-        return post(outcome.messages)
     }
 
     // MARK: The agent's stream

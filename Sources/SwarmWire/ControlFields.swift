@@ -56,6 +56,17 @@ extension WireWriter {
             byte(18)
             text(nodeID)
             attachmentRequest(request)
+        case .resource(let request):
+            guard version > .v1 else {
+                throw SwarmError(.unimplemented, "cannot send a custom resource to a node of an earlier release")
+            }
+            switch request {
+            case .create(let spec): try create(19, spec)
+            case .update(let id, let version, let spec): try update(20, id, version, spec)
+            case .remove(let kind, let id):
+                remove(21, id)
+                text(kind)
+            }
         }
     }
 
@@ -116,29 +127,29 @@ extension WireReader {
             var rotation = SwarmRotation(
                 workerToken: try flag(), managerToken: try flag(), unlockKey: try flag(),
                 freshUnlockKey: try text())
-            let spec = try object(ClusterSpec.self)
-            if remaining > 0 { rotation.root = try object(RootChange.self) }
+            let spec = try self.spec(ClusterSpec.self)
+            if remaining > 0 { rotation.root = try self.spec(RootChange.self) }
             return .updateSwarm(version: version, spec, rotation)
         case 4:
             let registryAuth = try optionalText()
-            return .createService(try object(ServiceSpec.self), registryAuth: registryAuth)
+            return .createService(try self.spec(ServiceSpec.self), registryAuth: registryAuth)
         case 5:
-            let (id, version, spec) = (try text(), try number(), try object(ServiceSpec.self))
+            let (id, version, spec) = (try text(), try number(), try self.spec(ServiceSpec.self))
             var options = ServiceUpdateOptions()
             options.registryAuth = try optionalText()
             options.registryAuthFrom = try optionalText()
             options.rollback = try flag()
             return .updateService(id: id, version: version, spec, options)
         case 6: return .removeService(id: try text())
-        case 7: return .createNetwork(try object(NetworkSpec.self))
+        case 7: return .createNetwork(try self.spec(NetworkSpec.self))
         case 8: return .removeNetwork(id: try text())
-        case 9: return .createSecret(try object(SecretSpec.self))
-        case 10: return .updateSecret(id: try text(), version: try number(), try object(SecretSpec.self))
+        case 9: return .createSecret(try self.spec(SecretSpec.self))
+        case 10: return .updateSecret(id: try text(), version: try number(), try self.spec(SecretSpec.self))
         case 11: return .removeSecret(id: try text())
-        case 12: return .createConfig(try object(ConfigSpec.self))
-        case 13: return .updateConfig(id: try text(), version: try number(), try object(ConfigSpec.self))
+        case 12: return .createConfig(try self.spec(ConfigSpec.self))
+        case 13: return .updateConfig(id: try text(), version: try number(), try self.spec(ConfigSpec.self))
         case 14: return .removeConfig(id: try text())
-        case 15: return .updateNode(id: try text(), version: try number(), try object(NodeSpec.self))
+        case 15: return .updateNode(id: try text(), version: try number(), try self.spec(NodeSpec.self))
         case 16: return .removeNode(id: try text(), force: try flag())
         case 17:
             let (nodeID, role, availability, address) = (try text(), try text(), try text(), try text())
@@ -147,7 +158,12 @@ extension WireReader {
                     nodeID: nodeID, role: role, availability: availability,
                     description: try object(NodeDescription.self), address: address))
         case 18: return .attachment(nodeID: try text(), try attachmentRequest())
-        case let other: throw damaged("request \(other) is not known")
+        case 19: return .resource(.create(try spec(CustomResourceSpec.self)))
+        case 20: return .resource(.update(id: try text(), version: try number(), try spec(CustomResourceSpec.self)))
+        case 21:
+            let id = try text()
+            return .resource(.remove(kind: try text(), id: id))
+        case let other: throw unknown("request \(other)")
         }
     }
 
@@ -161,7 +177,7 @@ extension WireReader {
                 AttachmentWish(
                     network: network, containerName: name, aliases: aliases, address: IPv4Address(address)))
         case 2: return .detach(attachment: try text())
-        case let other: throw damaged("request \(other) for an attachment is not known")
+        case let other: throw unknown("request \(other) for an attachment")
         }
     }
 
@@ -177,7 +193,7 @@ extension WireReader {
         value.availability = try text()
         value.defaultAddressPool = try texts()
         value.subnetSize = try small()
-        value.spec = try object(ClusterSpec.self)
+        value.spec = try self.spec(ClusterSpec.self)
         return value
     }
 

@@ -2,17 +2,27 @@ package import Membership
 package import SwarmCore
 
 /// What gossip sends, as bytes; datagrams stay within ``GossipDatagram/sizeBound``.
+///
+/// Since version 2 the body, each claim and each member go behind their length. A reader skips those of an unknown
+/// kind, and ignores fields that a newer release appends to them or to the whole.
 package enum GossipCodec {
-    package static let version: UInt8 = 1
+    package static let version = WireVersion.newest.rawValue
     /// Members of one exchange; the membership protocol has its own, smaller bound.
     package static let membersMax = 1 << 16
 
-    package static func encode(_ datagram: GossipDatagram) -> [UInt8] {
-        var writer = WireWriter()
+    package static func encode(_ datagram: GossipDatagram, as version: WireVersion = .newest) -> [UInt8] {
+        var writer = WireWriter(version: version)
         writer.reserve(datagram.sizeBound)
-        writer.byte(version)
+        writer.byte(version.rawValue)
         writer.text(datagram.from)
-        switch datagram.body {
+        writer.skippable { encode(datagram.body, &$0) }
+        writer.count(datagram.claims.count)
+        for claim in datagram.claims { writer.skippable { $0.claim(claim) } }
+        return writer.bytes
+    }
+
+    private static func encode(_ body: GossipDatagram.Body, _ writer: inout WireWriter) {
+        switch body {
         case .ping(let sequence, let target):
             writer.byte(1)
             writer.number(sequence)
@@ -30,46 +40,45 @@ package enum GossipCodec {
             writer.number(sequence)
         case .gossip: writer.byte(5)
         }
-        writer.count(datagram.claims.count)
-        for claim in datagram.claims { writer.claim(claim) }
-        return writer.bytes
     }
 
     package static func decodeDatagram(_ bytes: [UInt8]) throws(SwarmError) -> GossipDatagram {
         var reader = WireReader(bytes, "a gossip datagram")
-        try reader.checkVersion()
+        try reader.readWireVersion()
         let from = try reader.text()
-        let body = try reader.datagramBody()
+        let body = try reader.skippable { reader throws(SwarmError) in try reader.datagramBody() }
         let claims = try reader.list(each: 3, max: MembershipConfiguration.claimsPerDatagramMax) {
-            reader throws(SwarmError) in try reader.claim()
+            reader throws(SwarmError) in try reader.skippable { reader throws(SwarmError) in try reader.claim() }
         }
-        try reader.end()
-        return GossipDatagram(from: from, body: body, claims: claims)
+        if reader.wireVersion == .v1 { try reader.end() }
+        return GossipDatagram(from: from, body: body ?? .gossip, claims: claims.compactMap(\.self))
     }
 
-    package static func encode(_ exchange: StateExchange) -> [UInt8] {
-        var writer = WireWriter()
-        writer.byte(version)
+    package static func encode(_ exchange: StateExchange, as version: WireVersion = .newest) -> [UInt8] {
+        var writer = WireWriter(version: version)
+        writer.byte(version.rawValue)
         writer.text(exchange.from)
         writer.count(exchange.members.count)
         for member in exchange.members {
-            writer.text(member.id)
-            writer.byte(member.status.rawValue)
-            writer.number(member.incarnation)
-            writer.contact(member.contact)
+            writer.skippable { writer in
+                writer.text(member.id)
+                writer.byte(member.status.rawValue)
+                writer.number(member.incarnation)
+                writer.contact(member.contact)
+            }
         }
         return writer.bytes
     }
 
     package static func decodeExchange(_ bytes: [UInt8]) throws(SwarmError) -> StateExchange {
         var reader = WireReader(bytes, "an exchange of members")
-        try reader.checkVersion()
+        try reader.readWireVersion()
         let from = try reader.text()
         let members = try reader.list(each: 10, max: membersMax) { reader throws(SwarmError) in
-            try reader.member()
+            try reader.skippable { reader throws(SwarmError) in try reader.member() }
         }
-        try reader.end()
-        return StateExchange(from: from, members: members)
+        if reader.wireVersion == .v1 { try reader.end() }
+        return StateExchange(from: from, members: members.compactMap(\.self))
     }
 }
 
@@ -108,11 +117,6 @@ extension WireWriter {
 }
 
 extension WireReader {
-    fileprivate mutating func checkVersion() throws(SwarmError) {
-        let version = try byte()
-        guard version == GossipCodec.version else { throw damaged("format \(version) is not known") }
-    }
-
     fileprivate mutating func datagramBody() throws(SwarmError) -> GossipDatagram.Body {
         switch try byte() {
         case 1: return .ping(sequence: try number(), target: try text())
@@ -120,7 +124,7 @@ extension WireReader {
         case 3: return .ack(sequence: try number())
         case 4: return .nack(sequence: try number())
         case 5: return .gossip
-        case let other: throw damaged("gossip \(other) is not known")
+        case let other: throw unknown("gossip \(other)")
         }
     }
 
@@ -133,7 +137,7 @@ extension WireReader {
         let address = try peerAddress()
         let code = try byte()
         guard let role = MemberMetadata.Role(rawValue: code) else {
-            throw damaged("role \(code) is not known")
+            throw unknown("role \(code)")
         }
         return Contact(
             address: address,
@@ -152,7 +156,7 @@ extension WireReader {
             content = .suspect(by: accuser, silentMilliseconds: silent)
         case 3: content = .dead(by: try text())
         case 4: content = .left
-        case let other: throw damaged("claim \(other) is not known")
+        case let other: throw unknown("claim \(other)")
         }
         return Claim(subject: subject, incarnation: incarnation, content: content)
     }
@@ -160,7 +164,7 @@ extension WireReader {
     fileprivate mutating func member() throws(SwarmError) -> Member {
         let id = try text()
         let code = try byte()
-        guard let status = MemberStatus(rawValue: code) else { throw damaged("status \(code) is not known") }
+        guard let status = MemberStatus(rawValue: code) else { throw unknown("status \(code)") }
         let incarnation = try number()
         return Member(id: id, contact: try contact(), incarnation: incarnation, status: status)
     }

@@ -2,22 +2,33 @@ package import SwarmCore
 import SwarmModel
 package import SwarmNode
 
-/// Messages between nodes as bytes. Format 1: the format's number, the kind, then the kind's fields.
+/// Messages between nodes as bytes. The ``WireVersion``, the kind, the named fields (since version 2), then the
+/// kind's positional fields.
 ///
-/// Everything but swarm objects is binary; those are Docker's JSON inside it (decision 3).
+/// Decoding throws `unimplemented` for a well-formed message that only a newer release understands.
 package enum PeerMessageCodec {
-    package static let version: UInt8 = 1
+    package static let version = WireVersion.newest.rawValue
 
     package enum Kind: UInt8, Sendable, CaseIterable {
         case raft = 1, toManager = 2, toAgent = 3, request = 4, answer = 5, refused = 6, ask = 7
         case relayToLeader = 8, relayToAgent = 9
     }
 
-    package static func encode(_ message: PeerMessage) throws(SwarmError) -> [UInt8] {
-        var writer = WireWriter()
-        writer.byte(version)
+    /// Version 1 leaves out the named fields and the agent's feature level.
+    package static func encode(
+        _ message: PeerMessage, as version: WireVersion = .newest
+    ) throws(SwarmError) -> [UInt8] {
+        var writer = WireWriter(version: version)
+        writer.byte(version.rawValue)
         writer.byte(Kind(of: message).rawValue)
+        if version > .v1 { try writer.fields(message.fields) }
+        try encodeFields(of: message, &writer)
+        return writer.bytes
+    }
+
+    private static func encodeFields(of message: PeerMessage, _ writer: inout WireWriter) throws(SwarmError) {
         switch message {
+        case .withFields(let inner, _): try encodeFields(of: inner, &writer)
         case .raft(let message, let epoch):
             writer.number(epoch)
             try writer.raft(message)
@@ -50,7 +61,6 @@ package enum PeerMessageCodec {
             }
         case .refused(let number): writer.number(number)
         }
-        return writer.bytes
     }
 
     /// What the bytes claim to be, without reading the rest.
@@ -61,9 +71,19 @@ package enum PeerMessageCodec {
 
     package static func decode(_ bytes: [UInt8]) throws(SwarmError) -> PeerMessage {
         var reader = WireReader(bytes, "a peer's message")
-        let message = try decodeFields(of: reader.kind(), &reader)
+        let (kind, fields) = (try reader.kind(), try reader.fields())
+        let message = try decodeFields(of: kind, &reader)
         try reader.end()
-        return message
+        return fields.values.isEmpty ? message : .withFields(message, fields)
+    }
+
+    /// The number under which the sender waits for an answer; nil unless the bytes are a request.
+    package static func requestNumber(of bytes: [UInt8]) -> UInt64? {
+        var reader = WireReader(bytes, "a peer's message")
+        guard let kind = try? reader.kind(), kind == .request || kind == .ask, (try? reader.fields()) != nil else {
+            return nil
+        }
+        return try? reader.number()
     }
 
     private static func decodeFields(
@@ -114,6 +134,7 @@ extension PeerMessageCodec.Kind {
         case .ask: self = .ask
         case .answer: self = .answer
         case .refused: self = .refused
+        case .withFields(let inner, _): self.init(of: inner)
         }
     }
 }
@@ -128,13 +149,20 @@ package enum ErrorCodec {
 
     package static func decode(_ bytes: [UInt8]) throws(SwarmError) -> SwarmError {
         var reader = WireReader(bytes, "a peer's refusal")
-        let error = try reader.error()
-        try reader.end()
-        return error
+        // A newer release may append fields.
+        return try reader.error()
     }
 }
 
 extension WireWriter {
+    fileprivate mutating func fields(_ fields: PeerFields) throws(SwarmError) {
+        guard !fields.values.isEmpty else { return count(0) }
+        try list(fields.values.sorted { $0.key < $1.key }) { writer, field throws(SwarmError) in
+            writer.text(field.key)
+            writer.blob(field.value.bytes)
+        }
+    }
+
     mutating func error(_ error: SwarmError) {
         text(error.code.rawValue)
         text(error.message)
@@ -155,13 +183,24 @@ extension WireWriter {
 
 extension WireReader {
     fileprivate mutating func kind() throws(SwarmError) -> PeerMessageCodec.Kind {
-        let version = try byte()
-        guard version == PeerMessageCodec.version else { throw damaged("format \(version) is not known") }
+        try readWireVersion()
         let code = try byte()
         guard let kind = PeerMessageCodec.Kind(rawValue: code) else {
-            throw damaged("kind \(code) is not known")
+            throw unknown("kind \(code)")
         }
         return kind
+    }
+
+    fileprivate mutating func fields() throws(SwarmError) -> PeerFields {
+        guard wireVersion > .v1 else { return PeerFields() }
+        let fields = try list(each: 3, max: PeerFields.maximumCount) { reader throws(SwarmError) in
+            let name = try reader.text()
+            guard let value = PackedValue(bytes: try reader.blob()) else {
+                throw reader.damaged("a field is malformed")
+            }
+            return (name, value)
+        }
+        return fields.isEmpty ? PeerFields() : PeerFields(Dictionary(fields) { _, last in last })
     }
 
     mutating func error() throws(SwarmError) -> SwarmError {
@@ -178,7 +217,7 @@ extension WireReader {
         case 1:
             let id = try text()
             return .created(id, warnings: try texts())
-        case let other: throw damaged("response \(other) is not known")
+        case let other: throw unknown("response \(other)")
         }
     }
 }

@@ -107,14 +107,14 @@ extension WireReader {
             return .readReply(
                 context: context, index: try optional { reader throws(SwarmError) in try reader.number() })
         case 10: return .arrived(index: try number())
-        case let other: throw damaged("consensus message \(other) is not known")
+        case let other: throw unknown("consensus message \(other)")
         }
     }
 
     private mutating func entry() throws(SwarmError) -> Entry {
         let (term, index) = (try number(), try number())
         let code = try byte()
-        guard let kind = Entry.Kind(rawValue: code) else { throw damaged("entry kind \(code) is not known") }
+        guard let kind = Entry.Kind(rawValue: code) else { throw unknown("entry kind \(code)") }
         return Entry(term: term, index: index, kind: kind, payload: try blob())
     }
 

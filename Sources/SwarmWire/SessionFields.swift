@@ -19,7 +19,7 @@ extension WireWriter {
 
     mutating func agentMessage(_ message: AgentMessage) throws(SwarmError) {
         switch message {
-        case .open(let attempt, let held, let unanswered):
+        case .open(let attempt, let held, let unanswered, _):
             byte(1)
             try optional(unanswered) { writer, claim throws(SwarmError) in writer.leaderClaim(claim) }
             number(attempt)
@@ -27,7 +27,7 @@ extension WireWriter {
                 writer.assignmentKey(item.key)
                 writer.word(item.value)
             }
-        case .beat(let session, let version):
+        case .beat(let session, let version, _):
             byte(2)
             sessionID(session)
             number(version)
@@ -43,6 +43,7 @@ extension WireWriter {
                 try writer.object(item.value)
             }
         }
+        if version > .v1, let level = message.featureLevel { number(UInt64(level.rawValue)) }
     }
 
     mutating func dispatchMessage(_ message: DispatchMessage) throws(SwarmError) {
@@ -121,7 +122,7 @@ extension WireWriter {
             try object(config)
         case .endpoints(let service):
             byte(5)
-            try serviceEndpoints(service)
+            if version == .v1 { try serviceEndpoints(service) } else { try object(service) }
         }
     }
 
@@ -176,8 +177,10 @@ extension WireReader {
             let held = try list(each: 10) { reader throws(SwarmError) in
                 (try reader.assignmentKey(), try reader.word())
             }
-            return .open(attempt: attempt, held: Dictionary(held) { _, last in last }, unanswered: unanswered)
-        case 2: return .beat(try sessionID(), version: try number())
+            return .open(
+                attempt: attempt, held: Dictionary(held) { _, last in last }, unanswered: unanswered,
+                level: try featureLevel())
+        case 2: return .beat(try sessionID(), version: try number(), level: try featureLevel())
         case 3: return .resynchronize(try sessionID())
         case 4:
             let session = try sessionID()
@@ -186,8 +189,12 @@ extension WireReader {
                 (try reader.text(), try reader.object(TaskStatus.self))
             }
             return .statuses(session, number: number, Dictionary(statuses) { _, last in last })
-        default: throw damaged("agent message \(kind) is not known")
+        default: throw unknown("agent message \(kind)")
         }
+    }
+
+    private mutating func featureLevel() throws(SwarmError) -> FeatureLevel {
+        wireVersion == .v1 ? .base : max(.base, FeatureLevel(rawValue: UInt32(clamping: try number())))
     }
 
     mutating func dispatchMessage() throws(SwarmError) -> DispatchMessage {
@@ -200,7 +207,7 @@ extension WireReader {
         case 5: return .acknowledged(try sessionID(), number: try number())
         case 6: return .sessionUnknown(try sessionID())
         case 7: return .nodeUnknown(try leaderClaim())
-        default: throw damaged("dispatch message \(kind) is not known")
+        default: throw unknown("dispatch message \(kind)")
         }
     }
 
@@ -211,7 +218,7 @@ extension WireReader {
         case 1: base = .held(attempt: try number())
         case 2: base = .nothing
         case 3: base = .version(try number())
-        case let other: throw damaged("base \(other) is not known")
+        case let other: throw unknown("base \(other)")
         }
         let version = try number()
         let changed = try list(each: 2) { reader throws(SwarmError) in try reader.assignmentItem() }
@@ -229,7 +236,7 @@ extension WireReader {
         case 3: return .secret(try text())
         case 4: return .config(try text())
         case 5: return .endpoints(try text())
-        case let other: throw damaged("assignment key \(other) is not known")
+        case let other: throw unknown("assignment key \(other)")
         }
     }
 
@@ -239,8 +246,8 @@ extension WireReader {
         case 2: return .network(try object(Network.self))
         case 3: return .secret(try object(Secret.self))
         case 4: return .config(try object(Config.self))
-        case 5: return .endpoints(try serviceEndpoints())
-        case let other: throw damaged("assignment item \(other) is not known")
+        case 5: return .endpoints(try wireVersion == .v1 ? serviceEndpoints() : object(ServiceEndpoints.self))
+        case let other: throw unknown("assignment item \(other)")
         }
     }
 

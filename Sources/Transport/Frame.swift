@@ -51,6 +51,8 @@ struct Frame {
 struct FrameDecoder {
     /// Largest body that is taken; small until the peer is known.
     var bodyBytesMax: Int
+    /// Set once both ends have negotiated a version in which a newer peer may send such frames.
+    var skipsUnknownKinds = false
     private var buffer = ByteBuffer()
 
     init(bodyBytesMax: Int) { self.bodyBytesMax = bodyBytesMax }
@@ -61,6 +63,17 @@ struct FrameDecoder {
 
     /// The next whole frame, or nil when more bytes are needed.
     mutating func next() throws(SwarmError) -> Frame? {
+        while let (code, body) = try nextOfAnyKind() {
+            if let kind = FrameKind(rawValue: code) { return Frame(kind: kind, body: body) }
+            guard skipsUnknownKinds else {
+                throw SwarmError(
+                    .invalidArgument, "a frame of unknown kind \(code) came: does the peer run a newer swarmd?")
+            }
+        }
+        return nil
+    }
+
+    private mutating func nextOfAnyKind() throws(SwarmError) -> (code: UInt8, body: [UInt8])? {
         guard let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self) else { return nil }
         guard length >= 1, length - 1 <= bodyBytesMax else {
             throw SwarmError(
@@ -78,11 +91,7 @@ struct FrameDecoder {
         } else if body.count > 1 << 16 {
             buffer.discardReadBytes()
         }
-        guard let kind = FrameKind(rawValue: code) else {
-            throw SwarmError(
-                .invalidArgument, "a frame of unknown kind \(code) came: does the peer run a newer swarmd?")
-        }
-        return Frame(kind: kind, body: body)
+        return (code, body)
     }
 }
 
@@ -100,7 +109,8 @@ struct Introduction: Equatable {
     init(instance: UInt64, count: UInt64) { (self.instance, self.count) = (instance, count) }
 
     init?(_ bytes: [UInt8]) {
-        guard bytes.count == 17, bytes[0] == Self.version else { return nil }
+        // A newer release may append fields.
+        guard bytes.count >= 17, bytes[0] == Self.version else { return nil }
         (instance, count) = (integer(bytes[1..<9]), integer(bytes[9..<17]))
     }
 }

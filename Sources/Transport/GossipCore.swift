@@ -23,12 +23,16 @@ final class GossipCore {
     /// A datagram socket that broke is opened anew after so long.
     static let rebindPause = TimeAmount.milliseconds(200)
     static let datagramsPerRead = 16
+    static let maximumKnownVersions = 16_384
 
     let loop: any EventLoop
     let place: Place
     let counters: GossipCounters
     let logger: Logger
     let callbacks: Callbacks
+    let protocols: ProtocolRange
+    /// The version of each host's last stream or datagram. Datagrams have no handshake, so other hosts get the oldest.
+    private var versions: [String: WireVersion] = [:]
     var ring: KeyRing
     private(set) var identity: NodeIdentity
     private var contexts: TLSContexts?
@@ -44,8 +48,9 @@ final class GossipCore {
 
     init(
         loop: any EventLoop, place: Place, ring: KeyRing, identity: NodeIdentity, counters: GossipCounters,
-        logger: Logger, callbacks: Callbacks
+        protocols: ProtocolRange, logger: Logger, callbacks: Callbacks
     ) {
+        self.protocols = protocols
         (self.loop, self.place, self.ring, self.identity) = (loop, place, ring, identity)
         (self.counters, self.logger, self.callbacks) = (counters, logger, callbacks)
     }
@@ -55,7 +60,7 @@ final class GossipCore {
     /// The port; nil when another one must be tried.
     func listen() -> EventLoopFuture<Result<UInt16?, SwarmError>> {
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocolName: GossipTransport.protocolName)
+            contexts = try TLSContexts(identity, protocols: protocols)
         } catch { return loop.makeSucceededFuture(.failure(error)) }
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = place
@@ -154,6 +159,11 @@ final class GossipCore {
 
     // MARK: Datagrams
 
+    func note(_ version: WireVersion, of host: String) {
+        if versions.count >= Self.maximumKnownVersions { versions = [:] }
+        versions[host] = min(version, protocols.newest)
+    }
+
     fileprivate func received(_ envelope: AddressedEnvelope<ByteBuffer>) {
         let sealed = Array(envelope.data.readableBytesView)
         let host = envelope.remoteAddress.host
@@ -162,6 +172,7 @@ final class GossipCore {
             do throws(SwarmError) {
                 let datagram = try GossipCodec.decodeDatagram(bytes)
                 counters.count { $0.datagramsReceived += 1 }
+                if let version = bytes.first.flatMap(WireVersion.init) { note(version, of: host) }
                 let port = UInt16(envelope.remoteAddress.port ?? 0)
                 callbacks.receive(.received(datagram, from: PeerAddress(host: host, port: port)))
             } catch {
@@ -184,7 +195,7 @@ final class GossipCore {
         guard let datagrams, let remote = try? SocketAddress(ipAddress: address.host, port: Int(address.port))
         else { return }
         counters.count { $0.datagramsSent += 1 }
-        let sealed = ring.seal(GossipCodec.encode(datagram))
+        let sealed = ring.seal(GossipCodec.encode(datagram, as: versions[address.host] ?? .v1))
         datagrams.writeAndFlush(
             AddressedEnvelope(remoteAddress: remote, data: ByteBuffer(bytes: sealed)), promise: nil)
     }
@@ -202,12 +213,12 @@ final class GossipCore {
                 callbacks.receive(.exchangeFailed(ticket: ticket))
                 return
             }
-            open(.exchange(ticket: ticket, bytes), to: address)
+            open(.exchange(ticket: ticket, exchange), to: address)
         case .openStreamPing(let sequence, let target, let address):
             open(.ping(sequence: sequence, target: target), to: address)
         case .answerExchange(let ticket, let exchange):
-            asking.removeValue(forKey: ticket)?.answer(
-                Frame(kind: .exchangeAnswer, body: GossipCodec.encode(exchange)))
+            guard let stream = asking.removeValue(forKey: ticket) else { return }
+            stream.answer(Frame(kind: .exchangeAnswer, body: GossipCodec.encode(exchange, as: stream.version)))
         case .answerStreamPing(let ticket):
             asking.removeValue(forKey: ticket)?.answer(Frame(kind: .pingAnswer))
         case .senderDoubted(let member, let address):
@@ -307,7 +318,7 @@ final class GossipCore {
             return
         }
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocolName: GossipTransport.protocolName)
+            contexts = try TLSContexts(identity, protocols: protocols)
             self.identity = identity
         } catch {
             logger.error(

@@ -12,7 +12,7 @@ final class GossipStream: ChannelInboundHandler {
     typealias OutboundOut = ByteBuffer
 
     enum Purpose {
-        case exchange(ticket: UInt64, [UInt8])
+        case exchange(ticket: UInt64, StateExchange)
         case ping(sequence: UInt64, target: NodeID)
         case accepted
     }
@@ -27,6 +27,8 @@ final class GossipStream: ChannelInboundHandler {
     private(set) var host = "unknown"
     /// Under which the machine answers.
     var ticket: UInt64?
+    /// Negotiated in the TLS handshake.
+    private(set) var version = WireVersion.v1
     private var principal: NodePrincipal?
     private var decoder = FrameDecoder(bodyBytesMax: GossipStream.strangerBytesMax)
     private var context: ChannelHandlerContext?
@@ -56,15 +58,19 @@ final class GossipStream: ChannelInboundHandler {
             return
         }
         guard !isOver, principal == nil else { return }
-        guard negotiated == GossipTransport.protocolName else {
-            end("it does not speak \(GossipTransport.protocolName)")
+        guard let agreed = core.protocols.version(of: negotiated) else {
+            end("it does not speak \(core.protocols)")
             return
         }
+        version = agreed
+        decoder.skipsUnknownKinds = agreed > .v1
         do throws(SwarmError) {
             principal = try core.judge(proof.chain ?? [])
             decoder.bodyBytesMax = GossipTransport.exchangeBytesMax
+            core.note(version, of: host)
             switch purpose {
-            case .exchange(_, let bytes): write(Frame(kind: .exchange, body: bytes))
+            case .exchange(_, let exchange):
+                write(Frame(kind: .exchange, body: GossipCodec.encode(exchange, as: version)))
             case .ping(_, let target): write(Frame(kind: .ping, body: Array(target.utf8)))
             case .accepted: break
             }

@@ -4,13 +4,12 @@ package import Membership
 package import NIOCore
 import NIOPosix
 package import SwarmCore
+package import SwarmWire
 import Synchronization
 
 /// Gossip on the wire: sealed datagrams, and TLS streams for exchanges and for pings where datagrams are swallowed;
 /// both on one port.
 package final class GossipTransport: Sendable {
-    /// Agreed on in the TLS handshake (ALPN), so that nobody takes a gossip stream for a peer's connection.
-    package static let protocolName = "swarm-gossip/1"
     /// Of one exchange.
     package static let exchangeBytesMax = 4 << 20
     /// A stream is over after so long, whatever happens on it.
@@ -44,6 +43,7 @@ package final class GossipTransport: Sendable {
     /// - Parameter receive: called in order on one event loop; must not block.
     package init(
         listenHost: String, port: UInt16, ring: KeyRing, identity: NodeIdentity,
+        newestVersion: WireVersion = .newest,
         loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next(), logger: Logger,
         now: @escaping @Sendable () -> Timestamp, receive: @escaping @Sendable (MembershipEvent) -> Void
     ) {
@@ -53,7 +53,7 @@ package final class GossipTransport: Sendable {
             GossipCore(
                 loop: loop, place: GossipCore.Place(host: listenHost, port: port), ring: ring,
                 identity: identity,
-                counters: counters, logger: logger,
+                counters: counters, protocols: .gossip(upTo: newestVersion), logger: logger,
                 callbacks: GossipCore.Callbacks(now: now, receive: receive)),
             eventLoop: loop)
     }

@@ -4,6 +4,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 import SwarmCore
+import SwarmWire
 
 /// One TLS connection with a node, or with a stranger; all of it happens on the transport's event loop.
 ///
@@ -46,6 +47,8 @@ final class PeerConnection: ChannelInboundHandler {
     let openedAt = NIODeadline.now()
 
     private(set) var stage = Stage.handshake
+    /// Negotiated in the TLS handshake.
+    private(set) var version = WireVersion.v1
     private(set) var principal: NodePrincipal?
     /// When the first certificate of the peer's chain ends; a peer that renews its own dials anew long before.
     private var trustedUntil: Timestamp?
@@ -116,10 +119,12 @@ final class PeerConnection: ChannelInboundHandler {
 
     private func shookHands(_ negotiated: String?) {
         guard stage == .handshake else { return }
-        guard negotiated == PeerTransport.protocolName else {
-            end(SwarmError(.unauthenticated, "it does not speak \(PeerTransport.protocolName)"))
+        guard let agreed = core.protocols.version(of: negotiated) else {
+            end(SwarmError(.unauthenticated, "it does not speak \(core.protocols)"))
             return
         }
+        version = agreed
+        decoder.skipsUnknownKinds = agreed > .v1
         guard let chain = proof.chain else {
             guard opener == .peer else {
                 end(SwarmError(.unauthenticated, "it showed no certificate"))

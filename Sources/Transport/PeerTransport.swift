@@ -5,7 +5,7 @@ import NIOPosix
 package import SwarmCore
 package import SwarmModel
 package import SwarmNode
-import SwarmWire
+package import SwarmWire
 import Synchronization
 
 /// Messages and calls between nodes over mutual TLS 1.3 (decision 13).
@@ -14,9 +14,6 @@ import Synchronization
 /// over the connection that it opened. Messages of a peer are handed on in their order, in two streams: consensus,
 /// and everything else, which is decoded on a thread of its own so that large objects do not delay elections.
 package final class PeerTransport: Sendable {
-    /// Agreed on in the TLS handshake (ALPN).
-    package static let protocolName = "swarm/1"
-
     package struct Configuration: Sendable {
         package var listenHost = "0.0.0.0"
         /// 0: any free port.
@@ -51,6 +48,8 @@ package final class PeerTransport: Sendable {
         package var strangerCalls: Set<String> = []
         /// Names of calls whose answers may take their time; they have bounds of their own, and are in nobody's way.
         package var patientCalls: Set<String> = []
+        /// The newest protocol version to offer; tests lower it to stand in for an older release.
+        package var newestVersion = WireVersion.newest
 
         package init() {}
     }
@@ -70,6 +69,8 @@ package final class PeerTransport: Sendable {
         /// Messages that their sender's certificate does not allow.
         package var violations: UInt64 = 0
         package var malformed: UInt64 = 0
+        /// Messages of a newer release that were skipped or refused.
+        package var unsupported: UInt64 = 0
 
         package init() {}
     }
@@ -119,7 +120,7 @@ package final class PeerTransport: Sendable {
 
     /// Never blocks. What finds no room is dropped and counted.
     package func send(_ message: PeerMessage, to route: PeerRoute) {
-        if case .raft = message {
+        if case .raft = message.withoutFields {
             encode(message, to: route)
         } else {
             guard shared.beginJob(max: configuration.mailboxFramesMax) else { return }
@@ -132,12 +133,12 @@ package final class PeerTransport: Sendable {
 
     private func encode(_ message: PeerMessage, to route: PeerRoute) {
         let delivery: OutgoingQueue.Delivery
-        switch message {
+        switch PeerMessageCodec.Kind(of: message) {
         case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent: delivery = .newestWins
         case .request, .ask, .answer, .refused: delivery = .once
         }
         do throws(SwarmError) {
-            let bytes = try PeerMessageCodec.encode(message)
+            let bytes = try PeerMessageCodec.encode(message, as: configuration.newestVersion)
             guard bytes.count <= configuration.frameBytesMax else {
                 throw SwarmError(
                     .resourceExhausted,

@@ -28,7 +28,7 @@ package enum StrangerClient {
         guard (1...PeerCall.nameBytesMax).contains(call.name.utf8.count) else {
             throw SwarmError(.invalidArgument, "the call \(call.name) has too long a name")
         }
-        let context = try TLSContexts.stranger(protocolName: PeerTransport.protocolName)
+        let context = try TLSContexts.stranger(protocols: .peers())
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let promise = loop.makePromise(of: Result<[UInt8], SwarmError>.self)
         ClientBootstrap(group: loop)
@@ -91,11 +91,12 @@ private final class StrangerHandler: ChannelInboundHandler {
             return
         }
         do throws(SwarmError) {
-            guard negotiated == PeerTransport.protocolName, let chain = proof.chain else {
+            guard let version = ProtocolRange.peers().version(of: negotiated), let chain = proof.chain else {
                 throw SwarmError(
                     .unauthenticated,
-                    "\(endpoint) is no manager of a swarm: it does not speak \(PeerTransport.protocolName)")
+                    "\(endpoint) is no manager of a swarm: it does not speak \(ProtocolRange.peers())")
             }
+            decoder.skipsUnknownKinds = version > .v1
             try trust(chain)
             isCalled = true
             var buffer = ByteBuffer()

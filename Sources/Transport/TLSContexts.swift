@@ -15,8 +15,8 @@ struct TLSContexts: Sendable {
     let client: NIOSSLContext
     let server: NIOSSLContext
 
-    /// `protocolName` is what both ends must agree on (ALPN).
-    init(_ identity: NodeIdentity, protocolName: String) throws(SwarmError) {
+    /// Both ends must have one of the `protocols` in common (ALPN).
+    init(_ identity: NodeIdentity, protocols: ProtocolRange) throws(SwarmError) {
         do {
             let chain = try identity.chain.map {
                 NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: $0.der, format: .der))
@@ -29,8 +29,8 @@ struct TLSContexts: Sendable {
             var client = TLSConfiguration.makeClientConfiguration()
             client.certificateChain = chain
             client.privateKey = key
-            self.server = try NIOSSLContext(configuration: Self.common(server, protocolName))
-            self.client = try NIOSSLContext(configuration: Self.common(client, protocolName))
+            self.server = try NIOSSLContext(configuration: Self.common(server, protocols))
+            self.client = try NIOSSLContext(configuration: Self.common(client, protocols))
         } catch {
             throw SwarmError(
                 .internal, "this node's certificate and key cannot be used for TLS", cause: words(error))
@@ -38,13 +38,13 @@ struct TLSContexts: Sendable {
     }
 
     /// The client end of a node that has no certificate.
-    static func stranger(protocolName: String) throws(SwarmError) -> NIOSSLContext {
+    static func stranger(protocols: ProtocolRange) throws(SwarmError) -> NIOSSLContext {
         do {
-            return try NIOSSLContext(configuration: common(.makeClientConfiguration(), protocolName))
+            return try NIOSSLContext(configuration: common(.makeClientConfiguration(), protocols))
         } catch { throw SwarmError(.internal, "TLS cannot be set up", cause: words(error)) }
     }
 
-    private static func common(_ configuration: TLSConfiguration, _ protocolName: String) -> TLSConfiguration
+    private static func common(_ configuration: TLSConfiguration, _ protocols: ProtocolRange) -> TLSConfiguration
     {
         var configuration = configuration
         configuration.minimumTLSVersion = .tlsv13
@@ -54,7 +54,7 @@ struct TLSContexts: Sendable {
             configuration.certificateVerification = .noHostnameVerification
         }
         configuration.trustRoots = .certificates([])
-        configuration.applicationProtocols = [protocolName]
+        configuration.applicationProtocols = protocols.names
         configuration.shutdownTimeout = .milliseconds(500)
         return configuration
     }

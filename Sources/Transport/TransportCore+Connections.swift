@@ -330,7 +330,7 @@ extension TransportCore {
             return
         }
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocolName: PeerTransport.protocolName)
+            contexts = try TLSContexts(identity, protocols: protocols)
         } catch {
             logger.error(
                 "the new certificate cannot be used, the old one stays", metadata: ["error": "\(error)"])

@@ -59,11 +59,13 @@ final class TransportCore {
         nextCall = generator.next()
     }
 
+    var protocols: ProtocolRange { .peers(upTo: configuration.newestVersion) }
+
     // MARK: Listening
 
     func listen() -> EventLoopFuture<Result<UInt16, SwarmError>> {
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocolName: PeerTransport.protocolName)
+            contexts = try TLSContexts(identity, protocols: protocols)
         } catch { return loop.makeSucceededFuture(.failure(error)) }
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = "\(configuration.listenHost):\(configuration.listenPort)"
@@ -193,7 +195,8 @@ final class TransportCore {
         while connection.isWritable, connection.isUsable, !peer.queue.isEmpty {
             var batch = ByteBuffer()
             while batch.readableBytes < Self.batchBytes, let item = peer.queue.popFirst() {
-                item.frame.write(to: &batch)
+                guard let frame = frame(item.frame, for: connection) else { continue }
+                frame.write(to: &batch)
                 if case .call(let number) = item.delivery { peer.calls[number]?.connection = connection }
                 sent += 1
             }
@@ -202,6 +205,22 @@ final class TransportCore {
         }
         connection.wroteMessages()
         shared.count { $0.framesSent += sent }
+    }
+
+    /// Messages are queued in the newest version, because the peer's is only known once it is connected.
+    private func frame(_ frame: Frame, for connection: PeerConnection) -> Frame? {
+        guard frame.kind == .message, connection.version < configuration.newestVersion else { return frame }
+        do throws(SwarmError) {
+            let body = try PeerMessageCodec.encode(PeerMessageCodec.decode(frame.body), as: connection.version)
+            guard body.count <= configuration.frameBytesMax else {
+                throw SwarmError(.resourceExhausted, "a message of \(body.count) bytes is too large for that peer")
+            }
+            return Frame(kind: .message, body: body)
+        } catch {
+            shared.count { $0.framesDropped += 1 }
+            logger.error("message not sent", metadata: metadata(connection, "\(error)"))
+            return nil
+        }
     }
 
     func writable(_ connection: PeerConnection) {
@@ -214,6 +233,32 @@ final class TransportCore {
 
     /// The certificate decides who may say what; see ``PeerMessage``.
     func message(_ bytes: [UInt8], on connection: PeerConnection) throws(SwarmError) {
+        do { try deliver(bytes, from: connection) } catch {
+            guard error.code == .unimplemented else { throw error }
+            unsupported(bytes, on: connection, error)
+        }
+    }
+
+    /// Skips a message that only a newer release understands. A request is answered, so that its client learns why.
+    private func unsupported(_ bytes: [UInt8], on connection: PeerConnection, _ error: SwarmError) {
+        shared.count { $0.unsupported += 1 }
+        guard let nodeID = connection.principal?.nodeID else { return }
+        if limiter.admits("unsupported \(nodeID)") {
+            logger.warning("skipped a message of a newer release", metadata: metadata(connection, "\(error)"))
+        }
+        // Only managers may send answers.
+        guard !isShutDown, identity.principal.role == .manager, let peer = peers[nodeID],
+            let number = PeerMessageCodec.requestNumber(of: bytes)
+        else { return }
+        let refusal = SwarmError(
+            .unimplemented,
+            "node \(identity.principal.nodeID) cannot carry out the request: \(error.message). Upgrade that node")
+        guard let body = try? PeerMessageCodec.encode(.answer(number: number, .failure(refusal))) else { return }
+        enqueue(Frame(kind: .message, body: body), .once, for: peer, .now())
+        pump(peer)
+    }
+
+    private func deliver(_ bytes: [UInt8], from connection: PeerConnection) throws(SwarmError) {
         guard let principal = connection.principal else { return }
         let kind = try PeerMessageCodec.kind(of: bytes)
         guard kind == .toManager || kind == .ask || principal.role == .manager else {
@@ -227,7 +272,7 @@ final class TransportCore {
             return
         }
         let message = try PeerMessageCodec.decode(bytes)
-        guard case .raft(let raft, _) = message, raft.from == NodeMachine.memberID(of: principal.nodeID)
+        guard case .raft(let raft, _) = message.withoutFields, raft.from == NodeMachine.memberID(of: principal.nodeID)
         else {
             violated(connection, "member", "\(principal) sent consensus messages of another member")
             return
@@ -254,6 +299,7 @@ final class TransportCore {
                 let (core, connection) = bound.value
                 connection.finished(bytes.count)
                 guard case .failure(let error) = message else { return }
+                guard error.code != .unimplemented else { return core.unsupported(bytes, on: connection, error) }
                 core.malformed(connection, error)
                 connection.refuse(error)
             }

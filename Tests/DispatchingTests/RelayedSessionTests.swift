@@ -18,7 +18,7 @@ import Testing
 
     /// The leader's answer to a question for a session.
     private mutating func answer(_ asked: [AgentSession.Effect], from source: ObjectID) throws {
-        guard case .send(.open(let attempt, _, _), _)? = asked.first else {
+        guard case .send(.open(let attempt, _, _, _), _)? = asked.first else {
             Issue.record("it did \(asked)")
             return
         }
@@ -67,7 +67,7 @@ import Testing
             now = agent.nextDeadline ?? now
             asked = agent.receive(.deadlineReached, at: now)
         }
-        guard case .send(.open(_, _, let unanswered), to: "m2")? = asked.first else {
+        guard case .send(.open(_, _, let unanswered, _), to: "m2")? = asked.first else {
             return #expect(Bool(false), "\(asked)")
         }
         #expect(unanswered == Self.claim)
@@ -79,7 +79,7 @@ import Testing
         let first = loseSession()
         try answer(first, from: "m1")
         let asked = loseSession()
-        guard case .send(.open(_, _, let unanswered), to: "m2")? = asked.first else {
+        guard case .send(.open(_, _, let unanswered, _), to: "m2")? = asked.first else {
             return #expect(Bool(false), "\(asked)")
         }
         #expect(unanswered == nil)
@@ -95,7 +95,7 @@ import Testing
         agent.managerReturned("m2", audience: 1, at: now)
         now = agent.nextDeadline ?? now
         let asked = agent.receive(.deadlineReached, at: now)
-        guard case .send(.open(_, _, let unanswered), to: "m2")? = asked.first else {
+        guard case .send(.open(_, _, let unanswered, _), to: "m2")? = asked.first else {
             return #expect(Bool(false), "\(asked)")
         }
         #expect(unanswered == nil, "that the leader did not answer was no news while nobody did")

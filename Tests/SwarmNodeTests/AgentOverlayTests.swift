@@ -216,7 +216,7 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(node.machine.agent.peers == known)
         node.advance(.milliseconds(100))
         let attempts = node.sent.compactMap { sent -> UInt64? in
-            guard case .toManager(.open(let attempt, _, _)) = sent.message else { return nil }
+            guard case .toManager(.open(let attempt, _, _, _)) = sent.message else { return nil }
             return attempt
         }
         let session = SessionID(leader: LeaderClaim(epoch: 0, term: 3, nodeID: "m1"), number: 1)

@@ -389,9 +389,9 @@ import Testing
         }
         #expect(node.disk.snapshotIndex > 0)
         #expect(node.disk.entries.count <= Int(NodeMachine.snapshotInterval))
-        let image = StoreImage(node.store)
+        let services = node.store.services.sorted
         node.restart()
-        #expect(StoreImage(node.store).services == image.services)
+        #expect(node.store.services.sorted == services)
     }
 
     @Test func `snapshots come as often as the swarm is told to take them`() throws {

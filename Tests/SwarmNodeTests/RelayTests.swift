@@ -73,7 +73,7 @@ import Testing
         let append = RaftMessage.Body.append(previousIndex: 0, previousTerm: 0, entries: [], commit: 0, round: 1)
         node.send(.peer(.raft(RaftMessage(from: other, to: own, term: 1, body: append), epoch: 0), from: "m1"))
         let attempts = node.sent.compactMap { sent -> UInt64? in
-            guard case .toManager(.open(let attempt, _, _)) = sent.message, sent.node == "m1" else { return nil }
+            guard case .toManager(.open(let attempt, _, _, _)) = sent.message, sent.node == "m1" else { return nil }
             return attempt
         }
         let claim = LeaderClaim(epoch: 0, term: 1, nodeID: "m1")

@@ -44,7 +44,7 @@ import Testing
         /// The manager answers the last question for a session, which must have come after `count` messages.
         mutating func open(desired: TaskState, isAbandoned: Bool? = nil, after count: Int = 0) {
             var attempts: [UInt64] = []
-            for case (.toManager(.open(let attempt, _, _)), "m1") in node.sent.dropFirst(count) {
+            for case (.toManager(.open(let attempt, _, _, _)), "m1") in node.sent.dropFirst(count) {
                 attempts.append(attempt)
             }
             guard let attempt = attempts.last else {

@@ -138,7 +138,7 @@ import Testing
         let claim = LeaderClaim(epoch: 0, term: 1, nodeID: "n1")
         let asked = session.receive(.leaderKnown(claim), at: now)
         #expect(session.isManager == nil, "what it remembers is not the leader's word")
-        guard case .send(.open(let attempt, _, _), _)? = asked.first else { return #expect(Bool(false)) }
+        guard case .send(.open(let attempt, _, _, _), _)? = asked.first else { return #expect(Bool(false)) }
         var update = AssignmentUpdate(
             session: SessionID(leader: claim, number: 1), base: .held(attempt: attempt), version: 1,
             delta: AssignmentDelta(), managers: ["n1", "n2"])

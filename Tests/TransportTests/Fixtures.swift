@@ -193,7 +193,7 @@ func number(of message: PeerMessage) -> UInt64? {
     switch message {
     case .refused(let number), .answer(let number, _): number
     case .request(let number, _, _, _): number
-    case .toManager(.beat(_, let version)): version
+    case .toManager(.beat(_, let version, _)): version
     default: nil
     }
 }

@@ -1,6 +1,8 @@
 /// Reads values of bytes that may be damaged: no length is believed that does not fit.
 final class PackedSource {
     let bytes: [UInt8]
+    /// Entries of the maps opened so far that no type has asked for, and that no record has kept.
+    var unreadFields = 0
 
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
@@ -140,7 +142,27 @@ final class PackedSource {
             try forEachEntry(at: position) { key, value in map[try string(key)] = try string(at: value) }
             return Packed.same(map, as: type)
         }
-        return try Value(from: PackedDecoder(source: self, position: position))
+        let unreadBefore = unreadFields
+        let value = try Value(from: PackedDecoder(source: self, position: position))
+        guard unreadFields > unreadBefore else { return value }
+        return try keepingUnknownFields(value, at: position, unreadBefore: unreadBefore)
+    }
+
+    /// Not inlined, because its casts would slow down every ``read(_:at:)``.
+    @inline(never) private func keepingUnknownFields<Value>(
+        _ value: Value, at position: Int, unreadBefore: Int
+    ) throws -> Value {
+        guard var record = value as? any KeepsUnknownFields else { return value }
+        unreadFields = unreadBefore
+        record.unknownFields = try UnknownFields(of: self, at: position, known: Packed.encode(record))
+        return record as? Value ?? value
+    }
+
+    /// Reads the one value that the bytes hold.
+    func readAll<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        let value = try read(type, at: 0)
+        guard try end(of: 0) == bytes.count else { throw damage("bytes follow the value", at: bytes.count) }
+        return value
     }
 
     func forEachEntry(at position: Int, _ body: (_ key: Range<Int>, _ value: Int) throws -> Void) throws {
@@ -193,14 +215,15 @@ extension Packed {
 /// Where a map's values are.
 final class PackedEntries {
     let source: PackedSource
-    private var entries: [(key: Range<Int>, value: Int)] = []
+    private var entries: [(key: Range<Int>, value: Int, isRead: Bool)] = []
     /// Types ask for their fields in the order in which they wrote them.
     private var next = 0
 
     init(_ source: PackedSource, _ position: Int) throws {
         self.source = source
         entries.reserveCapacity(16)
-        try source.forEachEntry(at: position) { key, value in entries.append((key, value)) }
+        try source.forEachEntry(at: position) { key, value in entries.append((key, value, false)) }
+        source.unreadFields += entries.count
     }
 
     var keys: [String] { get throws { try entries.map { try source.string($0.key) } } }
@@ -212,6 +235,10 @@ final class PackedEntries {
             let range = entries[place].key
             guard range.count == count, source.has(name, at: range) else { continue }
             next = place
+            if !entries[place].isRead {
+                entries[place].isRead = true
+                source.unreadFields -= 1
+            }
             return entries[place].value
         }
         return nil

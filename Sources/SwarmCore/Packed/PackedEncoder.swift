@@ -6,6 +6,8 @@ final class PackedWriter {
 
     func tag(_ tag: Packed.Tag) { bytes.append(tag.rawValue) }
 
+    func append(_ encoded: ArraySlice<UInt8>) { bytes.append(contentsOf: encoded) }
+
     func number(_ value: UInt64) {
         var rest = value
         while rest >= 0x80 {
@@ -83,9 +85,30 @@ final class PackedWriter {
             }
             return try close(start)
         }
+        if Value.self is any HasCustomPackedForm.Type { return try writeCustomForm(value) }
+        try writeFields(of: value)
+    }
+
+    private func writeFields(of value: some Encodable) throws {
         let encoder = PackedEncoder(self)
         try value.encode(to: encoder)
         try encoder.close()
+    }
+
+    @inline(never) private func writeCustomForm<Value: Encodable>(_ value: Value) throws {
+        if let type = Value.self as? any WritesUnknownFields.Type {
+            let unknown = type.unknownFields(of: value)
+            guard !unknown.isEmpty else { return try writeFields(of: value) }
+            let known = PackedWriter(expecting: 992)
+            try known.writeFields(of: value)
+            try unknown.merge(into: known.bytes, writer: self)
+        } else if Value.self == PackedValue.self {
+            append(Packed.same(value, as: PackedValue.self).bytes[...])
+        } else if let map = value as? any SortedPackedMap {
+            try map.write(to: self)
+        } else {
+            try writeFields(of: value)
+        }
     }
 }
 

@@ -30,12 +30,7 @@ package enum Packed {
 
     /// - Throws: `DecodingError` when the bytes are no such value, or go on after it.
     package static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
-        let source = PackedSource(bytes)
-        let value = try source.read(type, at: 0)
-        guard try source.end(of: 0) == bytes.count else {
-            throw source.damage("bytes follow the value", at: bytes.count)
-        }
-        return value
+        try PackedSource(bytes).readAll(type)
     }
 
     /// Asked of every value: the type itself would be looked up each time.

@@ -36,6 +36,9 @@ package struct SwarmLimit: Sendable {
         "Each task holds a copy of its service's specification: shorten it or run fewer tasks")
     package static let fileBytes = Self(
         512 << 20, "bytes of secrets and configs per swarm", "Remove unused secrets and configs")
+    package static let resourcePayloadBytes = Self(256 << 10, "bytes per resource", "Make it smaller")
+    package static let resources = Self(10_000, "custom resources per swarm", "Remove unused resources")
+    package static let resourceBytes = Self(64 << 20, "bytes of custom resources per swarm", "Remove unused resources")
 
     /// Rejects a value above the limit, unless it is no larger than before.
     ///

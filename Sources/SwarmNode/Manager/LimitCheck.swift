@@ -35,6 +35,12 @@ struct LimitCheck {
         case .task(let attachment):
             let subject = "container \(attachment.displayName)"
             try SwarmLimit.attachmentBytes.check(SwarmLimit.size(of: attachment), was: nil, for: subject)
+        case .resource(let resource):
+            let (old, subject) = (store.object(.resource, resource.id), "\(resource.spec.kind) \(resource.spec.name)")
+            if old == nil { try SwarmLimit.resources.check(store.resources.count + 1, was: nil, for: subject) }
+            var after = store.usage
+            after.replaceResource(old, with: object)
+            try SwarmLimit.resourceBytes.check(after.resourceBytes, was: store.usage.resourceBytes, for: subject)
         }
     }
 

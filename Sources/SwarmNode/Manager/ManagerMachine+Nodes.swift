@@ -40,7 +40,13 @@ extension ManagerMachine {
             var wanted = node
             let liveness = view.liveness(of: node.id)
             let isDead = liveness == .dead
-            if node.id == view.nodeID {
+            wanted.description.featureLevel = levels.level(of: node.id, in: store)
+            let isOutdated = levels.check(node.id, in: store)
+            if isOutdated {
+                dispatcher.endSession(of: node.id)
+                wanted.status.state = "down"
+                wanted.status.message = NodeLevels.refusal(of: wanted.description.featureLevel, in: store)
+            } else if node.id == view.nodeID {
                 // Also when it went down in the log of a leader that was given up since.
                 if node.status.state != "ready" { (wanted.status.state, wanted.status.message) = ("ready", nil) }
             } else {
@@ -72,7 +78,7 @@ extension ManagerMachine {
             if view.isForced, node.id != view.nodeID, node.spec.role == "manager" {
                 wanted.spec.role = "worker"
             }
-            wanted.managerStatus = managerStatus(of: wanted, view, isDead: isDead || liveness == .absent)
+            wanted.managerStatus = managerStatus(of: wanted, view, isDead: isDead || isOutdated || liveness == .absent)
             if wanted != node { actions.append(.update(.node(wanted))) }
         }
         return actions
@@ -94,7 +100,8 @@ extension ManagerMachine {
     func wantedVoters(_ store: ObjectStore, _ view: ClusterView) -> Set<MemberID>? {
         guard store.cluster != nil, !view.configuration.isJoint else { return nil }
         // Consensus gets no answer from them, whatever became of their machines; nor soon from a leader that leaves.
-        let silent = Set(view.dead.union(view.absent).union(view.left).map { NodeMachine.memberID(of: $0) })
+        let away = view.dead.union(view.absent).union(view.left).union(levels.outdated)
+        let silent = Set(away.map { NodeMachine.memberID(of: $0) })
         var voters = view.configuration.voters
         var known: Set<MemberID> = []
         for node in store.nodes.sorted {

@@ -20,6 +20,7 @@ struct ManagerMachine: Sendable {
     private(set) var relays: [ObjectID: ObjectID] = [:]
     /// When each node was last heard without one.
     private var heardDirectly: [ObjectID: Instant] = [:]
+    var levels = NodeLevels()
     var pipeline: Pipeline
     var statuses: [ObjectID: TaskStatus] = [:]
     var receipts: [Dispatcher.Receipt] = []

@@ -51,6 +51,10 @@ extension RequestHandler {
                 .permissionDenied,
                 "node \(join.nodeID) was removed from the swarm; let it leave and join again")
         }
+        guard join.description.featureLevel >= store.featureLevelInUse else {
+            let reason = NodeLevels.refusal(of: join.description.featureLevel, in: store)
+            throw SwarmError(.failedPrecondition, "cannot join: \(reason)")
+        }
         if join.role == "manager" {
             try checkRoom(beside: store.nodes.sorted.filter { $0.spec.role == "manager" }, or: "join as a worker")
         }

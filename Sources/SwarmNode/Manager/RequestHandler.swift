@@ -36,8 +36,13 @@ package struct RequestHandler {
         guard principal.role > .viewer else {
             throw SwarmError(.permissionDenied, "\(principal) has the role viewer, which cannot change the swarm")
         }
-        let outcome = try self.outcome(of: request, using: &generator)
+        let features = request.requiredFeatures(in: store)
+        for feature in features { try store.require(feature) }
+        var outcome = try self.outcome(of: request, using: &generator)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {
+            outcome.actions.insert(record, at: 0)
+        }
         return outcome
     }
 
@@ -63,6 +68,7 @@ package struct RequestHandler {
         case .removeNode(let id, let force): return try removeNode(id, force: force)
         case .joinSwarm(let join): return try joinSwarm(join)
         case .attachment(let nodeID, let request): return try attachment(nodeID, request, using: &generator)
+        case .resource(let request): return try request.outcome(in: store, using: &generator)
         }
     }
 

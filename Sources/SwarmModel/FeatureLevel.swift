@@ -1,0 +1,34 @@
+/// A set of features that every node must support before the swarm may use one of them.
+package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, Codable, CustomStringConvertible {
+    package let rawValue: UInt32
+
+    package init(rawValue: UInt32) { self.rawValue = rawValue }
+
+    /// Releases that report no level.
+    package static let base = FeatureLevel(rawValue: 1)
+    /// Custom resources, and the labels `com.swarmd.container.*` and `com.swarmd.restart.max-delay`.
+    package static let extensions = FeatureLevel(rawValue: 2)
+    /// The level of this build.
+    package static let newest = extensions
+
+    package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
+
+    package var description: String { String(rawValue) }
+}
+
+/// Something that a request uses, and the level that it needs.
+package struct Feature: Sendable, Equatable {
+    /// As errors name it: `the label com.swarmd.container.privileged`.
+    package var name: String
+    package var level: FeatureLevel
+
+    package init(_ name: String, level: FeatureLevel) { (self.name, self.level) = (name, level) }
+}
+
+extension NodeDescription {
+    /// The level that the node's daemon supports.
+    package var featureLevel: FeatureLevel {
+        get { reportedFeatureLevel ?? .base }
+        set { reportedFeatureLevel = newValue == .base ? nil : newValue }
+    }
+}

@@ -1,0 +1,32 @@
+package import Store
+package import SwarmModel
+
+extension ControlRequest {
+    /// The features above the base level that this request uses. To gate a feature, return it here.
+    ///
+    /// The receiving node and the leader both refuse the request until every node supports them. The leader records
+    /// their first use, and from then on the swarm admits no node of a lower level.
+    package func requiredFeatures(in store: ObjectStore) -> [Feature] {
+        switch self {
+        case .createService(let spec, _): spec.requiredFeatures(replacing: nil)
+        case .updateService(let id, _, let spec, let options):
+            (options.rollback ? store.services[id]?.previousSpec : spec)?
+                .requiredFeatures(replacing: store.services[id]?.spec) ?? []
+        case .resource(let request): [Feature(request.subject, level: .extensions)]
+        default: []
+        }
+    }
+}
+
+extension ServiceSpec {
+    /// Labels that the stored service has already do not count, so it can be updated during an upgrade.
+    package func requiredFeatures(replacing old: ServiceSpec?) -> [Feature] {
+        (labels ?? [:]).filter { old?.labels?[$0.key] != $0.value }.keys.sorted().compactMap { key in
+            Self.featureLevel(ofLabel: key).map { Feature("the label \(key)", level: $0) }
+        }
+    }
+
+    private static func featureLevel(ofLabel key: String) -> FeatureLevel? {
+        key.hasPrefix("com.swarmd.container.") || key == "com.swarmd.restart.max-delay" ? .extensions : nil
+    }
+}

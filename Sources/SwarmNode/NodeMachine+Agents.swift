@@ -1,0 +1,48 @@
+import Dispatching
+import SwarmCore
+import SwarmModel
+
+/// The manager's side of the agents' sessions.
+extension NodeMachine {
+    /// To each agent the way by which it is heard.
+    mutating func post(_ messages: [Dispatcher.Outgoing]) -> [NodeEffect] {
+        messages.flatMap { outgoing -> [NodeEffect] in
+            guard let relay = manager?.relays[outgoing.node] else {
+                return post(.toAgent(outgoing.message), to: outgoing.node)
+            }
+            return post(.relayToAgent(outgoing.message, of: outgoing.node), to: relay)
+        }
+    }
+
+    /// An agent speaks to this node as its manager.
+    ///
+    /// `source` is the agent's node, or the manager that relays its messages.
+    mutating func serve(
+        _ message: AgentMessage, of node: ObjectID, from source: ObjectID, at now: Instant
+    ) -> [NodeEffect] {
+        guard manager != nil else {
+            // Once is enough: the other manager took this one for the leader.
+            guard source == node else { return [] }
+            if isManager, let leader = knownLeader, leader == message.leader {
+                return post(.relayToLeader(message, of: node), to: leader.nodeID)
+            }
+            guard case .open = message else { return [] }
+            return post(.toAgent(.notLeader(knownLeader)), to: node)
+        }
+        if manager?.levels.note(message, of: node, from: source, store) == true { manager?.nodesToCheck.insert(node) }
+        guard manager?.levels.outdated.contains(node) == false else { return [] }
+        let managers = managerIDs
+        guard
+            let outcome = manager?.dispatcher.receive(message, from: node, store, managers: managers, at: now)
+        else {
+            return []
+        }
+        manager?.report(outcome)
+        manager?.heard(node, through: source == node ? nil : source, store, at: now)
+        if case .open = message {
+            manager?.nodesToCheck.insert(node)
+            manager?.mustCheckVoters = true
+        }
+        return post(outcome.messages)
+    }
+}
