@@ -63,6 +63,7 @@ let modules: [Module] = [
     Module("Overlay", .pure, ["SwarmCore"]),
     Module("NameService", .pure, ["SwarmCore"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
+    Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
         [
@@ -74,7 +75,7 @@ let modules: [Module] = [
         "Simulation", .pure,
         [
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
-            "Overlay", "NameService", "Ports", "SwarmNode",
+            "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
         ]),
     // Adapters
     Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
@@ -134,7 +135,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers", "Threading", "Telemetry",
+            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),

@@ -74,8 +74,8 @@ extension Timestamp {
 }
 
 extension X509Certificate {
-    var validFrom: Timestamp { Timestamp(clampingSeconds: notBefore) }
-    var validUntil: Timestamp { Timestamp(clampingSeconds: notAfter) }
+    package var validFrom: Timestamp { Timestamp(clampingSeconds: notBefore) }
+    package var validUntil: Timestamp { Timestamp(clampingSeconds: notAfter) }
     /// libcrypto holds a certificate for expired at the very second of its end.
     var lastMoment: Timestamp { Timestamp(clampingSeconds: notAfter - 1) }
 

@@ -11,14 +11,17 @@ import NIOCore
 import NameService
 import Overlay
 import Ports
+import ServiceLifecycle
 import SwarmCore
 import SwarmNode
+import UnixSignals
 
 /// The whole daemon: brings its parts up in order and, on SIGTERM, down again without touching containers.
 package enum Daemon {
     package static func run(_ configuration: DaemonConfiguration, logger: Logger) async throws {
         clinux_limit_heap()
         DaemonProcess.raiseDescriptorLimit()
+        _ = signal(SIGPIPE, SIG_IGN)
         // Whoever serves and dials shares these threads. What they pass on goes to a thread of its own; where there are
         // fewer of them, more of it goes together.
         NIOSingletons.groupLoopCountSuggestion = max(1, System.coreCount / 2)
@@ -65,76 +68,46 @@ package enum Daemon {
         let names = try NameServer(
             host: HostResolverFile(),
             namespacePath: { network.namespacePath(of: $0) }, logger: logger)
-        let driver = NodeDriver(
-            configuration: configuration, facts: MachineFacts.read(configuration), service: service,
-            network: network, names: names, logger: logger)
-        try await driver.start()
-        let collector = Task { await ImageCollector(service, policy: configuration.registries.collection).run() }
-        let headers = [
-            ("Api-Version", EngineRoutes.maximumVersion.description), ("Ostype", "linux"),
-            ("Server", "Docker/\(MachineFacts.version) (linux)"), ("Docker-Experimental", "false"),
+        let ports = NodePorts(
+            clock: LoopClock(), storage: DiskLogStorage(),
+            peers: SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger),
+            network: KernelContainerNetwork(kernel: network, server: names), runtime: service,
+            terminate: { DaemonProcess.exit(code: 1) })
+        let node = await LocalNode(
+            NodeContext(
+                configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger))
+        let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
+        let events = try await node.start()
+        let server = try APIServer(api, group: sockets.group, containerSocket: containerSocket) {
+            sockets.linkDockerSocket(logger: logger)
+            await ReadinessNotifier(socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger)
+                .notify()
+            await SocketMountRepair(runtime: service, sockets: sockets.paths, logger: logger).run()
+        }
+        // They stop from last to first, each after the one below it has ended.
+        let services: [any ServiceLifecycle.Service] = [
+            // The driver runs until the process exits, and what it learns until here is saved.
+            StopAction { await node.context.files.finish() },
+            StopAction { await network.shutdown(removeEverything: false) },
+            StopAction { await service.shutdown(everything: false) },
+            StopAction { await names.shutdown() },
+            BackgroundJobs([
+                { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
+                { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
+                { await ImageCollector(service, policy: configuration.registries.collection).run() },
+            ]),
+            StopAction { await node.lifecycle.transferLeadership() },
+            server,
+            StopAction { logger.info("stopping; containers go on") },
         ]
-        var router = EngineRoutes.router(driver)
-        DoctorRoute.add(to: &router, driver)
-        let asked = APIListeners(configuration)
-        let metrics = try asked.metrics(MetricsRoutes.router(driver), logger)
-        let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }
-        let listeners =
-            try asked.make(router, headers, logger, group: sockets.group) + [forContainers, metrics].compactMap(\.self)
-        let (listening, started) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingOldest(listeners.count))
-        let serving = Task {
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                for listener in listeners {
-                    group.addTask { try await listener.run { started.yield() } }
-                }
-                group.addTask {
-                    for await _ in listening.prefix(listeners.count) {}
-                    guard !Task.isCancelled else { return }
-                    sockets.linkDockerSocket(logger: logger)
-                    await ReadinessNotifier(
-                        socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger
-                    ).notify()
-                    await SocketMountRepair(runtime: service, sockets: sockets.paths, logger: logger).run()
-                }
-                group.addTask { await driver.followVolumePlugins() }
-                // One address that cannot be served ends the daemon, with its name in the error.
-                for try await _ in group {}
-            }
+        try await ServiceGroup(services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
+    }
+
+    /// Finds the damage that the kernel sends no notification of.
+    private static func repairPeriodically(_ network: KernelNetwork) async {
+        while (try? await Task.sleep(for: .seconds(30))) != nil {
+            _ = await network.repair()
+            clinux_trim_heap()
         }
-        let stop = Task {
-            await DaemonProcess.stopSignal()
-            logger.info("stopping; containers go on")
-            serving.cancel()
-        }
-        try await serving.value
-        stop.cancel()
-        collector.cancel()
-        await driver.handOver()
-        await names.shutdown()
-        await service.shutdown(everything: false)
-        await network.shutdown(removeEverything: false)
-        // Last: the driver goes on until here, and what it learns is kept.
-        await driver.files.finish()
-    }
-}
-
-extension NameServer {
-    /// Before the kernel changes: forget what goes.
-    func prepare(_ view: NameSpaceView) {
-        replaceDirectory(view.directory)
-        detach(except: view.scopes)
-    }
-
-    /// After the kernel changed: serve what came.
-    func apply(_ view: NameSpaceView) async -> [String: String] {
-        replaceDirectory(view.directory)
-        detach(except: view.scopes)
-        return await attach(view.scopes, upstreams: view.upstreams)
-    }
-}
-
-enum LocalImages {
-    static func make(_ service: ContainerdRuntimeService) -> any ImageStore {
-        LocalImageStore(service)
     }
 }

@@ -1,12 +1,7 @@
 import Glibc
-import Synchronization
 
-/// The process: its signals and its end.
+/// The process: its limits and its end.
 package enum DaemonProcess {
-    private static let stopRequested = Atomic<Bool>(false)
-    /// How long a stop signal may go unnoticed.
-    private static let pollInterval: Duration = .milliseconds(50)
-
     /// Ends the process without running exit handlers.
     ///
     /// Other threads are still running, and the handlers free what they use: OpenSSL's frees its providers and locks,
@@ -23,18 +18,5 @@ package enum DaemonProcess {
         guard unsafe getrlimit(resource, &limit) == 0 else { return }
         limit.rlim_cur = limit.rlim_max
         _ = unsafe setrlimit(resource, &limit)
-    }
-
-    /// Returns once SIGTERM or SIGINT has come.
-    static func stopSignal() async {
-        _ = signal(SIGPIPE, SIG_IGN)
-        let handler: @convention(c) (Int32) -> Void = { _ in
-            DaemonProcess.stopRequested.store(true, ordering: .relaxed)
-        }
-        _ = signal(SIGTERM, handler)
-        _ = signal(SIGINT, handler)
-        while !stopRequested.load(ordering: .relaxed), !Task.isCancelled {
-            try? await Task.sleep(for: pollInterval)
-        }
     }
 }

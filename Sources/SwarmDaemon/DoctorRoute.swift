@@ -5,6 +5,7 @@ import FoundationEssentials
 import HostInspection
 import NIOHTTP1
 import NIOPosix
+import NodeLifecycle
 import Ports
 import Store
 import SwarmCore
@@ -17,10 +18,10 @@ enum DoctorRoute {
     private static let maximumPeers = 16
     private static let runtimeTimeout: Duration = .seconds(5)
 
-    static func add(to router: inout Router, _ driver: NodeDriver) {
+    static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
-            let daemon = await state(of: driver)
-            let configuration = driver.configuration
+            let daemon = await state(of: api)
+            let configuration = api.node.context.configuration
             let host = try await NIOThreadPool.singleton.runIfActive {
                 HostInspector.inspect(
                     dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
@@ -30,17 +31,18 @@ enum DoctorRoute {
         }
     }
 
-    private static func state(of driver: isolated NodeDriver) async -> DaemonState {
+    @NodeLoop private static func state(of api: NodeAPI) async -> DaemonState {
+        let (node, driver) = (api.node, api.node.driver)
         var state = DaemonState()
-        let local = driver.localState()
-        state.isLocked = driver.isLocked
+        let local = api.localState()
+        state.isLocked = node.isLocked
         state.isInSwarm = local.state != .inactive
         if local.state == .error { state.swarmError = local.error }
-        if driver.interrupted != nil { state.swarmError = "the daemon failed to restore its swarm state" }
-        state.diskError = driver.diskTrouble?.message
-        state.startsContainerd = driver.configuration.containerdSocket == nil
-        state.gossipPort = driver.configuration.gossipPort
-        if let record = driver.swarm?.record {
+        if node.lifecycle.state == .interrupted { state.swarmError = "the daemon failed to restore its swarm state" }
+        state.diskError = driver.diskError?.message
+        state.startsContainerd = node.context.configuration.containerdSocket == nil
+        state.gossipPort = node.context.configuration.gossipPort
+        if let record = driver.session?.record {
             state.advertiseAddress = IPv4Address(HostAndPort.host(of: record.advertiseAddress))
             let port = record.listenAddress.split(separator: ":").last.flatMap { UInt16($0) }
             (state.managerPort, state.dataPathPort) = (port ?? state.managerPort, record.dataPathPort)
@@ -49,10 +51,10 @@ enum DoctorRoute {
             }
         }
         if let machine = driver.machine { addObjects(of: machine, to: &state) }
-        for network in driver.localNetworks() where network.driver ?? "bridge" == "bridge" {
+        for network in node.networks.list() where network.driver ?? "bridge" == "bridge" {
             state.networks.append(DaemonState.Network(name: network.name, subnet: network.subnet, isOverlay: false))
         }
-        state.runtimeError = await runtimeError(driver.images)
+        state.runtimeError = await runtimeError(api.images)
         return state
     }
 

@@ -63,7 +63,7 @@ struct SigningAnswer: Decodable {
                     ? "it answers with status \(status) and without a certificate"
                     : "it refuses: \(reasons.prefix(500))")
         }
-        guard let certificate = (try? CertificateKeeping.certificates(text))?.first else {
+        guard let certificate = (try? CertificateText.parse(text))?.first else {
             throw SwarmError(.failedPrecondition, "it answers with what is no certificate in PEM")
         }
         return certificate

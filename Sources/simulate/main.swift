@@ -8,7 +8,7 @@ import SwarmNode
 /// `simulate --count N [--from SEED]` many; the exit status is 1 when one fails.
 /// `--varied` plays more kinds of faults, `--shared` lets events share a step, `--faults N` and `--settle N` change
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
-/// `bench` and `scale` measure.
+/// `bench` and `scale` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
 
 func number(after word: String) -> UInt64? {
@@ -44,6 +44,18 @@ if mutant != nil && !Mutants.areCompiledIn {
     exit(2)
 } else if words.first == "bench" {
     exit(bench(requests: Int(number(after: "--requests") ?? 20_000)) ? 0 : 1)
+} else if words.first == "lifecycle" {
+    let (first, count) = (number(after: "--from") ?? 1, number(after: "--count") ?? 1000)
+    for seed in first..<(first + count) {
+        do throws(Violation) {
+            try LifecycleSimulation.run(seed: seed)
+            try CertificateSimulation.run(seed: seed)
+        } catch {
+            print("seed \(seed) fails: \(error)")
+            exit(1)
+        }
+    }
+    print("0 failures among \(count) seeds")
 } else if words.first == "scale" {
     let isWell = scale(
         nodes: Int(number(after: "--nodes") ?? 1000), services: Int(number(after: "--services") ?? 1000),

@@ -76,48 +76,6 @@ import Testing
     }
 }
 
-@Suite struct RenewalTests {
-    let authority: CertificateAuthority
-    let node: NodeIdentity
-
-    init() throws {
-        authority = try CertificateAuthority.create(at: start)
-        node = try identity(of: authority, worker(), validity: days(90))
-    }
-
-    @Test func `renewal falls anywhere between half and four fifths of a certificate's life`() throws {
-        var generator = SeededGenerator(seed: 7)
-        var shares: [Double] = []
-        for _ in 0..<2000 {
-            let moment = RenewalPolicy.renewalTime(of: node.certificate, using: &generator)
-            shares.append(Double(moment.seconds - start.seconds) / (90 * 86_400))
-        }
-        #expect(shares.allSatisfy { (0.5...0.8).contains($0) })
-        #expect((shares.min() ?? 1) < 0.51 && (shares.max() ?? 0) > 0.79)
-        let short = try identity(of: authority, worker(), validity: hours(1))
-        let moment = RenewalPolicy.renewalTime(of: short.certificate, using: &generator)
-        #expect(moment >= start + .seconds(1800) && moment <= start + .seconds(2880))
-    }
-
-    @Test func `the decision follows age, role, issuer and clock`() throws {
-        let due = start + days(60)
-        func decide(
-            _ now: Timestamp, role: CertificateRole? = nil, issuer: X509Certificate? = nil
-        ) -> RenewalPolicy.Decision {
-            RenewalPolicy.decide(
-                certificate: node.certificate, renewalTime: due, role: role, issuer: issuer, at: now)
-        }
-        #expect(decide(start) == .wait(until: due))
-        #expect(decide(due) == .renew(.age))
-        #expect(decide(start, role: .worker, issuer: authority.root) == .wait(until: due))
-        #expect(decide(start, role: .manager) == .renew(.role))
-        let other = try CertificateAuthority.create(at: start)
-        #expect(decide(start, issuer: other.root) == .renew(.issuer))
-        #expect(decide(start + days(91)) == .enrolAgain(expiredAt: start + days(90)))
-        #expect(decide(start + hours(-25)) == .correctClock(validFrom: start + hours(-24)))
-    }
-}
-
 @Suite struct ReenrolmentTests {
     let authority: CertificateAuthority
     let node: NodeIdentity

@@ -1,0 +1,133 @@
+import Dispatching
+import LogGathering
+import NodeLifecycle
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Passes each of the API's calls to the part of the node that handles it.
+struct NodeAPI: ControlPlane {
+    let node: LocalNode
+    let runtime: any ContainerRuntime
+    let images: any ImageStore
+    let volumes: any VolumeStore
+
+    var facts: NodeFacts { node.context.facts }
+    func now() -> Timestamp { node.context.clock.timestamp() }
+    func publish(_ event: SwarmEvent) { node.context.events.publish(event) }
+    func events(since: Timestamp?) -> AsyncStream<[SwarmEvent]> { node.context.events.events(since: since) }
+
+    // MARK: The swarm
+
+    @NodeLoop func snapshot() -> ObjectStore { node.driver.store }
+    func read() async throws(SwarmError) -> ObjectStore { try await node.driver.read() }
+    func join(_ joining: SwarmJoining) async throws(SwarmError) { try await node.lifecycle.join(joining) }
+    func unlock(_ key: String) async throws(SwarmError) { try await node.lifecycle.unlock(key) }
+    func unlockKey() async throws(SwarmError) -> String { try await read().cluster?.unlockKey ?? "" }
+    @NodeLoop func localState() -> LocalSwarmState { LocalSwarmState(node.lifecycle, node.driver) }
+
+    func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        switch request {
+        case .initializeSwarm(let asked):
+            let response = try await node.lifecycle.initialize(asked)
+            try await node.settings.lockIfAsked(asked, as: principal)
+            return response
+        case .leaveSwarm(let force):
+            try await node.lifecycle.leave(force: force)
+            return .done
+        case .updateSwarm(let version, let spec, let rotation):
+            return try await node.settings.update(version: version, spec, rotation, as: principal)
+        default:
+            return try await node.driver.write(needsManager: true) {
+                .request(ticket: $0, request, freshTokens: nil, principal: principal)
+            }
+        }
+    }
+
+    func gatherLogs(
+        _ scope: LogScope, _ options: LogOptions, to deliver: @escaping @Sendable ([GatheredLine]) async throws -> Void
+    ) async throws {
+        try await node.logs.gather(scope, options, to: deliver)
+    }
+
+    // MARK: Containers
+
+    func createContainer(_ request: ContainerRequest) async throws(SwarmError) {
+        try await node.containers.create(request)
+    }
+
+    func startContainer(_ id: String) async throws(SwarmError) { try await node.containers.start(id) }
+
+    func stopContainer(_ id: String, signal: String?, gracePeriod: Duration?) async throws(SwarmError) {
+        try await node.containers.stop(id, signal: signal, gracePeriod: gracePeriod)
+    }
+
+    func restartContainer(_ id: String, signal: String?, gracePeriod: Duration?) async throws(SwarmError) {
+        try await node.containers.restart(id, signal: signal, gracePeriod: gracePeriod)
+    }
+
+    func killContainer(_ id: String, signal: String) async throws(SwarmError) {
+        try await node.containers.kill(id, signal: signal)
+    }
+
+    func removeContainer(_ id: String, force: Bool, keepsVolumes: Bool) async throws(SwarmError) {
+        try await node.containers.remove(id, force: force, keepsVolumes: keepsVolumes)
+    }
+
+    func renameContainer(_ id: String, to name: String) async throws(SwarmError) {
+        try await node.containers.rename(id, to: name)
+    }
+
+    func setRestartRule(_ id: String, _ rule: RestartRule) async throws(SwarmError) {
+        try await node.containers.setRestartRule(id, rule)
+    }
+
+    func removeLink(_ id: String, alias: String) async throws(SwarmError) {
+        try await node.containers.removeLink(id, alias: alias)
+    }
+
+    func connectContainer(_ id: String, _ endpoint: StandaloneEndpoint) async throws(SwarmError) {
+        try await node.containers.connect(id, endpoint)
+    }
+
+    func disconnectContainer(_ id: String, network: String, force: Bool) async throws(SwarmError) {
+        try await node.containers.disconnect(id, network: network, force: force)
+    }
+
+    @NodeLoop func isRestarting(_ info: ContainerInfo) -> Bool { node.containers.isRestarting(info) }
+    @NodeLoop func assignedTasks() -> [SwarmTask] { node.driver.machine?.agent.assignedTasks ?? [] }
+
+    // MARK: Networks
+
+    @NodeLoop func assignedNetworks() -> [Network] { node.networks.assigned }
+    @NodeLoop func localNetworks() -> [LocalNetwork] { node.networks.list() }
+    func createLocalNetwork(_ asked: LocalNetwork) async throws(SwarmError) -> String {
+        try await node.networks.create(asked)
+    }
+    func removeLocalNetwork(_ id: String) async throws(SwarmError) { try await node.networks.remove(id) }
+}
+
+extension LocalSwarmState {
+    @NodeLoop init(_ lifecycle: ClusterLifecycle, _ driver: NodeDriver) {
+        self.init()
+        if lifecycle.wasRemoved { error = SwarmText.removed }
+        guard let session = driver.session, let machine = driver.machine else {
+            if lifecycle.isChanging || lifecycle.state == .interrupted { state = .pending }
+            if lifecycle.state == .locked { state = .locked }
+            return
+        }
+        let record = session.record
+        let isConnected = machine.isManager || machine.session.session != nil || machine.session.assignment != nil
+        state = isConnected ? .active : .pending
+        (nodeID, isManager) = (record.nodeID, machine.isManager)
+        nodeAddress = HostAndPort.host(of: record.advertiseAddress)
+        var managers = machine.knownPeers.filter(\.isManager)
+        if managers.isEmpty, !isManager { managers = record.peers.filter(\.isManager) }
+        remoteManagers = managers.compactMap { peer in peer.addresses.first.map { (peer.nodeID, $0) } }
+        if isManager { remoteManagers.append((record.nodeID, record.advertiseAddress)) }
+        remoteManagers.sort { $0.nodeID < $1.nodeID }
+        if let damage = session.damage { (state, error) = (.error, damage.message) }
+    }
+}

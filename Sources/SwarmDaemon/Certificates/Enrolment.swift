@@ -1,0 +1,94 @@
+import ClusterSecurity
+import LibCrypto
+import Logging
+import NodeLifecycle
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// A manager's answers to callers without a valid certificate: new nodes, and nodes whose certificate expired.
+@NodeLoop
+final class Enrolment {
+    /// At most this many challenges wait for their proof. The oldest is dropped first.
+    static let challengesMax = 1024
+    static let challengeLifetime: Duration = .seconds(60)
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let issuer: CertificateIssuer
+    private var challenges: [[UInt8]: Instant] = [:]
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ issuer: CertificateIssuer) {
+        (self.context, self.driver, self.issuer) = (context, driver, issuer)
+    }
+
+    func roots() throws(SwarmError) -> RootsAnswer {
+        guard let session = driver.session else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        return RootsAnswer(roots: String(decoding: session.identity.trust.pem, as: UTF8.self))
+    }
+
+    func enrol(_ asked: EnrolmentRequest, from address: String) async throws(SwarmError) -> EnrolmentGrant {
+        let store = try await driver.read()
+        guard let cluster = store.cluster, let tokens = cluster.joinTokens, let record = driver.session?.record,
+            let (epoch, peers) = driver.machine.map({ ($0.epoch, $0.knownPeers) })
+        else { throw SwarmError(.unavailable, SwarmText.preparing) }
+        let role = try JoinTokenPair(worker: tokens.worker, manager: tokens.manager).role(of: asked.token)
+        let request = try X509Request.received(Base64Text.decode(asked.request))
+        let (host, advertised) = (HostAndPort.host(of: address), HostAndPort.host(of: asked.address))
+        var generator = SecureRandom()
+        let join = NodeJoin(
+            nodeID: Identifier.random(using: &generator), role: role == .manager ? "manager" : "worker",
+            availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
+            address: advertised.isEmpty ? host : advertised)
+        var certificate = try await issuer.issue(request, to: join.nodeID, by: cluster, role: join.role)
+        try await driver.register(join)
+        // A root rotation waits only for registered nodes, so the root may have changed just before. Without a leader
+        // to ask, the node is admitted all the same: it is already registered.
+        if let changed = (try? await driver.read())?.cluster, changed.rootEpoch != cluster.rootEpoch {
+            certificate = try await issuer.issue(request, to: join.nodeID, by: changed, role: join.role)
+        }
+        let own = NodeRecord.Peer(
+            nodeID: record.nodeID, addresses: [record.advertiseAddress],
+            gossipAddress: "\(HostAndPort.host(of: record.advertiseAddress)):\(context.configuration.gossipPort)",
+            isManager: true)
+        context.logger.info(
+            "a node was let in",
+            metadata: ["node.id": "\(join.nodeID)", "node.role": "\(join.role)", "peer.address": "\(address)"])
+        return EnrolmentGrant(
+            nodeID: join.nodeID, clusterID: cluster.id, isManager: role == .manager, chain: certificate.chain,
+            roots: certificate.roots, gossipKeys: cluster.gossipKeys ?? [],
+            dataPathPort: UInt16(clamping: cluster.dataPathPort), epoch: epoch, rootEpoch: certificate.rootEpoch,
+            peers: [own] + peers, seenAddress: host)
+    }
+
+    func challenge() -> [UInt8] {
+        let (challenge, now) = (Reenrolment.freshChallenge(), context.clock.now())
+        challenges = challenges.filter { now - $0.value < Self.challengeLifetime }
+        if challenges.count >= Self.challengesMax, let oldest = challenges.min(by: { $0.value < $1.value }) {
+            challenges[oldest.key] = nil
+        }
+        challenges[challenge] = now
+        return challenge
+    }
+
+    func reenrol(_ asked: ReenrolmentRequest) async throws(SwarmError) -> RenewalGrant {
+        let challenge = try Base64Text.decode(asked.challenge)
+        guard let made = challenges.removeValue(forKey: challenge), context.clock.now() - made < Self.challengeLifetime,
+            let trust = driver.session?.identity.trust
+        else {
+            throw SwarmError(.unauthenticated, "re-enrolment refused: the challenge is not known or too old; try again")
+        }
+        let proof = Reenrolment(
+            chain: try asked.chain.map(Base64Text.decode), request: try Base64Text.decode(asked.request),
+            proof: try Base64Text.decode(asked.proof))
+        let (principal, request) = try proof.verify(challenge: challenge, trust: trust, at: context.clock.timestamp())
+        let store = try await driver.read()
+        guard let cluster = store.cluster, let node = store.nodes[principal.nodeID] else {
+            throw SwarmError(
+                .permissionDenied,
+                "node \(principal.nodeID) was removed from the swarm while it was off; let it leave and join again")
+        }
+        return try await issuer.issue(request, to: node.id, by: cluster, role: node.spec.role)
+    }
+}

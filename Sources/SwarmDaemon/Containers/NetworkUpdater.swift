@@ -1,0 +1,66 @@
+import NameService
+import Overlay
+import SwarmNode
+
+/// Merges the networks that tasks and standalone containers need, and applies them, one change at a time.
+@NodeLoop
+final class NetworkUpdater {
+    weak var standalone: StandaloneDriver?
+    private let context: NodeContext
+    private let driver: NodeDriver
+    /// Nil until the agent knows what it needs. Until then the kernel stays as it was found.
+    private var tasks: (networking: DesiredNetworking, names: NameSpaceView)?
+    /// The versions that are not applied yet.
+    private var taskVersion: UInt64?
+    private var standaloneVersion: UInt64?
+    private var isApplying = false
+
+    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+
+    func setTaskNetworks(_ networking: DesiredNetworking, _ names: NameSpaceView, version: UInt64) {
+        (tasks, taskVersion) = ((networking, names), version)
+        standalone?.step(.occupied(Set(networking.publishedPorts.map(\.key))))
+        applyChanges()
+    }
+
+    func setStandaloneVersion(_ version: UInt64) {
+        standaloneVersion = version
+        applyChanges()
+    }
+
+    /// The node is in no swarm.
+    func clearTaskNetworks() { tasks = (DesiredNetworking(), NameSpaceView()) }
+
+    /// The next session's agent would take the version for one of its own.
+    func forgetTaskVersion() { taskVersion = nil }
+
+    /// Removes all but the standalone containers' networks, and returns when that is done.
+    func applyLocalNetworks() async {
+        guard let local = standalone?.machine.networking else { return }
+        let (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
+        _ = await context.ports.network.apply(networking, names)
+    }
+
+    /// Waits until both sides are known, because whatever neither of them names is removed. Changes that arrive while
+    /// one is applied are applied together afterwards.
+    func applyChanges() {
+        guard !isApplying, taskVersion != nil || standaloneVersion != nil, let standalone, standalone.machine.isReady,
+            let tasks
+        else { return }
+        let (forTasks, forStandalone) = (taskVersion, standaloneVersion)
+        (taskVersion, standaloneVersion, isApplying) = (nil, nil, true)
+        let (networking, names) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
+        Task { [generation = driver.generation] in
+            let (failures, ports) = await context.ports.network.apply(networking, names)
+            isApplying = false
+            if let forTasks {
+                driver.step(
+                    .agent(.networkApplied(version: forTasks, failures: failures, ports: ports)), of: generation)
+            }
+            if let forStandalone {
+                standalone.step(.networkApplied(version: forStandalone, failures: failures, ports: ports))
+            }
+            applyChanges()
+        }
+    }
+}

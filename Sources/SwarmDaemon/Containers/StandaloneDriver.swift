@@ -1,0 +1,219 @@
+import ClusterSecurity
+import Dispatching
+import FoundationEssentials
+import Logging
+import NodeLifecycle
+import Ports
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Steps the machine for standalone containers and local networks, and performs its effects.
+@NodeLoop
+final class StandaloneDriver {
+    /// How long a client waits for a container's networks.
+    static let requestTimeout: Duration = .seconds(60)
+
+    weak var lifecycle: ClusterLifecycle?
+    private(set) var machine = StandaloneMachine(subnet: AgentFacts.defaultLocalSubnet)
+    /// The configuration-only networks that the agent was told of.
+    private(set) var configurations: [LocalNetwork] = []
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let network: NetworkUpdater
+    private let events: ContainerEvents
+    private var cancelTimer: CancelTimer?
+    private var waiters: [UInt64: CheckedContinuation<SwarmError?, Never>] = [:]
+    private var lastTicket: UInt64 = 0
+    /// The newest unsaved state of each container.
+    private var unsaved: [String: StandaloneContainer] = [:]
+    private var saving: Task<Void, Never>?
+    private var attachments: [ContainerAttachment]?
+    private var servingAttachments: Set<ObjectID> = []
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ network: NetworkUpdater, _ events: ContainerEvents) {
+        (self.context, self.driver, self.network, self.events) = (context, driver, network, events)
+    }
+
+    private var networksFile: String { context.configuration.dataDirectory + "/networks.json" }
+
+    // MARK: Starting
+
+    /// Reads the local networks that an earlier swarmd saved, and chooses the default bridge's subnet.
+    func loadNetworks() async throws(SwarmError) -> [LocalNetwork] {
+        let networks = try readNetworks()
+        configurations = networks.filter(\.isConfiguration)
+        let host = context.ports.network
+        let file = BridgeSubnetFile(dataDirectory: context.configuration.dataDirectory, logger: context.logger)
+        machine = StandaloneMachine(
+            subnet: file.choose(
+                inUse: await host.subnet(ofNetwork: "bridge"),
+                taken: host.hostRoutes() + networks.filter(\.hasSubnet).map(\.subnet)))
+        return networks
+    }
+
+    private func readNetworks() throws(SwarmError) -> [LocalNetwork] {
+        guard let bytes = FileManager.default.contents(atPath: networksFile) else { return [] }
+        do { return try JSONDecoder().decode([LocalNetwork].self, from: bytes) } catch {
+            throw SwarmError(
+                .internal, "\(networksFile) cannot be read; restore it, or remove it and create the networks again",
+                cause: "\(error)")
+        }
+    }
+
+    func adoptContainers(_ networks: [LocalNetwork]) async throws(SwarmError) {
+        step(.found(try await context.runtime.containers(), networks))
+        network.applyChanges()
+    }
+
+    // MARK: Stepping
+
+    func step(_ event: StandaloneEvent) {
+        for effect in machine.receive(event, at: context.clock.now()) { perform(effect) }
+        cancelTimer?()
+        cancelTimer = machine.nextDeadline.map { deadline in
+            context.clock.schedule(after: max(deadline - context.clock.now(), .milliseconds(1))) {
+                self.step(.deadlineReached)
+            }
+        }
+        // The machine knows no networks until it has adopted the stored ones.
+        if machine.isReady, case let known = machine.networks.filter(\.isConfiguration), known != configurations {
+            configurations = known
+            driver.step(.agent(.configured(known)))
+        }
+        if case let serving = machine.servingAttachments, serving != servingAttachments {
+            servingAttachments = serving
+            driver.step(.agent(.attached(serving)))
+        }
+    }
+
+    /// Passes on the addresses that managers have given to this node's containers.
+    func follow(_ attachments: [ContainerAttachment]?) {
+        guard attachments != self.attachments else { return }
+        self.attachments = attachments
+        step(.attachments(attachments))
+    }
+
+    /// Sends an event with a ticket, and waits for the machine's answer.
+    func request(_ event: (UInt64) -> StandaloneEvent) async throws(SwarmError) {
+        lastTicket += 1
+        let (ticket, event) = (lastTicket, event(lastTicket))
+        let cancelTimeout = context.clock.schedule(after: Self.requestTimeout) {
+            let message = "the container's networks were not ready in time; look at swarmd's log"
+            self.waiters.removeValue(forKey: ticket)?.resume(returning: SwarmError(.deadlineExceeded, message))
+        }
+        let error = await withCheckedContinuation { continuation in
+            waiters[ticket] = continuation
+            step(event)
+        }
+        cancelTimeout()
+        if let error { throw error }
+    }
+
+    /// Returns once the containers' changes so far are on disk.
+    func awaitSaves() async { await saving?.value }
+
+    func remove(_ id: String, keepsVolumes: Bool) async throws(SwarmError) {
+        let info = try? await context.runtime.inspect(id)
+        try await context.runtime.remove(id, force: true, keepsVolumes: keepsVolumes)
+        unsaved[id] = nil
+        // A container that removes itself may have been removed by a client at the same time.
+        guard machine.members[id] != nil else { return }
+        step(.removed(containerID: id))
+        if let info { events.publish("destroy", info) }
+    }
+
+    // MARK: Effects
+
+    private func perform(_ effect: StandaloneEffect) {
+        let runtime = context.runtime
+        switch effect {
+        case .attach(let id, let attachment): Task { await attach(id, attachment) }
+        case .detach(let attachment):
+            Task {
+                let isDone = (try? await askLeader(.detach(attachment: attachment))) != nil
+                step(.detachAnswered(attachment: attachment, isDone: isDone))
+            }
+        case .applyNetworking(let version): network.setStandaloneVersion(version)
+        case .start(let id, let asked):
+            let hosts = HostGateway.resolve(asked, to: context.facts.defaultAddress)
+            Task {
+                var failure: SwarmError?
+                do throws(SwarmError) {
+                    try await runtime.setHosts(id, hosts)
+                    _ = try await runtime.start(id)
+                } catch { failure = error }
+                step(.started(containerID: id, failure))
+            }
+        case .setHosts(let id, let asked):
+            let hosts = HostGateway.resolve(asked, to: context.facts.defaultAddress)
+            // A stopped container's file is written at its next start.
+            Task { try? await runtime.setHosts(id, hosts) }
+        case .remove(let id):
+            Task {
+                do throws(SwarmError) { try await remove(id, keepsVolumes: false) } catch {
+                    context.logger.warning(
+                        "a container that removes itself is still there",
+                        metadata: ["container.id": "\(id)", "error": "\(error)"])
+                }
+            }
+        case .save(let id, let state):
+            unsaved[id] = state
+            if saving == nil { saving = Task { await saveContainers() } }
+        case .saveNetworks(let networks): save(networks)
+        case .answer(let ticket, let error): waiters.removeValue(forKey: ticket)?.resume(returning: error)
+        case .tell(let id, let name, let networkID, let isConnected):
+            let local = machine.localNetwork(networkID)
+            let shared = driver.machine?.agent.assignment?.networks.first { $0.id == networkID }
+            let type = local.map { $0.driver ?? "bridge" } ?? shared?.spec.driverName ?? "overlay"
+            context.events.publish(
+                SwarmEvent(
+                    type: "network", action: isConnected ? "connect" : "disconnect", actorID: networkID,
+                    attributes: ["container": id, "name": name, "type": type], scope: local == nil ? "swarm" : "local",
+                    time: context.clock.timestamp()))
+        }
+    }
+
+    private func attach(_ id: String, _ attachment: AttachmentWish) async {
+        let result: Result<ObjectID, SwarmError>
+        do throws(SwarmError) {
+            guard driver.session != nil else {
+                // A node whose swarm is locked or restarting may find the network later.
+                let code: SwarmError.Code = lifecycle?.state == .inactive ? .notFound : .unavailable
+                throw SwarmError(code, "network \(attachment.network) not found")
+            }
+            switch try await askLeader(.attach(containerID: id, attachment)) {
+            case .created(let created, _): result = .success(created)
+            case .done: result = .failure(SwarmError(.internal, "the managers gave no address"))
+            }
+        } catch { result = .failure(error) }
+        step(.attachAnswered(containerID: id, network: attachment.network, result))
+    }
+
+    /// The only request that a worker may make.
+    private func askLeader(_ request: AttachmentRequest) async throws(SwarmError) -> ControlResponse {
+        let nodeID = driver.session?.record.nodeID ?? ""
+        return try await driver.write { .request(ticket: $0, .attachment(nodeID: nodeID, request), freshTokens: nil) }
+    }
+
+    private func saveContainers() async {
+        while let (id, state) = unsaved.popFirst() {
+            do throws(SwarmError) { try await context.runtime.update(id, state) } catch {
+                guard error.code != .notFound else { continue }
+                context.logger.warning(
+                    "a container's state cannot be saved", metadata: ["container.id": "\(id)", "error": "\(error)"])
+            }
+        }
+        saving = nil
+    }
+
+    private func save(_ networks: [LocalNetwork]) {
+        let (path, logger) = (networksFile, context.logger)
+        context.files.save(path) {
+            do { try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(networks))) } catch {
+                logger.error(
+                    "this node's networks are not on disk: a restart would lose them", metadata: ["error": "\(error)"])
+            }
+        }
+    }
+}

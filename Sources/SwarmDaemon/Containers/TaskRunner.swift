@@ -1,0 +1,117 @@
+import Execution
+import Logging
+import Ports
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Performs the agent's effects on task containers, and reports the results to it.
+@NodeLoop
+final class TaskRunner {
+    /// The delay between two attempts to stop a container, and the grace period of each attempt after the first.
+    private static let stopRetryDelay: Duration = .seconds(1)
+    /// No call to containerd takes longer.
+    private static let operationTimeout: Duration = .seconds(60)
+    private static let operationPollInterval: Duration = .milliseconds(20)
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let events: ContainerEvents
+    private var operations = ContainerOperations()
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ events: ContainerEvents) {
+        (self.context, self.driver, self.events) = (context, driver, events)
+    }
+
+    func perform(_ effect: AgentEffect) {
+        let (runtime, events) = (context.runtime, events)
+        switch effect {
+        case .ensureImage(let task, let image, let auth):
+            // Not queued: a slow registry must not delay other tasks.
+            run(task, .ensureImage, in: nil) { () throws(SwarmError) in
+                try await runtime.ensureImage(image, registryAuth: auth)
+                return .imageReady
+            }
+        case .createContainer(let task, let asked):
+            let request = HostGateway.resolve(asked, to: context.facts.defaultAddress)
+                .inheriting(context.ports.network.hostResolver())
+            run(task, .createContainer, in: .create) { () throws(SwarmError) in
+                try await runtime.create(request)
+                if let info = try? await runtime.inspect(request.id) { events.publish("create", info) }
+                return .created
+            }
+        case .startContainer(let task, let id):
+            run(task, .startContainer, in: .start) { () throws(SwarmError) in .started(pid: try await runtime.start(id))
+            }
+        case .stopContainer(let task, let id, let grace):
+            // Not queued: a grace period must not delay other tasks.
+            Task { [generation = driver.generation] in await stop(task, id, grace, of: generation) }
+        case .removeContainer(let task, let id):
+            run(task, .removeContainer, in: .remove) { () throws(SwarmError) in
+                let info = try? await runtime.inspect(id)
+                try await runtime.remove(id, force: true)
+                if let info { events.publish("destroy", info) }
+                return .removed
+            }
+        case .applyNetworking, .report, .awaitWithdrawal: break
+        }
+    }
+
+    /// Drops the creations and starts that have not begun. The next agent would know nothing of them.
+    func cancelQueued() { operations.withdraw() }
+
+    /// Waits for the containers that an earlier agent was creating or starting, so that the runtime lists them all.
+    func awaitRunningOperations() async {
+        let deadline = context.clock.now() + Self.operationTimeout
+        while operations.isMaking {
+            guard context.clock.now() < deadline else {
+                return context.logger.warning("containerd is slow to finish earlier calls; continuing without them")
+            }
+            // In a task of its own, so that the wait continues if the client has disconnected.
+            _ = await Task { await context.clock.sleep(for: Self.operationPollInterval) }.value
+        }
+    }
+
+    /// Retries until it succeeds, because nothing else would stop the container.
+    private func stop(_ task: ObjectID, _ id: String, _ grace: Duration, of generation: Int) async {
+        var grace = grace
+        while generation == driver.generation {
+            do throws(SwarmError) {
+                let info = try? await context.runtime.inspect(id)
+                try await context.runtime.stop(id, signal: nil, gracePeriod: grace)
+                if let info, info.state == .running { events.publish("stop", info) }
+                return driver.step(.agent(.task(task, .stopped)), of: generation)
+            } catch {
+                context.logger.warning(
+                    "a container does not stop; retrying",
+                    metadata: ["task.id": "\(task)", "container.id": "\(id)", "error": "\(error)"])
+            }
+            grace = Self.stopRetryDelay
+            await context.clock.sleep(for: Self.stopRetryDelay)
+        }
+    }
+
+    private func run(
+        _ task: ObjectID, _ operation: TaskOperation, in queue: ContainerWork?,
+        _ body: @escaping @Sendable () async throws(SwarmError) -> TaskEvent
+    ) {
+        let job: ContainerOperations.Operation = { [driver, generation = driver.generation] in
+            let result: TaskEvent
+            do throws(SwarmError) { result = try await body() } catch { result = .failed(operation, error.description) }
+            await driver.step(.agent(.task(task, result)), of: generation)
+        }
+        guard let queue else { return _ = Task { await job() } }
+        operations.append(job, to: queue)
+        startOperations()
+    }
+
+    private func startOperations() {
+        while let (queue, operation) = operations.begin() {
+            Task {
+                await operation()
+                operations.end(queue)
+                startOperations()
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+import ClusterSecurity
+import LibCrypto
+import NodeLifecycle
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// The joining node's side of `swarm join`: trades a join token for a certificate.
+@NodeLoop
+struct JoinClient {
+    private let context: NodeContext
+    private let request: SwarmJoining
+    private let key = P256PrivateKey.generate()
+
+    init(_ context: NodeContext, _ request: SwarmJoining) { (self.context, self.request) = (context, request) }
+
+    func enrol() async throws(SwarmError) -> ClusterLifecycle.Plan {
+        guard !request.joinToken.isEmpty else {
+            throw SwarmError(
+                .invalidArgument,
+                "A valid join token is necessary to join this cluster: \"docker swarm join-token\" of a manager prints "
+                    + "it")
+        }
+        let token: JoinToken
+        do throws(SwarmError) { token = try JoinToken(request.joinToken) } catch {
+            throw SwarmError(.unknown, error.message)
+        }
+        try await checkAddresses()
+        let grant = try await askManagers(token)
+        let identity = try NodeIdentity(
+            key: key, chain: CertificateText.parse(grant.chain),
+            trust: TrustBundle(pem: Array(grant.roots.utf8), clusterID: grant.clusterID), storageKeys: [.generate()])
+        var record = NodeRecord(nodeID: grant.nodeID, dataPathPort: grant.dataPathPort, isFounder: false)
+        try setAddresses(of: &record, defaultAddress: grant.seenAddress)
+        (record.epoch, record.rootEpoch, record.peers) = (grant.epoch, grant.rootEpoch, grant.peers)
+        record.incarnation = UInt64(max(0, context.clock.timestamp().seconds))
+        record.sealedGossipKeys = GossipKeys.sealed(grant.gossipKeys, with: identity.storageRing(.secret))
+        return ClusterLifecycle.Plan(
+            credentials: SwarmCredentials(record: record, identity: identity), opening: .new,
+            joinsAsManager: grant.isManager)
+    }
+
+    private func setAddresses(of record: inout NodeRecord, defaultAddress: String) throws(SwarmError) {
+        try record.take(
+            listen: request.listenAddress,
+            advertise: request.advertiseAddress.isEmpty ? defaultAddress : request.advertiseAddress,
+            dataPath: request.dataPathAddress, on: context.ports.peers.addresses())
+    }
+
+    /// Runs before a manager admits the node. A node that fails afterwards stays in the swarm's list and never reports.
+    private func checkAddresses() async throws(SwarmError) {
+        var record = NodeRecord(nodeID: "", dataPathPort: 0, isFounder: false)
+        try setAddresses(of: &record, defaultAddress: context.ports.peers.addresses().preferred)
+        try await context.ports.peers.checkListening(
+            (HostAndPort.host(of: record.listenAddress), HostAndPort.port(of: record.listenAddress)),
+            gossipPort: context.configuration.gossipPort)
+    }
+
+    /// Tries each address in turn, and throws the last failure.
+    private func askManagers(_ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
+        var failure = SwarmError(.invalidArgument, "at least 1 RemoteAddr is required to join")
+        for remote in request.remoteAddresses {
+            do throws(SwarmError) { return try await ask(HostAndPort.withPort(remote), token) } catch {
+                // Another manager would find the same fault in this node or its token.
+                guard [.unavailable, .notLeader, .deadlineExceeded].contains(error.code) else { throw error }
+                failure = Self.inDockersWords(error)
+            }
+        }
+        throw failure
+    }
+
+    private func ask(_ address: String, _ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
+        let (peers, clock, seen) = (context.ports.peers, context.clock, SeenChain())
+        let offered = try await peers.callAsStranger(
+            PeerCall(name: ClusterCall.roots), address: address, timeout: SwarmSession.callTimeout
+        ) { seen.set($0) }
+        let roots = try CertificateText.parse(ClusterCall.decode(RootsAnswer.self, offered).roots)
+        let trust = try token.trust(inManager: seen.chain, offering: roots, at: clock.timestamp())
+        let host = HostAndPort.resolve(request.advertiseAddress, interfaces: peers.addresses().interfaces)
+        let body = try ClusterCall.encode(
+            EnrolmentRequest(
+                token: request.joinToken, request: Base64Text.encode(X509Request.forNode(key: key).der),
+                availability: request.availability, description: context.facts.description(TLSInfo()),
+                address: host?.description ?? ""))
+        let answer = try await peers.callAsStranger(
+            PeerCall(name: ClusterCall.enrol, body: body), address: address, timeout: ClusterLifecycle.joinTimeout,
+            trust: trust.managerCheck(clock))
+        return try ClusterCall.decode(EnrolmentGrant.self, answer)
+    }
+
+    /// What Docker's clients look for when nothing listens at a manager's address.
+    private static func inDockersWords(_ failure: SwarmError) -> SwarmError {
+        guard case .unreachable(let address) = failure.reason, let reason = failure.cause?.lowercased() else {
+            return failure
+        }
+        return SwarmError(
+            .unavailable,
+            "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing "
+                + "dial tcp \(address): connect: \(reason)\": is swarmd running there, and is the port open?")
+    }
+}

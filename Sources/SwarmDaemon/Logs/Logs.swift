@@ -1,0 +1,168 @@
+import ClusterSecurity
+import LogGathering
+import NodeLifecycle
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import SwarmWire
+import Transport
+
+/// Gathers tasks' logs from all nodes for this node's clients, and answers other managers' reads.
+@NodeLoop
+final class Logs {
+    /// A node that answers at all does so in this time, plus the time that it was asked to wait.
+    private static let answerTimeout: Duration = .seconds(3)
+    /// A node that is known to be down is still tried, in case it is back.
+    private static let downNodeTimeout: Duration = .seconds(1)
+
+    /// Limits the reads from one node that return at once, and so the text that is in transit from it.
+    private struct RemoteReads {
+        static let runningMax = 8
+        var running = 0
+        /// At most `LogGatherer.asksPerNodeMax` for each client.
+        var waiting: [CheckedContinuation<SwarmError?, Never>] = []
+    }
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    /// The clients that follow a service or a task, by its id.
+    private var watchers: [ObjectID: [Int: AsyncStream<Void>.Continuation]] = [:]
+    private var lastWatcher = 0
+    private var remoteReads: [ObjectID: RemoteReads] = [:]
+
+    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+
+    // MARK: Gathering
+
+    nonisolated func gather(
+        _ scope: LogScope, _ options: LogOptions,
+        to deliver: @escaping @Sendable ([GatheredLine]) async throws -> Void
+    ) async throws {
+        let collector = LogCollector(
+            places: { await self.places(of: scope) }, ask: { await self.read(from: $0, $1) })
+        let changes = await self.changes(of: scope.id)
+        try await collector.run(LogGatherer(scope, options), changes: changes, to: deliver)
+    }
+
+    private func places(of scope: LogScope) -> LogGatherer.Event {
+        guard let machine = driver.machine else { return .places([], isGone: true) }
+        let store = machine.store
+        let tasks: [SwarmTask]
+        let isGone: Bool
+        switch scope {
+        case .service(let id): (tasks, isGone) = (store.tasks(ofService: id), store.services[id] == nil)
+        case .task(let id): (tasks, isGone) = ([store.tasks[id]].compactMap { $0 }, store.tasks[id] == nil)
+        }
+        let places = tasks.compactMap { task -> LogPlace? in
+            guard let node = task.nodeID, let container = task.status.containerStatus?.containerID,
+                !container.isEmpty, !task.isAttachment
+            else { return nil }
+            let host = store.nodes[node]?.description.hostname ?? ""
+            return LogPlace(
+                task: task.id, service: task.serviceID ?? "", name: task.displayName, node: node,
+                nodeName: host.isEmpty ? node : host, container: container,
+                isEnded: task.status.state.isTerminal,
+                isNodeDown: (store.nodes[node]?.status.state ?? "down") == "down")
+        }
+        return .places(places, isGone: isGone)
+    }
+
+    /// Yields whenever a service's tasks, or one task, may have changed.
+    private func changes(of id: ObjectID) -> AsyncStream<Void> {
+        let (changes, continuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        lastWatcher += 1
+        let key = lastWatcher
+        watchers[id, default: [:]][key] = continuation
+        continuation.onTermination = { [weak self] _ in Task { await self?.removeWatcher(id, key) } }
+        return changes
+    }
+
+    private func removeWatcher(_ id: ObjectID, _ key: Int) {
+        watchers[id]?[key] = nil
+        if watchers[id]?.isEmpty == true { watchers[id] = nil }
+    }
+
+    func notifyWatchers(of commit: Commit) {
+        guard !watchers.isEmpty else { return }
+        var touched: Set<ObjectID> = []
+        for change in commit.changes {
+            switch change.after ?? change.before {
+            case .task(let task):
+                touched.insert(task.id)
+                if let service = task.serviceID { touched.insert(service) }
+            case .service(let service) where change.after == nil: touched.insert(service.id)
+            case .node(let node):
+                // A node's state changes rarely, so every watcher is notified.
+                guard case .node(let before) = change.before, change.after != nil,
+                    before.status.state == node.status.state
+                else {
+                    touched.formUnion(watchers.keys)
+                    continue
+                }
+            default: continue
+            }
+        }
+        for id in touched { for watcher in (watchers[id] ?? [:]).values { watcher.yield() } }
+    }
+
+    // MARK: Asking a node
+
+    private func read(from node: ObjectID, _ ask: LogAsk) async -> Result<LogAnswer, SwarmError> {
+        guard let machine = driver.machine, let session = driver.session else {
+            return .failure(SwarmError(.unavailable, SwarmText.notMember))
+        }
+        if node == machine.nodeID { return .success(await readLocally(ask)) }
+        do throws(SwarmError) {
+            let call = PeerCall(name: ClusterCall.logs, body: try LogCallCodec.encode(ask))
+            let route = session.complete(machine.route(to: node))
+            let waits = ask.patience > .zero
+            let isDown = (machine.store.nodes[node]?.status.state ?? "down") == "down"
+            let limit = isDown ? Self.downNodeTimeout : Self.answerTimeout
+            if !waits { try await beginRead(of: node) }
+            let answer: [UInt8]
+            do throws(SwarmError) {
+                answer = try await session.links.call(
+                    call, to: route, needsManager: false, timeout: ask.patience + limit)
+            } catch {
+                if !waits { endRead(of: node, error) }
+                throw error
+            }
+            if !waits { endRead(of: node, nil) }
+            return .success(try LogCallCodec.decodeAnswer(answer))
+        } catch { return .failure(error) }
+    }
+
+    private func beginRead(of node: ObjectID) async throws(SwarmError) {
+        guard remoteReads[node, default: RemoteReads()].running >= RemoteReads.runningMax else {
+            remoteReads[node, default: RemoteReads()].running += 1
+            return
+        }
+        let failure = await withCheckedContinuation { remoteReads[node, default: RemoteReads()].waiting.append($0) }
+        if let failure { throw failure }
+    }
+
+    private func endRead(of node: ObjectID, _ failure: SwarmError?) {
+        guard var reads = remoteReads[node] else { return }
+        if let failure {
+            // The waiting reads would fail in the same way, only later.
+            for waiting in reads.waiting { waiting.resume(returning: failure) }
+            reads.waiting = []
+        }
+        if reads.waiting.isEmpty { reads.running -= 1 } else { reads.waiting.removeFirst().resume(returning: nil) }
+        remoteReads[node] = reads.running > 0 ? reads : nil
+    }
+
+    // MARK: Answering
+
+    func answer(_ body: [UInt8], to principal: NodePrincipal) async throws(SwarmError) -> [UInt8] {
+        let ask = try LogTeller.read(body, from: principal)
+        return try LogCallCodec.encode(await readLocally(ask))
+    }
+
+    private func readLocally(_ ask: LogAsk) async -> LogAnswer {
+        let containers = ask.wants.map { driver.machine?.agent.containerID(ofTask: $0.task) ?? $0.container }
+        return await LogTeller(runtime: context.runtime).answer(ask, containers: containers)
+    }
+}

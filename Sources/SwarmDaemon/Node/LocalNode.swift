@@ -1,0 +1,163 @@
+import Logging
+import NodeLifecycle
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Creates the node's parts, connects them, and passes events from one to another.
+@NodeLoop
+final class LocalNode: NodeDriverDelegate, SessionObserver {
+    /// How often the node checks what changes slowly: certificates, keys, peers and addresses.
+    static let maintenanceInterval: Duration = .seconds(2)
+
+    let context: NodeContext
+    let driver: NodeDriver
+    let lifecycle: ClusterLifecycle
+    let certificates: Certificates
+    let settings: SwarmSettings
+    let standalone: StandaloneDriver
+    let containers: Containers
+    let networks: LocalNetworks
+    let logs: Logs
+    private let announcer: NodeAnnouncer
+    private let rotator: RootRotator
+    private let autolock: Autolock
+    private let gossipKeys: GossipKeyUpdater
+    private let repair: SessionRepair
+    private let networkUpdater: NetworkUpdater
+    private let tasks: TaskRunner
+    private let containerEvents: ContainerEvents
+    private var refusals = RefusalReporter()
+
+    init(_ context: NodeContext) {
+        self.context = context
+        driver = NodeDriver(context)
+        containerEvents = ContainerEvents(context)
+        networkUpdater = NetworkUpdater(context, driver)
+        standalone = StandaloneDriver(context, driver, networkUpdater, containerEvents)
+        containers = Containers(context, standalone, containerEvents)
+        networks = LocalNetworks(context, driver, standalone)
+        tasks = TaskRunner(context, driver, containerEvents)
+        logs = Logs(context, driver)
+        announcer = NodeAnnouncer(context, driver)
+        let issuer = CertificateIssuer(context, driver)
+        let opener = SessionOpener(
+            context, driver, standalone, tasks,
+            calls: ClusterCallServer(context, driver, Enrolment(context, driver, issuer), issuer, logs))
+        lifecycle = ClusterLifecycle(context, driver, opener)
+        repair = SessionRepair(context, driver, lifecycle)
+        certificates = Certificates(context, driver, issuer, announcer, repair)
+        rotator = RootRotator(context, driver, certificates)
+        autolock = Autolock(context, driver, lifecycle)
+        gossipKeys = GossipKeyUpdater(context, driver)
+        settings = SwarmSettings(context, driver, autolock)
+        opener.calls.certificates = certificates
+        networkUpdater.standalone = standalone
+        standalone.lifecycle = lifecycle
+        lifecycle.observer = self
+        driver.delegate = self
+    }
+
+    /// Resumes the node's swarm, if it has one, and adopts its containers. Returns the events for ``follow(_:)``.
+    func start() async throws(SwarmError) -> AsyncStream<ContainerEvent> {
+        // Subscribes before it lists containers: nothing in between is lost, and a repeated event changes nothing.
+        let events = await context.runtime.events()
+        // The agent needs the network configurations before it says what the kernel should hold.
+        let stored = try await standalone.loadNetworks()
+        try await lifecycle.resume()
+        // Outside a swarm there is no agent to wait for. A locked node's tasks keep the networks that they have.
+        if lifecycle.state == .inactive { networkUpdater.clearTaskNetworks() }
+        try await standalone.adoptContainers(stored)
+        return events
+    }
+
+    /// Passes the runtime's events to the parts until the task is cancelled.
+    func follow(_ events: AsyncStream<ContainerEvent>) async {
+        for await event in events {
+            let published = containerEvents.publish(event)
+            driver.step(.agent(.container(event)))
+            guard case .exited(let id, let code, _, let time) = event else { continue }
+            Task {
+                // A container that removes itself has no name to publish afterwards.
+                await published.value
+                standalone.step(.exited(containerID: id, code: code, at: time))
+            }
+        }
+    }
+
+    /// Does the periodic checks until the task is cancelled.
+    func maintain() async {
+        while await context.clock.sleep(for: Self.maintenanceInterval) {
+            repair.updateRecord()
+            certificates.check()
+            rotator.check()
+            autolock.check()
+            if let machine = driver.machine {
+                refusals.report(machine, queries: context.ports.network.droppedQueries(), to: context.logger)
+            }
+            announcer.announce()
+            gossipKeys.check()
+            repair.restartIfNeeded()
+        }
+    }
+
+    func followVolumePlugins() async { await announcer.followVolumePlugins() }
+
+    // MARK: The driver's events
+
+    var isLocked: Bool { lifecycle.state == .locked }
+
+    func perform(_ effect: AgentEffect) {
+        guard case .applyNetworking(let networking, let names, let version) = effect else {
+            return tasks.perform(effect)
+        }
+        networkUpdater.setTaskNetworks(networking, names, version: version)
+    }
+
+    func didStep(attachments: [ContainerAttachment]?) {
+        // A change of role does not wait for the next periodic check.
+        if driver.isManager != (driver.session?.hasManagerCertificate == true) { certificates.check() }
+        standalone.follow(attachments)
+    }
+
+    func didCommit(_ commit: Commit) {
+        logs.notifyWatchers(of: commit)
+        for change in commit.changes {
+            switch change.after ?? change.before {
+            case .cluster: autolock.check()
+            case .task, .resource, nil: break
+            case .service, .node, .network, .secret, .config: context.events.publish(.change(change, commit.time))
+            }
+        }
+    }
+
+    func needsManagerCertificate() { certificates.renewSoon() }
+    func wasRemoved() { lifecycle.leaveAfterRemoval() }
+
+    // MARK: The lifecycle's events
+
+    func sessionWillOpen() {
+        certificates.reset()
+        announcer.reset()
+        rotator.reset()
+        gossipKeys.reset()
+        repair.reset()
+    }
+
+    func sessionResumed() async { await certificates.renewIfExpired() }
+
+    func sessionClosed() {
+        tasks.cancelQueued()
+        networkUpdater.forgetTaskVersion()
+    }
+
+    func swarmErased() async {
+        // Standalone containers stay, on this node's own networks.
+        networkUpdater.clearTaskNetworks()
+        standalone.follow(nil)
+        standalone.step(.swarmLeft)
+        await networkUpdater.applyLocalNetworks()
+    }
+}

@@ -1,0 +1,37 @@
+import NodeLifecycle
+import SwarmCore
+import SwarmNode
+import Transport
+
+/// Calls the swarm's other managers.
+@NodeLoop
+struct ManagerClient {
+    static let noManager = SwarmError(.unavailable, "no manager of the swarm is known that could be asked")
+
+    let driver: NodeDriver
+
+    /// Tries one manager after the other, and throws the last one's error if none answers.
+    func call(_ name: String, body: [UInt8] = []) async throws(SwarmError) -> [UInt8] {
+        var failure = Self.noManager
+        for route in routes() {
+            guard let links = driver.session?.links else { throw SwarmError(.unavailable, SwarmText.notMember) }
+            do throws(SwarmError) {
+                return try await links.call(
+                    PeerCall(name: name, body: body), to: route, needsManager: true, timeout: nil)
+            } catch { failure = error }
+        }
+        throw failure
+    }
+
+    /// The other managers, the leader first.
+    func routes() -> [PeerRoute] {
+        guard let machine = driver.machine, let session = driver.session else { return [] }
+        var peers = machine.knownPeers.filter(\.isManager)
+        for peer in session.record.peers where peer.isManager && !peers.contains(where: { $0.nodeID == peer.nodeID }) {
+            peers.append(peer)
+        }
+        let leader = machine.leaderID
+        peers.sort { ($0.nodeID == leader ? 0 : 1, $0.nodeID) < ($1.nodeID == leader ? 0 : 1, $1.nodeID) }
+        return peers.map { session.complete(PeerRoute(nodeID: $0.nodeID, addresses: $0.addresses)) }
+    }
+}

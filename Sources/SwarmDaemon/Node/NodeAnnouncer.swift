@@ -1,0 +1,78 @@
+import ClusterSecurity
+import Dispatching
+import LibCrypto
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Tells the managers this node's description and address: after each start, and whenever they change.
+@NodeLoop
+final class NodeAnnouncer {
+    private static let pluginInterval: Duration = .seconds(2)
+
+    private struct Content: Equatable {
+        var address: String
+        /// Of the node's certificate and its roots.
+        var serials: [[UInt8]]
+        var volumePlugins: [String]
+    }
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private var volumePlugins: [String] = []
+    private var announced: Content?
+    private var isAnnouncing = false
+
+    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+
+    func reset() { (announced, isAnnouncing) = (nil, false) }
+
+    /// Does nothing if the managers are up to date. A later call retries after a failure.
+    func announce() {
+        guard let session = driver.session, driver.machine?.session.session != nil, !isAnnouncing else { return }
+        let identity = session.identity
+        let content = Content(
+            address: session.record.advertiseAddress,
+            serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins)
+        guard content != announced else { return }
+        isAnnouncing = true
+        let announcement = NodeAnnouncement(
+            description: context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins),
+            address: content.address)
+        Task {
+            let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
+            guard session === driver.session else { return }
+            isAnnouncing = false
+            if isSent { announced = content }
+        }
+    }
+
+    /// Keeps the scheduler informed of volume plugins that come and go, until the task is cancelled.
+    func followVolumePlugins() async {
+        repeat {
+            volumePlugins = await context.runtime.volumePlugins()
+            announce()
+        } while await context.clock.sleep(for: Self.pluginInterval)
+    }
+
+    private func send(_ announcement: NodeAnnouncement, of nodeID: ObjectID) async throws(SwarmError) {
+        guard !driver.isManager else { return try await driver.register(NodeJoin(nodeID, announcement)) }
+        _ = try await ManagerClient(driver: driver).call(ClusterCall.announce, body: ClusterCall.encode(announcement))
+    }
+}
+
+extension NodeJoin {
+    /// For a node that is already registered, which keeps its role.
+    init(_ nodeID: ObjectID, _ announcement: NodeAnnouncement) {
+        self.init(
+            nodeID: nodeID, role: "worker", description: announcement.description,
+            address: HostAndPort.host(of: announcement.address))
+    }
+}
+
+extension NodeDriver {
+    /// Adds a node to the store, or updates its description and address.
+    func register(_ node: NodeJoin) async throws(SwarmError) {
+        _ = try await write(needsManager: true) { .request(ticket: $0, .joinSwarm(node), freshTokens: nil) }
+    }
+}

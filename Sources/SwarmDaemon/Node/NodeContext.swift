@@ -1,0 +1,21 @@
+import Logging
+import SwarmNode
+
+/// What all parts of a node share, and none of them changes.
+final class NodeContext: Sendable {
+    let configuration: DaemonConfiguration
+    let facts: NodeFacts
+    let ports: NodePorts
+    let logger: Logger
+    let paths: StatePaths
+    let events = EventHub()
+    let files = StateFiles()
+
+    init(configuration: DaemonConfiguration, facts: NodeFacts, ports: NodePorts, logger: Logger) {
+        (self.configuration, self.facts, self.ports, self.logger) = (configuration, facts, ports, logger)
+        paths = StatePaths(directory: configuration.dataDirectory + "/swarm")
+    }
+
+    var clock: any NodeClock { ports.clock }
+    var runtime: any NodeRuntime { ports.runtime }
+}

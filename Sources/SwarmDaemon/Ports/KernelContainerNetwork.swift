@@ -1,0 +1,51 @@
+import DNSServer
+import LinuxNetwork
+import NameService
+import Overlay
+import SwarmCore
+import SwarmNode
+
+/// The kernel's networks together with the embedded DNS server.
+struct KernelContainerNetwork: ContainerNetwork {
+    let kernel: KernelNetwork
+    let server: NameServer
+
+    func apply(
+        _ networking: DesiredNetworking, _ names: NameSpaceView
+    ) async -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
+        // Names go before their addresses do, and a new namespace is served only once it exists.
+        await server.forget(allBut: names)
+        let report = await kernel.apply(networking)
+        var failures = report.sandboxes
+        for (id, reason) in report.networks {
+            for (container, sandbox) in networking.sandboxes
+            where sandbox.interfaces.contains(where: { $0.networkID == id }) {
+                failures[container] = failures[container] ?? reason
+            }
+        }
+        failures.merge(await server.serve(names)) { first, _ in first }
+        return (failures, report.ports)
+    }
+
+    func subnet(ofNetwork id: String) async -> IPv4Subnet? { await kernel.subnet(ofNetwork: id) }
+    func makeParent(_ link: String) async throws(SwarmError) { try await kernel.makeParent(link) }
+    func hostRoutes() -> [IPv4Subnet] { kernel.hostRoutes() }
+    func hostResolver() -> ResolverConfiguration { server.host.read() }
+
+    func droppedQueries() -> (malformed: Int, refused: Int) {
+        let counters = server.counters
+        return (counters.malformed, counters.refused)
+    }
+}
+
+extension NameServer {
+    fileprivate func forget(allBut view: NameSpaceView) {
+        replaceDirectory(view.directory)
+        detach(except: view.scopes)
+    }
+
+    fileprivate func serve(_ view: NameSpaceView) async -> [String: String] {
+        forget(allBut: view)
+        return await attach(view.scopes, upstreams: view.upstreams)
+    }
+}

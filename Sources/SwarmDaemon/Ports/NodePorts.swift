@@ -1,0 +1,137 @@
+import ClusterSecurity
+import Consensus
+import Membership
+import NameService
+import Overlay
+import Persistence
+import Ports
+import SwarmCore
+import SwarmNode
+import Transport
+
+/// Everything outside the process that the node's parts use. Tests replace each port with one in memory.
+struct NodePorts: Sendable {
+    var clock: any NodeClock
+    var storage: any LogStorage
+    var peers: any PeerNetwork
+    var network: any ContainerNetwork
+    var runtime: any NodeRuntime
+    /// Ends the daemon with a failure.
+    var terminate: @Sendable () -> Void
+}
+
+protocol NodeClock: Sendable {
+    /// Monotonic, for deadlines.
+    func now() -> Instant
+    /// The wall clock.
+    func timestamp() -> Timestamp
+    /// Runs `body` after the delay, unless the returned function is called first.
+    @NodeLoop func schedule(after delay: Duration, _ body: @escaping @NodeLoop () -> Void) -> CancelTimer
+    /// Returns false if the task was cancelled first.
+    @discardableResult func sleep(for delay: Duration) async -> Bool
+}
+
+typealias CancelTimer = @NodeLoop () -> Void
+
+/// Stores the Raft log and its snapshots.
+protocol LogStorage: Sendable {
+    func exists(_ path: String) -> Bool
+    /// Opens the log, or creates it.
+    func open(
+        _ path: String, for identity: NodeIdentity, report: @escaping @Sendable (LogWriter.Report) -> Void
+    ) throws(SwarmError) -> any OpenLog
+    func remove(_ path: String)
+}
+
+/// See `LogWriter` for what each call promises.
+protocol OpenLog: Sendable {
+    var generation: Int { get }
+    /// Where snapshots are encoded.
+    var snapshotExecutor: (any TaskExecutor)? { get }
+    func recover() async throws(SwarmError) -> RecoveredState
+    func append(_ batch: LogBatch)
+    func erase()
+    func waitForErasure() async
+    func saveSnapshot(
+        index: LogIndex, term: Term, configuration: ClusterConfiguration?, image: [UInt8], generation: Int
+    ) async throws(SwarmError) -> Bool
+    func forceNewCluster(of member: MemberID) async throws(SwarmError) -> RecoveredState
+    func shutdown() async
+}
+
+/// The network between nodes.
+protocol PeerNetwork: Sendable {
+    func addresses() -> MachineAddresses
+    /// Fails if the node could not listen there.
+    func checkListening(_ peers: (host: String, port: UInt16), gossipPort: UInt16) async throws(SwarmError)
+    func listen(_ listener: PeerListener) async throws(SwarmError) -> any PeerLinks
+    /// A call without a certificate. `trust` sees the other side's chain, and throws to refuse it.
+    func callAsStranger(
+        _ call: PeerCall, address: String, timeout: Duration,
+        trust: @escaping @Sendable ([[UInt8]]) throws(SwarmError) -> Void
+    ) async throws(SwarmError) -> [UInt8]
+    /// Whether a machine answers at the address, with or without a daemon; nil if that cannot be found out.
+    func isHostUp(_ address: PeerAddress, within timeout: Duration) async -> Bool?
+}
+
+/// Where a node listens for its peers, and what it does with their traffic.
+struct PeerListener: Sendable {
+    var host: String
+    var port: UInt16
+    var gossipPort: UInt16
+    var identity: NodeIdentity
+    var gossipKeys: KeyRing
+    /// Must not block.
+    var receive: @Sendable (NodeEvent) -> Void
+    /// The principal is nil for a caller without a certificate.
+    var answer: @Sendable (PeerCall, NodePrincipal?, _ address: String) async -> Result<[UInt8], SwarmError>
+}
+
+/// One session's connections and gossip.
+protocol PeerLinks: Sendable {
+    func send(_ message: PeerMessage, to route: PeerRoute)
+    /// With `needsManager`, only an answer under a manager's certificate is accepted.
+    func call(
+        _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
+    ) async throws(SwarmError) -> [UInt8]
+    /// The node is reachable again: connects to it without further backoff.
+    func reconnect(_ route: PeerRoute)
+    func gossip(_ effect: MembershipEffect)
+    func replaceIdentity(_ identity: NodeIdentity)
+    func replaceGossipKeys(_ keys: KeyRing)
+    func shutdown() async
+}
+
+/// The containers' networks and their DNS.
+protocol ContainerNetwork: Sendable {
+    /// Returns why containers, by id, and published ports could not be set up.
+    func apply(
+        _ networking: DesiredNetworking, _ names: NameSpaceView
+    ) async -> (containers: [String: String], ports: [PublishedPort.Key: String])
+    func subnet(ofNetwork id: String) async -> IPv4Subnet?
+    /// Creates the VLAN link that a macvlan network names as its parent, if it is missing.
+    func makeParent(_ link: String) async throws(SwarmError)
+    func hostRoutes() -> [IPv4Subnet]
+    func hostResolver() -> ResolverConfiguration
+    /// How many DNS queries so far were malformed, or refused because of load.
+    func droppedQueries() -> (malformed: Int, refused: Int)
+}
+
+/// The part of `ContainerRuntime` that changes a container's life cycle. The API uses the rest directly.
+protocol NodeRuntime: TaskLogs {
+    func ensureImage(_ reference: String, registryAuth: String?) async throws(SwarmError)
+    func create(_ request: ContainerRequest) async throws(SwarmError)
+    func start(_ containerID: String) async throws(SwarmError) -> Int
+    func stop(_ containerID: String, signal: String?, gracePeriod: Duration?) async throws(SwarmError)
+    func kill(_ containerID: String, signal: String) async throws(SwarmError)
+    func unpause(_ containerID: String) async throws(SwarmError)
+    func remove(_ containerID: String, force: Bool) async throws(SwarmError)
+    func remove(_ containerID: String, force: Bool, keepsVolumes: Bool) async throws(SwarmError)
+    func rename(_ containerID: String, to name: String) async throws(SwarmError)
+    func update(_ containerID: String, _ standalone: StandaloneContainer) async throws(SwarmError)
+    func setHosts(_ containerID: String, _ hosts: [String]) async throws(SwarmError)
+    func containers() async throws(SwarmError) -> [ContainerInfo]
+    func inspect(_ containerID: String) async throws(SwarmError) -> ContainerInfo
+    func events() async -> AsyncStream<ContainerEvent>
+    func volumePlugins() async -> [String]
+}

@@ -1,0 +1,90 @@
+import CLinux
+import ClusterSecurity
+import Logging
+import Membership
+import SwarmCore
+import SwarmNode
+import Transport
+
+/// Peers over mutual TLS, and gossip over encrypted datagrams.
+struct SocketPeerNetwork: PeerNetwork {
+    /// Links whose names start with this are the daemon's own. Their addresses are not the machine's.
+    let ownLinkPrefix: String
+    let logger: Logger
+
+    func addresses() -> MachineAddresses {
+        MachineAddresses(HostAndPort.interfaces(), ownPrefix: ownLinkPrefix, preferred: MachineFacts.defaultAddress())
+    }
+
+    func checkListening(_ peers: (host: String, port: UInt16), gossipPort: UInt16) async throws(SwarmError) {
+        try await ListeningProbe.check(peers, gossipPort: gossipPort)
+    }
+
+    func listen(_ listener: PeerListener) async throws(SwarmError) -> any PeerLinks {
+        let now: @Sendable () -> Timestamp = { SystemClock.timestamp() }
+        let receive = listener.receive
+        var settings = PeerTransport.Configuration()
+        (settings.listenHost, settings.listenPort) = (listener.host, listener.port)
+        settings.strangerCalls = ClusterCall.open
+        settings.patientCalls = [ClusterCall.logs]
+        let links = Links(
+            peers: PeerTransport(
+                configuration: settings, identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger,
+                now: now, receive: { receive(.peer($0, from: $1.nodeID)) }, answer: listener.answer),
+            gossip: GossipTransport(
+                listenHost: "0.0.0.0", port: listener.gossipPort, ring: listener.gossipKeys,
+                identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger, now: now,
+                receive: { receive(.gossip($0)) }))
+        do throws(SwarmError) {
+            _ = try await links.peers.start()
+            _ = try await links.gossip.start()
+        } catch {
+            await links.shutdown()
+            throw error
+        }
+        return links
+    }
+
+    func callAsStranger(
+        _ call: PeerCall, address: String, timeout: Duration,
+        trust: @escaping @Sendable ([[UInt8]]) throws(SwarmError) -> Void
+    ) async throws(SwarmError) -> [UInt8] {
+        try await StrangerClient.call(call, address: address, trust: trust, timeout: timeout)
+    }
+
+    func isHostUp(_ address: PeerAddress, within timeout: Duration) async -> Bool? {
+        await HostProbe.isThere(address, within: timeout)
+    }
+
+    private struct Links: PeerLinks {
+        let peers: PeerTransport
+        let gossip: GossipTransport
+
+        func send(_ message: PeerMessage, to route: PeerRoute) { peers.send(message, to: route) }
+
+        func call(
+            _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
+        ) async throws(SwarmError) -> [UInt8] {
+            try await peers.call(call, to: route, needsManager: needsManager, timeout: timeout)
+        }
+
+        func reconnect(_ route: PeerRoute) { peers.returned(route) }
+
+        func gossip(_ effect: MembershipEffect) {
+            guard case .locate(let address) = effect else { return gossip.perform(effect) }
+            if let host = IPv4Address(address.host) { clinux_ask_neighbour(host.value.bigEndian) }
+        }
+
+        func replaceIdentity(_ identity: NodeIdentity) {
+            peers.replaceIdentity(identity)
+            gossip.replaceIdentity(identity)
+        }
+
+        func replaceGossipKeys(_ keys: KeyRing) { gossip.replaceRing(keys) }
+
+        func shutdown() async {
+            await gossip.shutdown()
+            await peers.shutdown()
+        }
+    }
+}
