@@ -202,7 +202,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "TransportTests",
             [
                 "Transport", "SwarmWire", "SwarmCore", "SwarmModel", "Consensus", "Membership", "Dispatching",
-                "SwarmNode", "ClusterSecurity", "LibCrypto", "LogGathering", "Ports",
+                "SwarmNode", "ClusterSecurity", "LibCrypto", "LogGathering", "Ports", "Listening",
             ],
             nio + [nioTLS, nioSSL, logging]
         ),
@@ -211,6 +211,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             [
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
+                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store",
             ],
             nio + [logging]
         ),
