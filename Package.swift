@@ -160,7 +160,16 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
     .map { ("\($0.name)Tests", [$0.name] + $0.targets, $0.products) } + [
         ("TidyTests", ["SwarmCore"], []),
         ("ClusterTests", ["SwarmCore"], []),
-        ("EngineHTTPTests", ["EngineHTTP"], []),
+        ("EngineHTTPTests", ["EngineHTTP", "SwarmModel"], [nioHTTP, nioSSL, logging]),
+        ("TelemetryTests", ["Telemetry"], [metrics]),
+        (
+            "DockerAPITests",
+            [
+                "DockerAPI", "EngineHTTP", "Telemetry", "SwarmCore", "SwarmModel", "SwarmNode", "Store", "Ports",
+                "LogGathering",
+            ],
+            nio + [nioHTTP]
+        ),
         ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
         ("ThreadingTests", ["Threading"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),

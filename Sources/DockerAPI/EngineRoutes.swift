@@ -170,7 +170,7 @@ package struct EngineRoutes: Sendable {
         guard let cluster = store.cluster else { return .object(swarm) }
         swarm["Nodes"] = .integer(Int64(store.nodes.count))
         swarm["Managers"] = .integer(Int64(store.nodes.sorted.filter { $0.spec.role == "manager" }.count))
-        swarm["Cluster"] = .value(Hidden.strip(cluster, showsTokens: false))
+        swarm["Cluster"] = .value(cluster)
         return .object(swarm)
     }
 
@@ -259,52 +259,5 @@ private final class EventLines: Sendable {
         }
         if event.type == "container" { members["from"] = .string(event.attributes["image"] ?? "") }
         return ByteBuffer(bytes: try OrderedJSON.encode(members) + [UInt8(ascii: "\n")])
-    }
-}
-
-/// Takes what is ours out of objects before clients see them.
-enum Hidden {
-    static func strip(_ service: Service) -> Service {
-        var service = service
-        (service.specVersion, service.previousSpecVersion) = (nil, nil)
-        (service.registryAuth, service.previousRegistryAuth) = (nil, nil)
-        // Docker fills in what was allocated, and nothing was for a service without ports and virtual addresses.
-        if service.endpoint.ports == nil, service.endpoint.virtualIPs == nil {
-            service.endpoint.spec = EndpointSpec()
-        }
-        // Clients add to the labels that they read, and cannot add to none.
-        service.spec.labels = service.spec.labels ?? [:]
-        if let previous = service.previousSpec { service.previousSpec?.labels = previous.labels ?? [:] }
-        return service
-    }
-
-    static func strip(_ spec: TaskSpec) -> TaskSpec {
-        guard spec.runtime == "container" else { return spec }
-        var spec = spec
-        spec.runtime = nil
-        return spec
-    }
-
-    /// What ``TaskWriter`` writes of a task.
-    static func strip(_ task: SwarmTask) -> SwarmTask {
-        var task = task
-        (task.specVersion, task.serviceName, task.serviceLabels, task.defaultLogDriver) = (nil, nil, nil, nil)
-        (task.endpoint, task.startAfter, task.runningSince, task.registryAuth) = (nil, nil, nil, nil)
-        task.isAbandoned = nil
-        task.spec = strip(task.spec)
-        if let container = task.status.containerStatus {
-            task.status.containerStatus?.pid = container.pid ?? 0
-            task.status.containerStatus?.exitCode = container.exitCode ?? 0
-        }
-        return task
-    }
-
-    static func strip(_ cluster: Cluster, showsTokens: Bool) -> Cluster {
-        var cluster = cluster
-        (cluster.rootKey, cluster.rootCertificates, cluster.unlockKey) = (nil, nil, nil)
-        (cluster.rootRotation, cluster.rootEpoch, cluster.lastForcedRotation) = (nil, nil, nil)
-        (cluster.gossipKeys, cluster.gossipKeysChangedAt, cluster.removedNodes) = (nil, nil, nil)
-        if !showsTokens { cluster.joinTokens = nil }
-        return cluster
     }
 }

@@ -34,7 +34,7 @@ enum JSONDocument: Encodable, Sendable, ExpressibleByStringLiteral, ExpressibleB
         case .null: try container.encodeNil()
         case .array(let list): try container.encode(list)
         case .object(let members): try members.encode(to: encoder)
-        case .value(let value): try value.encode(to: encoder)
+        case .value(let value): try container.encode(value)
         }
     }
 }

@@ -1,4 +1,6 @@
 import FoundationEssentials
+import SwarmCore
+import SwarmModel
 
 /// Encodes as Go's `encoding/json` does: an object's members in the order in which they are encoded, a map's by name.
 ///
@@ -12,7 +14,13 @@ final class OrderedJSON {
     private var kinds: [ObjectIdentifier: Kind] = [:]
 
     /// What a value's type has to say about how it is written.
-    private enum Kind { case number, data, map, other }
+    private enum Kind {
+        case number, data, map, other
+        /// Only these members are written: see ``PublicFields``.
+        case filtered(Set<String>)
+        /// A stored object that has no public members.
+        case undeclared
+    }
 
     static func encode(_ value: some Encodable) throws -> [UInt8] {
         let json = OrderedJSON()
@@ -26,6 +34,7 @@ final class OrderedJSON {
         if Value.self == [String].self, let list = value as? [String] { return text.write(list) }
         if Value.self == [String: String].self, let map = value as? [String: String] { return text.write(map) }
         if Value.self == Bool.self, let value = value as? Bool { return text.write(value) }
+        var members: Set<String>?
         switch kind(of: Value.self) {
         case .number:
             if let number = value as? any BinaryInteger { return text.write(number) }
@@ -33,10 +42,12 @@ final class OrderedJSON {
             if let number = value as? Float { return try text.write(Double(number)) }
         case .data: if let data = value as? Data { return text.write(data.base64EncodedString()) }
         case .map: if let map = value as? any StringKeyed { return try map.write(to: self) }
+        case .filtered(let allowed): members = allowed
+        case .undeclared: throw SwarmError(.internal, "\(Value.self) has no row in PublicFields")
         case .other: break
         }
         let (depth, count) = (open.count, text.bytes.count)
-        try value.encode(to: Writer(json: self, depth: depth))
+        try value.encode(to: Writer(json: self, depth: depth, members: members))
         close(to: depth)
         if text.bytes.count == count { text.writeNull() }
     }
@@ -49,7 +60,8 @@ final class OrderedJSON {
             case is any BinaryInteger.Type, is any BinaryFloatingPoint.Type: .number
             case is Data.Type: .data
             case is any StringKeyed.Type: .map
-            default: .other
+            case is any SwarmObject.Type: PublicFields.members(of: type).map(Kind.filtered) ?? .undeclared
+            default: PublicFields.members(of: type).map(Kind.filtered) ?? .other
             }
         kinds[key] = kind
         return kind
@@ -88,11 +100,13 @@ extension OrderedJSON {
     private struct Writer: Encoder, SingleValueEncodingContainer {
         let json: OrderedJSON
         let depth: Int
+        /// Nil allows all members.
+        var members: Set<String>?
         var codingPath: [any CodingKey] { [] }
         var userInfo: [CodingUserInfoKey: Any] { [:] }
 
         func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
-            KeyedEncodingContainer(Keyed<Key>(json: json, depth: json.begin("{", "}", above: depth)))
+            KeyedEncodingContainer(Keyed<Key>(json: json, depth: json.begin("{", "}", above: depth), members: members))
         }
         func unkeyedContainer() -> any UnkeyedEncodingContainer {
             Unkeyed(json: json, depth: json.begin("[", "]", above: depth), count: 0)
@@ -107,18 +121,26 @@ extension OrderedJSON {
     private struct Keyed<Key: CodingKey>: KeyedEncodingContainerProtocol {
         let json: OrderedJSON
         let depth: Int
+        let members: Set<String>?
         var codingPath: [any CodingKey] { [] }
 
+        /// Writes a member's name, or returns false for a private member.
+        private func begin(_ name: String) -> Bool {
+            guard members?.contains(name) != false else { return false }
+            json.next(name, in: depth)
+            return true
+        }
+
         func encodeNil(forKey key: Key) {
-            json.next(key.stringValue, in: depth)
+            guard begin(key.stringValue) else { return }
             json.text.writeNull()
         }
         func encode(_ value: String, forKey key: Key) {
-            json.next(key.stringValue, in: depth)
+            guard begin(key.stringValue) else { return }
             json.text.write(value)
         }
         func encode(_ value: Bool, forKey key: Key) {
-            json.next(key.stringValue, in: depth)
+            guard begin(key.stringValue) else { return }
             json.text.write(value)
         }
         func encode(_ value: Int, forKey key: Key) { encodeNumber(value, key) }
@@ -126,11 +148,11 @@ extension OrderedJSON {
         func encode(_ value: UInt32, forKey key: Key) { encodeNumber(value, key) }
         func encode(_ value: UInt64, forKey key: Key) { encodeNumber(value, key) }
         private func encodeNumber(_ value: some BinaryInteger, _ key: Key) {
-            json.next(key.stringValue, in: depth)
+            guard begin(key.stringValue) else { return }
             json.text.write(value)
         }
         func encode<Value: Encodable>(_ value: Value, forKey key: Key) throws {
-            json.next(key.stringValue, in: depth)
+            guard begin(key.stringValue) else { return }
             try json.write(value)
         }
         func nestedContainer<Nested: CodingKey>(
@@ -143,8 +165,8 @@ extension OrderedJSON {
         func superEncoder(forKey key: Key) -> any Encoder { member(key.stringValue) }
 
         private func member(_ name: String) -> Writer {
-            json.next(name, in: depth)
-            return Writer(json: json, depth: depth)
+            // A private member is written to a buffer that is discarded.
+            begin(name) ? Writer(json: json, depth: depth) : Writer(json: OrderedJSON(), depth: 0)
         }
     }
 

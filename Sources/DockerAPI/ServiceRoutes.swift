@@ -14,7 +14,7 @@ extension EngineRoutes {
         router.on(.GET, "/services/{id}", access: .viewer, mayBlock: false) { request in
             var service = try await findService(request.capture("id"))
             if request.flag("insertDefaults") { service.spec = service.spec.withDefaults() }
-            return try Self.json(Hidden.strip(service))
+            return try Self.json(DockerForm.of(service))
         }
         router.on(.POST, "/services/create", access: .deployer, mayBlock: false) { request in
             let spec = try await request.decode(ServiceSpec.self)
@@ -138,7 +138,7 @@ private struct ListedServices: ListedObjects {
     let withStatus: Bool
 
     func write(_ id: ObjectID, to json: OrderedJSON) throws {
-        guard var service = store.services[id].map({ Hidden.strip($0) }) else { return }
+        guard var service = store.services[id].map({ DockerForm.of($0) }) else { return }
         if withStatus { service.serviceStatus = status(of: service) }
         try json.write(service)
     }

@@ -45,7 +45,7 @@ extension EngineRoutes {
         }
         router.on(.GET, "/swarm", access: .admin) { _ in
             guard let cluster = try await managed().cluster else { return Response(.serviceUnavailable) }
-            return try Self.json(Hidden.strip(cluster, showsTokens: true))
+            return try Self.json(ClusterWithTokens(cluster: cluster))
         }
         router.on(.POST, "/swarm/update", access: .admin) { request in
             let version = try request.requiredVersion("swarm")

@@ -1,11 +1,11 @@
 import SwarmCore
 import SwarmModel
 
-/// Writes tasks as clients see them: as ``OrderedJSON`` writes what ``Hidden`` leaves of them.
+/// Writes tasks as clients see them: as ``OrderedJSON`` writes their ``DockerForm``.
 ///
 /// Lists have thousands. So a task is written without a copy and without an encoder's containers for its parts, and
 /// what many tasks have alike, their templates and networks, is put into words once. `TaskWriterTests` compares the two
-/// ways for made-up tasks that have every member of the model: one that is added there and forgotten here fails.
+/// ways for made-up tasks that have every member of the model: a public one that is forgotten here fails.
 struct TaskWriter: Sendable {
     private var templates = RepeatedWords<TaskSpec>()
     private var networks = RepeatedWords<AttachedNetwork>()
@@ -19,7 +19,7 @@ struct TaskWriter: Sendable {
         if let name = task.name { text.member("Name", name) }
         text.member("Labels", task.labels)
         text.name("Spec")
-        try templates.write(task.spec, of: task.serviceID ?? "", to: &text) { Hidden.strip($0) }
+        try templates.write(task.spec, of: task.serviceID ?? "", to: &text) { DockerForm.of($0) }
         if let service = task.serviceID { text.member("ServiceID", service) }
         if let slot = task.slot { text.member("Slot", slot) }
         if let node = task.nodeID { text.member("NodeID", node) }

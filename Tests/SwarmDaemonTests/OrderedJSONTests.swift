@@ -66,13 +66,13 @@ import Testing
             try #require(try JSONDecoder().decode(type, from: data) == value, "\(type), seed \(seed)")
         }
         for seed in 0..<300 as Range<UInt64> {
-            try check(Service.self, seed)
-            try check(SwarmTask.self, seed)
-            try check(Node.self, seed)
-            try check(Network.self, seed)
-            try check(Secret.self, seed)
+            try check(ServiceSpec.self, seed)
+            try check(TaskStatus.self, seed)
+            try check(NodeSpec.self, seed)
+            try check(NetworkSpec.self, seed)
+            try check(AttachedNetwork.self, seed)
             try check(Config.self, seed)
-            try check(Cluster.self, seed)
+            try check(ClusterSpec.self, seed)
         }
     }
 }

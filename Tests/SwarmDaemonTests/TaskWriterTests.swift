@@ -21,7 +21,7 @@ import Testing
             before = task
             json.removeAll()
             try writer.write(task, to: &json)
-            let expected = text(try OrderedJSON.encode(Hidden.strip(task)))
+            let expected = text(try OrderedJSON.encode(DockerForm.of(task)))
             try #require(text(json.bytes) == expected, "seed \(seed)")
             for member in Mirror(reflecting: task).children {
                 let isAbsent = Mirror(reflecting: member.value).displayStyle == .optional && "\(member.value)" == "nil"

@@ -1,0 +1,34 @@
+import SwarmModel
+
+/// Adjusts public values to what Docker returns. ``PublicFields`` decides which fields are public.
+enum DockerForm {
+    static func of(_ service: Service) -> Service {
+        var service = service
+        // Docker fills in what was allocated, and nothing was for a service without ports and virtual addresses.
+        if service.endpoint.ports == nil, service.endpoint.virtualIPs == nil {
+            service.endpoint.spec = EndpointSpec()
+        }
+        // Clients add to the labels that they read, and cannot add to none.
+        service.spec.labels = service.spec.labels ?? [:]
+        if let previous = service.previousSpec { service.previousSpec?.labels = previous.labels ?? [:] }
+        return service
+    }
+
+    static func of(_ spec: TaskSpec) -> TaskSpec {
+        guard spec.runtime == "container" else { return spec }
+        var spec = spec
+        spec.runtime = nil
+        return spec
+    }
+
+    /// The task as ``TaskWriter`` writes it.
+    static func of(_ task: SwarmTask) -> SwarmTask {
+        var task = task
+        task.spec = of(task.spec)
+        if let container = task.status.containerStatus {
+            task.status.containerStatus?.pid = container.pid ?? 0
+            task.status.containerStatus?.exitCode = container.exitCode ?? 0
+        }
+        return task
+    }
+}
