@@ -37,6 +37,10 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable {
     package var ports: [PortConfig] = []
     /// The tasks that have a node and have not ended, on all nodes: who is on the same networks is told the same.
     package var endpoints: [TaskEndpoint] = []
+    /// The service's `com.swarmd.*` options, for balancers and DNS; nil if it has none.
+    package var optionLabels: [String: String]?
+
+    package var options: ServiceOptions { ServiceOptions(labels: optionLabels) }
 
     package init(id: ObjectID, name: String, isRoundRobin: Bool) {
         (self.id, self.name, self.isRoundRobin) = (id, name, isRoundRobin)

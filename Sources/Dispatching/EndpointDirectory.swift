@@ -145,6 +145,7 @@ extension ServiceEndpoints {
             aliases[target] = attachment.aliases ?? []
         }
         ports = service.endpoint.ports ?? []
+        optionLabels = service.spec.options.labels
         endpoints = store.tasks(ofService: service.id).compactMap { task in
             TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }

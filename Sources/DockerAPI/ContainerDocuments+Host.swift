@@ -14,7 +14,7 @@ extension ContainerDocuments {
 
     /// In Docker's order, which clients print.
     var hostConfiguration: JSONDocument {
-        let isPrivileged = standalone?.isPrivileged ?? false
+        let isPrivileged = info.request?.isPrivileged ?? false
         let memory = host.sharedMemoryBytes > 0 ? host.sharedMemoryBytes : HostSettings.sharedMemoryBytesDefault
         var members: JSONMembers = [
             "Binds": binds, "ContainerIDFile": "", "LogConfig": logConfiguration,

@@ -31,7 +31,7 @@ extension Workspace {
             task.createdAt = min(known.createdAt, moment(position))
             task.status.timestamp = min(known.status.timestamp, now)
             task.runningSince = known.runningSince.map { min($0, now) }
-            task.startAfter = known.startAfter.map { min($0, now + known.spec.restartDelay) }
+            task.startAfter = known.startAfter.map { min($0, now + known.longestRestartDelay) }
             draft.put(.task(task))
         }
         return service
@@ -43,6 +43,8 @@ extension SwarmTask {
     fileprivate func isDated(after now: Timestamp) -> Bool {
         if createdAt > now || status.timestamp > now { return true }
         if let runningSince, runningSince > now { return true }
-        return startAfter.map { $0 > now + spec.restartDelay } ?? false
+        return startAfter.map { $0 > now && $0 > now + longestRestartDelay } ?? false
     }
+
+    fileprivate var longestRestartDelay: Duration { RestartBackoff.longestDelay(spec, options) }
 }

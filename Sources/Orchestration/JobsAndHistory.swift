@@ -36,12 +36,14 @@ extension Workspace {
             let isOpen = slot.current.contains { !$0.isStopped }
             guard !isOpen, !slot.tasks.contains(where: { $0.status.state == .complete }) else { continue }
             var startAfter: Timestamp?
+            var backoff: Duration?
             if let last = slot.newest {
                 guard RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 want(.shutdown, of: last)
-                startAfter = last.status.timestamp + service.spec.taskTemplate.restartDelay
+                backoff = RestartBackoff.delay(after: last, spec: service.spec)
+                startAfter = last.status.timestamp + (backoff ?? service.spec.taskTemplate.restartDelay)
             }
-            createTask(of: service, in: key, desired: .ready, startAfter: startAfter)
+            createTask(of: service, in: key, desired: .ready, startAfter: startAfter, backoff: backoff)
             room -= 1
         }
         promote(service, to: .complete)

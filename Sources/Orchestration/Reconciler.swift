@@ -46,7 +46,9 @@ extension Workspace {
         let before = draft.changes
         begin(service)
         let revisit = collectingRevisit { work in
-            guard let dated = work.redated(service) else { return work.revisit(at: work.now) }
+            guard work.refreshOptions(of: service), let dated = work.redated(service) else {
+                return work.revisit(at: work.now)
+            }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
         }
@@ -109,8 +111,9 @@ extension Workspace {
                     isOpen(slot.key)
                 else { continue }
                 // A lost task is replaced without the policy's delay: nothing is gained by waiting.
-                let delay = mustLeaveNode(task) ? .zero : service.spec.taskTemplate.restartDelay
-                createTask(of: service, in: slot.key, desired: .ready, startAfter: now + delay)
+                let backoff = mustLeaveNode(task) ? nil : RestartBackoff.delay(after: task, spec: service.spec)
+                let delay = mustLeaveNode(task) ? .zero : backoff ?? service.spec.taskTemplate.restartDelay
+                createTask(of: service, in: slot.key, desired: .ready, startAfter: now + delay, backoff: backoff)
             }
         }
     }

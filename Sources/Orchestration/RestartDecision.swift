@@ -14,10 +14,12 @@ enum RestartDecision {
         let limit = spec.taskTemplate.restartMaxAttempts
         guard limit > 0 else { return true }
         // The policy's own delays do not count: a window no longer than one of them would never hold two attempts.
-        let delays = spec.taskTemplate.restartDelay * Int(min(limit, Reconciler.restartsRememberedMax))
+        let longest = RestartBackoff.longestDelay(spec.taskTemplate, spec.options)
+        let delays = longest * Int(min(limit, Reconciler.restartsRememberedMax))
         let start = spec.taskTemplate.restartWindow.map { task.status.timestamp + (Duration.zero - $0 - delays) }
         let restarts = slot.tasks.filter { other in
             other.startAfter != nil && other.spec == task.spec && start.map { other.createdAt >= $0 } ?? true
+                && !other.options.needsNewTasks(for: task.options)
         }
         return UInt64(restarts.count) < limit
     }
@@ -28,7 +30,7 @@ enum RestartDecision {
         guard [.complete, .failed, .rejected].contains(last.status.state) else { return false }
         // By the policy that it was made with: what a new template makes of it is for the update to do.
         var spec = spec
-        spec.taskTemplate = last.spec
+        (spec.taskTemplate, spec.labels) = (last.spec, last.serviceLabels)
         return !shouldRestart(last, in: slot, spec: spec)
     }
 }

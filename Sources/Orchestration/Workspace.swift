@@ -55,7 +55,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
 
     /// Makes a task of a service as its spec is now.
     mutating func createTask(
-        of service: Service, in key: SlotKey, desired: TaskState, startAfter: Timestamp? = nil
+        of service: Service, in key: SlotKey, desired: TaskState, startAfter: Timestamp? = nil, backoff: Duration? = nil
     ) {
         var task = SwarmTask(id: Identifier.random(using: &generator))
         task.createdAt = now
@@ -69,6 +69,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
         task.desiredState = desired
         task.startAfter = startAfter
+        task.restartBackoff = backoff?.wholeNanoseconds
         task.jobIteration = service.jobStatus?.jobIteration
         task.specVersion = service.specVersion
         task.serviceName = service.spec.name

@@ -153,7 +153,7 @@ package struct ContainerRequest: Sendable, Equatable {
     package var logOptions: [String: String] = [:]
     /// Nil for a task's container. With it, the process is made when the container is started, which may be often.
     package var standalone: StandaloneContainer?
-    /// Of a task's container: what `docker update` has given it of this machine beyond ``limits``.
+    /// Of a task's container: its `container.*` options, and what `docker update` has set beyond ``limits``.
     package var taskHost: HostSettings?
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }

@@ -54,6 +54,8 @@ package struct HostSettings: Sendable, Equatable, Codable {
     package var volumeDriver: String?
     /// Rows and columns of its terminal at the start.
     package var consoleSize: [Int]?
+    /// True for a privileged task. A standalone container has ``StandaloneContainer/isPrivileged`` instead.
+    package var isPrivileged: Bool?
 
     package static let sharedMemoryBytesDefault: Int64 = 64 << 20
 

@@ -43,6 +43,8 @@ extension ContainerRequest {
     /// What it has of this machine beyond ``limits``, whether it is a task's or not.
     package var host: HostSettings { standalone?.host ?? taskHost ?? HostSettings() }
 
+    package var isPrivileged: Bool { standalone?.isPrivileged ?? taskHost?.isPrivileged ?? false }
+
     /// Memory and swap together: twice the memory where nothing else was asked for, as in Docker. -1 is without limit;
     /// with 0, there is none of memory either.
     package var swapBytes: Int64 {

@@ -132,7 +132,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var specVersion: ObjectVersion?
     /// The service's name when the task was made; ours.
     package var serviceName: String?
-    /// The service's labels when the task was made; ours.
+    /// The service's labels when the task was made, apart from what ``options`` describes; ours.
     package var serviceLabels: [String: String]?
     /// The service's endpoint when the task was made; ours.
     package var endpoint: Endpoint?
@@ -147,6 +147,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     /// True when it was to stop while its node was down: no other node sends it anything, and its successor does not
     /// wait for its end; ours, hidden from clients.
     package var isAbandoned: Bool?
+    /// The restart delay that this task was given under `restart.max-delay`, in nanoseconds.
+    package var restartBackoff: Int64?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -189,7 +191,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             jobIteration = "JobIteration", specVersion = "SpecVersion", serviceName = "ServiceName",
             serviceLabels = "ServiceLabels", endpoint = "Endpoint", startAfter = "StartAfter",
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
-            isAbandoned = "Abandoned"
+            isAbandoned = "Abandoned", restartBackoff = "RestartBackoff"
     }
 
     package var uniqueName: String? { nil }

@@ -22,11 +22,7 @@ extension ServiceSpec {
     /// Labels that the stored service has already do not count, so it can be updated during an upgrade.
     package func requiredFeatures(replacing old: ServiceSpec?) -> [Feature] {
         (labels ?? [:]).filter { old?.labels?[$0.key] != $0.value }.keys.sorted().compactMap { key in
-            Self.featureLevel(ofLabel: key).map { Feature("the label \(key)", level: $0) }
+            ServiceOptionTable.row(label: key).map { Feature("the label \(key)", level: $0.level) }
         }
-    }
-
-    private static func featureLevel(ofLabel key: String) -> FeatureLevel? {
-        key.hasPrefix("com.swarmd.container.") || key == "com.swarmd.restart.max-delay" ? .extensions : nil
     }
 }

@@ -85,6 +85,8 @@ package struct NodeStep: Sendable {
     package var assignment: HeldAssignment?
     /// What managers have given to this node's standalone containers; nil while none has told.
     package var attachments: [ContainerAttachment]?
+    /// The term of the Raft leader that this node knows; nil on a worker and during an election.
+    package var leaderTerm: Term?
 }
 
 /// A node to be reached, with the addresses at which it was last known, best first.

@@ -91,7 +91,7 @@ extension NodeMachine {
             switch (pending.origin, pending.body) {
             case (.peer(let node, let number), _): effects += post(.refused(number: number), to: node)
             case (.client, .bootstrap): kept.append(pending)
-            case (.client, .request(let request, let tokens, _)):
+            case (.client, .request(let request, let tokens, let principal)):
                 guard let leader, leader.nodeID != nodeID, leader != pending.refusedBy else {
                     kept.append(pending)
                     continue
@@ -102,20 +102,24 @@ extension NodeMachine {
                     kept.append(pending)
                     continue
                 }
-                do throws(SwarmError) { for feature in features { try store.require(feature) } } catch {
+                let number = nextForward
+                let message: PeerMessage
+                do throws(SwarmError) {
+                    for feature in features { try store.require(feature) }
+                    message =
+                        if case .attachment(_, let own) = request {
+                            .ask(number: number, own, leader: leader)
+                        } else {
+                            try PeerMessage.request(number: number, request, freshTokens: tokens, leader: leader)
+                                .setting(.principal, to: principal == .daemon ? nil : principal)
+                        }
+                } catch {
                     effects += answer(pending.origin, .failure(error))
                     continue
                 }
-                let number = nextForward
                 nextForward += 1
                 forwarded[number] = ForwardedRequest(
                     pending: pending, leader: leader, failsAt: now + Self.requestTimeout)
-                let message: PeerMessage =
-                    if case .attachment(_, let own) = request {
-                        .ask(number: number, own, leader: leader)
-                    } else {
-                        .request(number: number, request, freshTokens: tokens, leader: leader)
-                    }
                 effects += post(message, to: leader.nodeID)
             }
         }

@@ -238,7 +238,7 @@ package struct NodeMachine: Sendable {
             effects: effects, wakeAfter: nextDeadline(now: now, time: time), isManager: isManager,
             // A node that agrees with itself alone has all of it in its log.
             assignment: voters.count > 1 || !isManager ? takeAssignment() : nil,
-            attachments: agent.containerAttachments)
+            attachments: agent.containerAttachments, leaderTerm: raft.leader == nil ? nil : raft.hardState.term)
     }
 
     private mutating func handle(_ event: NodeEvent, at now: Instant, time: Timestamp) -> [NodeEffect] {
@@ -367,7 +367,13 @@ package struct NodeMachine: Sendable {
             guard mayCommand(source) else {
                 return answer(.peer(source, number: number), .failure(Self.noManager(source)))
             }
-            return enqueue(.peer(source, number: number), .request(request, tokens, .daemon), at: now)
+            do throws(SwarmError) {
+                // Older managers name no caller, and all of their clients are admins.
+                let principal = try fields.value(of: .principal) ?? .daemon
+                return enqueue(.peer(source, number: number), .request(request, tokens, principal), at: now)
+            } catch {
+                return answer(.peer(source, number: number), .failure(error))
+            }
         case .ask(let number, let request, let claim):
             guard let manager, manager.claim == claim, store.nodes[source] != nil else {
                 return post(.refused(number: number), to: source)

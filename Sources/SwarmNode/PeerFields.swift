@@ -1,4 +1,5 @@
 package import SwarmCore
+import SwarmModel
 
 /// An optional field that any ``PeerMessage`` can carry. This is how a message grows without a new protocol version.
 ///
@@ -13,6 +14,11 @@ package struct PeerField<Value: Codable & Sendable>: Sendable {
     package let name: String
 
     package init(_ name: String) { self.name = name }
+}
+
+extension PeerField where Value == Principal {
+    /// The caller of a forwarded request.
+    static let principal = PeerField("principal")
 }
 
 /// The optional fields of one message, by name.

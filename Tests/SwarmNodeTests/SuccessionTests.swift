@@ -99,6 +99,20 @@ private struct Managers {
 
 /// How one leader follows another when nothing has failed.
 @Suite struct SuccessionTests {
+    @Test(arguments: [SwarmModel.Role.viewer, .deployer])
+    func `the leader learns the caller of a forwarded request`(role: SwarmModel.Role) throws {
+        var managers = try Managers()
+        let leader = try #require(managers.leader)
+        let follower = try #require(Managers.ids.first { $0 != leader })
+        let caller = Principal(.certificate(name: "ci", address: "192.0.2.7:4000"), role: role)
+        let request = ControlRequest.createConfig(ConfigSpec(name: "c", data: "YQ=="))
+        managers.send(.request(ticket: 1, request, freshTokens: nil, principal: caller), to: follower)
+        managers.run(for: .seconds(1))
+        var refusal: String?
+        if case .failure(let error) = try #require(managers.answers[1]) { refusal = error.message }
+        #expect(refusal == (role == .viewer ? "\(caller) has the role viewer, which cannot change the swarm" : nil))
+    }
+
     @Test(arguments: [false, true])
     func `what is asked for while leadership is handed over is done by whoever leads then`(isInVain: Bool) throws {
         var managers = try Managers()

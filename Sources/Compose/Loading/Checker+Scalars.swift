@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// Scalars and plain collections.
 extension Checker {
     mutating func string(_ value: Value, _ path: Path) -> Value? {
@@ -293,28 +295,12 @@ extension Checker {
         let plain = Self.folded(key)
         let near = shape.rows.map(\.key).first { known in
             let other = Self.folded(known)
-            return plain == other || Self.distance(Array(plain.utf8), Array(other.utf8)) <= 2 && plain.count > 3
+            return plain == other || EditDistance.between(Array(plain.utf8), Array(other.utf8)) <= 2 && plain.count > 3
         }
         return near.map { "; is \($0) meant?" } ?? ""
     }
 
     private static func folded(_ key: String) -> String { key.lowercased().filter { $0 != "_" && $0 != "-" } }
-
-    /// Levenshtein's, of short texts.
-    private static func distance(_ left: [UInt8], _ right: [UInt8]) -> Int {
-        guard left.count <= 64 else { return .max }
-        var row = Array(0...right.count)
-        for (i, byte) in left.enumerated() {
-            var diagonal = row[0]
-            row[0] = i + 1
-            for j in 0..<right.count {
-                let cost = diagonal + (byte == right[j] ? 0 : 1)
-                diagonal = row[j + 1]
-                row[j + 1] = min(cost, row[j] + 1, row[j + 1] + 1)
-            }
-        }
-        return row[right.count]
-    }
 }
 
 extension Value {

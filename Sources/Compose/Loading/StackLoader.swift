@@ -84,6 +84,8 @@ package struct StackLoader {
         if !loader.isDocker {
             loader.findings.isFollowing = true
             document = loader.finished(document, context)
+        } else {
+            loader.findings.add(OptionExtension.warningsForDocker(document))
         }
         loader.noteOptions()
         return Project(
@@ -246,6 +248,7 @@ package struct StackLoader {
         var document = document.withoutDirectives
         finishObjects(&document)
         let dropped = selectProfiles(&document, context.variables)
+        findings.add(OptionExtension.expand(&document, checksValues: options.interpolates))
         if options.profiles == nil { noteUse(of: ["COMPOSE_PROFILES"], context) }
         let contents = ["secrets", "configs"].flatMap { document[$0]?.entries ?? [] }
         noteUse(of: contents.compactMap { $0.value["environment"]?.string }, context)

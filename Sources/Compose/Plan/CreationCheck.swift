@@ -1,7 +1,7 @@
 import SwarmCore
 import SwarmModel
 
-/// Finds the networks and secrets of a plan that `swarmd` would reject, so that a deployment does not stop half-way.
+/// Finds the networks, secrets and options that `swarmd` would reject, so that a deployment does not stop half-way.
 package enum CreationCheck {
     /// One line for each reason.
     package static func errors(_ specs: StackSpecs, _ plan: StackPlan, over state: StackState) -> [String] {
@@ -17,6 +17,15 @@ package enum CreationCheck {
         for spec in specs.secrets where secrets.contains(spec.name) {
             guard let driver = spec.driver?.name else { continue }
             result.append("secret \(spec.name): no node has the secret driver \(driver); use file or environment")
+        }
+        let replaced = Set(created.filter { $0.kind == .service }.map(\.name))
+        for spec in specs.services.map(\.spec) {
+            let old = replaced.contains(spec.name) ? nil : state.services.first { $0.spec.name == spec.name }
+            do throws(SwarmError) {
+                try OptionValidation.check(spec, stored: [old?.spec, old?.previousSpec].compactMap(\.self))
+            } catch {
+                result.append("service \(spec.name): \(error.message)")
+            }
         }
         return result
     }

@@ -121,7 +121,7 @@ extension StackPlan {
             guard !fields.isEmpty else { continue }
             let isReplaced = !old.mode.isOfSameKind(as: new.mode)
             let restarts =
-                isReplaced
+                isReplaced || old.options.needsNewTasks(for: new.options)
                 || fields.contains { $0.path.hasPrefix("TaskTemplate") || $0.path.hasPrefix("EndpointSpec") }
             if restarts { restarting.insert(service.key) }
             changes.append(

@@ -52,7 +52,7 @@ enum ServiceShape {
             key: "container_name", shape: .string,
             docker: .deprecated("Setting the container name is not supported."),
             meaningless: "each task's container has a name of its own; reach the service by its name"),
-        .ignored("devices", .list(.device, isUnique: true), "a service's containers cannot be given devices"),
+        .ignored("devices", .list(.device, isUnique: true), "use x-swarmd: {container: {devices: [...]}}"),
         .ignored("domainname", .string, "put the domain into hostname"),
         Row(
             key: "expose", shape: .expose,
@@ -66,11 +66,11 @@ enum ServiceShape {
         .ignored("mac_address", .string, "the network decides a task's MAC address"),
         .ignored("network_mode", .string, "name a network in networks instead"),
         .ignored("pid", .orNull(.string), "a task has a PID namespace of its own"),
-        .ignored("privileged", .boolean, "a service's containers cannot be privileged; see cap_add"),
+        .ignored("privileged", .boolean, "use x-swarmd: {container: {privileged: true}}"),
         .ignored(
             "security_opt", .list(.string, isUnique: true),
             "it is not applied, as in docker stack deploy; the task has the default seccomp and AppArmor profiles"),
-        .ignored("shm_size", .text, "mount a tmpfs of the wanted size at /dev/shm in volumes"),
+        .ignored("shm_size", .text, "use x-swarmd: {container: {shm-size: ...}}"),
         .ignored("userns_mode", .string, "the node decides the user namespace"),
         forbidden(
             "volume_driver", .string,
@@ -112,7 +112,7 @@ enum ServiceShape {
         .newer("cpu_rt_period", .anything, meaningless: resources),
         .newer("cpu_rt_runtime", .anything, meaningless: resources),
         .newer("develop", .anything, meaningless: "it is for development on one machine"),
-        .newer("device_cgroup_rules", .anything, meaningless: "a service's containers cannot be given devices"),
+        .newer("device_cgroup_rules", .anything, meaningless: "use x-swarmd: {container: {devices: [...]}}"),
         .newer("gpus", .anything, meaningless: "use deploy.resources.reservations.generic_resources"),
         .newer("mem_swappiness", .anything, meaningless: "the node decides its swapping"),
         .newer("models", .anything, meaningless: "a swarm has no model runner"),

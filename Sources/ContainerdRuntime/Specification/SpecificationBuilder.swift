@@ -48,7 +48,7 @@ struct SpecificationBuilder {
     func build() throws(SwarmError) -> OCISpecification {
         let arguments = try arguments()
         let filter = try systemCallFilter()
-        let isPrivileged = request.standalone?.isPrivileged == true
+        let isPrivileged = request.isPrivileged
         let capabilities = isPrivileged ? Self.everyCapability : capabilitySet()
         var process = OCISpecification.Process(
             terminal: spec.tty == true ? true : nil, user: user, args: arguments, env: environment(),
@@ -156,7 +156,7 @@ struct SpecificationBuilder {
     // MARK: Mounts
 
     func mounts() -> [OCISpecification.Mount] {
-        let access = request.standalone?.isPrivileged == true ? "rw" : "ro"
+        let access = request.isPrivileged ? "rw" : "ro"
         var mounts: [OCISpecification.Mount] = [
             .init(
                 destination: "/proc", type: "proc", source: "proc", options: ["nosuid", "noexec", "nodev"]),
@@ -231,7 +231,7 @@ struct SpecificationBuilder {
 
     /// nil lets everything through.
     private func systemCallFilter() throws(SwarmError) -> OCISpecification.Seccomp? {
-        let isPrivileged = request.standalone?.isPrivileged == true
+        let isPrivileged = request.isPrivileged
         let asked = spec.privileges?.seccomp
         switch asked?.mode ?? "" {
         case "", "default": return isPrivileged ? nil : SeccompProfile.standard(for: capabilitySet())
@@ -266,7 +266,7 @@ struct SpecificationBuilder {
         if let domain = request.standalone?.domainname, !domain.isEmpty, host.utsMode != "host" {
             sysctls["kernel.domainname"] = domain
         }
-        let isPrivileged = request.standalone?.isPrivileged == true
+        let isPrivileged = request.isPrivileged
         return OCISpecification.Linux(
             namespaces: namespaces, sysctl: sysctls.isEmpty ? nil : sysctls,
             devices: devices.nodes.isEmpty ? nil : devices.nodes, resources: resources(),
@@ -293,7 +293,7 @@ struct SpecificationBuilder {
         }
         rules.append(.init(allow: false, type: "c", major: 10, minor: 229, access: "rwm"))
         rules += devices.rules
-        if request.standalone?.isPrivileged == true { rules = [.init(allow: true, access: "rwm")] }
+        if request.isPrivileged { rules = [.init(allow: true, access: "rwm")] }
         return OCISpecification.Resources(of: request, devices: rules, limitsSwap: limitsSwap)
     }
 }

@@ -84,7 +84,9 @@ package struct Completion: Sendable {
 
     private mutating func offerValues(of flag: Flag) {
         switch flag.values {
-        case .words(let values): words = values.filter { $0.hasPrefix(typed) }.map { Candidate($0) }.sorted()
+        case .words(let values):
+            words = values.filter { $0.hasPrefix(typed) }.map { Candidate($0) }.sorted()
+            if words.contains(where: { $0.text.hasSuffix("=") }) { suffix = "=" }
         case .files: offersFiles = true
         case .names(let noun):
             nouns = [noun]

@@ -32,17 +32,9 @@ enum ContainerOption {
 
     /// `HOST-PATH[:CONTAINER-PATH][:ACCESS]`.
     static func device(_ text: String) throws(SwarmError) -> ContainerBody.Device {
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-        guard parts.count <= 3, !parts[0].isEmpty else { throw refusal("bad format for path: \(text)") }
-        func isAccess(_ part: String) -> Bool {
-            !part.isEmpty && part.allSatisfy { "rwm".contains($0) } && Set(part).count == part.count
-        }
-        guard parts.count < 3 || isAccess(parts[2]) else { throw refusal("bad mode specified: \(parts[2])") }
-        let hasTarget = parts.count == 3 || (parts.count == 2 && !isAccess(parts[1]))
-        let target = hasTarget ? parts[1] : parts[0]
-        guard target.hasPrefix("/") else { throw refusal("\(target) is not an absolute path") }
-        let access = parts.count == 3 ? parts[2] : parts.count == 2 && !hasTarget ? parts[1] : "rwm"
-        return .init(PathOnHost: parts[0], PathInContainer: target, CgroupPermissions: access)
+        let device = try DeviceOption(text)
+        return .init(
+            PathOnHost: device.hostPath, PathInContainer: device.containerPath, CgroupPermissions: device.access)
     }
 
     /// A system-call filter is a file here, which the engine may not have.

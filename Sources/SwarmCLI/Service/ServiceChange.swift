@@ -17,7 +17,7 @@ package struct ServiceChange: Sendable {
 
     package func apply(to old: ServiceSpec) throws(SwarmError) -> ServiceSpec {
         var spec = old
-        spec.labels = changedPairs(spec.labels, "label")
+        spec.labels = try OptionFlags.apply(flags, to: changedPairs(spec.labels, "label"), labelFlag: "label-add")
         try applyMode(to: &spec)
         var container = spec.taskTemplate.containerSpec ?? ContainerSpec()
         try apply(to: &container)

@@ -60,6 +60,7 @@ package struct ServiceCreation: Sendable {
         let mode = try mode()
         var spec = ServiceSpec(
             name: flags.text("name") ?? "", labels: Self.pairs(flags.list("label")), mode: mode)
+        spec.labels = try OptionFlags.apply(flags, to: spec.labels, labelFlag: "label")
         spec.taskTemplate = try taskTemplate()
         let isJob = spec.isJob
         let rollout = ServiceEdit.rolloutNames("update") + ServiceEdit.rolloutNames("rollback")

@@ -37,7 +37,7 @@ package enum ServiceFlags {
                 default: "\"replicated\""),
             Flag("env", short: "e", environment, "Set environment variables"),
             Flag("env-file", .list(), "Read in a file of environment variables").offering(.files),
-            Flag("label", short: "l", labels, "Service labels"),
+            Flag("label", short: "l", labels, "Service labels").offering(OptionFlags.labelKeys(suffix: "=")),
             Flag("container-label", labels, "Container labels"),
             Flag("config", files("config"), "Specify configurations to expose to the service"),
             Flag("secret", files("secret"), "Specify secrets to expose to the service"),
@@ -64,8 +64,9 @@ package enum ServiceFlags {
             Flag("rollback", .bool, "Rollback to previous specification"),
             Flag("env-add", environment, "Add or update an environment variable"),
             Flag("env-rm", .list(), "Remove an environment variable"),
-            Flag("label-add", labels, "Add or update a service label"),
-            Flag("label-rm", .list(), "Remove a label by its key"),
+            Flag("label-add", labels, "Add or update a service label")
+                .offering(OptionFlags.labelKeys(suffix: "=")),
+            Flag("label-rm", .list(), "Remove a label by its key").offering(OptionFlags.labelKeys(suffix: "")),
             Flag("container-label-add", labels, "Add or update a container label"),
             Flag("container-label-rm", .list(), "Remove a container label by its key"),
             Flag("config-add", files("config"), "Add or update a config file on a service"),
@@ -117,6 +118,7 @@ package enum ServiceFlags {
                 "Do not query the registry to resolve image digest and supported platforms"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to swarm agents"),
         ] + rollout("update", "update", shown) + rollout("rollback", "rollback", shown)
+            + OptionFlags.flags(showsDefaults: isCreate)
     }
 
     private static func container(_ shown: (String) -> String?) -> [Flag] {

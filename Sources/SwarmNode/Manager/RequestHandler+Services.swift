@@ -11,6 +11,7 @@ extension RequestHandler {
         var spec = try normalized(asked)
         if spec.name.isEmpty { spec.name = RandomName.next(using: &generator) }
         try spec.validate()
+        try OptionValidation.check(spec, stored: [])
         try TaskTemplate.check(spec)
         try checkReferences(of: spec, excluding: nil)
         guard store.services.named(spec.name) == nil else {
@@ -54,6 +55,7 @@ extension RequestHandler {
         }
         let spec = try normalized(asked)
         try spec.validate()
+        try OptionValidation.check(spec, stored: [service.spec, service.previousSpec].compactMap(\.self))
         try TaskTemplate.check(spec)
         // Tasks are made from their template: a change beside it would reach none.
         guard (spec.networks ?? []) == (service.spec.networks ?? [])

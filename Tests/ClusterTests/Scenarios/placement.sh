@@ -77,3 +77,40 @@ is "who stays" "B/1" "$(given)"
 offer --node-generic-resource gpu=B --node-generic-resource gpu=C --node-generic-resource ssd=3
 eventually 30 "2 claims again" runs claims 2
 is "what tasks have in the end" "B/1 C/1" "$(given)"
+
+# Service options, set through both clients, take effect on a worker.
+inside() { cluster docker 4 exec "$(cluster docker 4 ps -q --filter name=options)" sh -c "$1" 2>/dev/null; }
+reports() { [ "$(inside "$1")" = "$2" ]; }
+wanted_task() { docker service ps -q --filter desired-state=running options; }
+ctl service create -d --no-resolve-image --stop-grace-period 0s --name options --constraint node.hostname==node4 \
+  --container-shm-size 96m --container-devices /dev/zero:/dev/given:r busybox:latest sleep 1000 >/dev/null
+eventually 30 "the device" reports 'test -c /dev/given && head -c 3 /dev/given | wc -c' 3
+inside 'cat /proc/mounts' | finds ' /dev/shm .*size=98304k' || fail "the size of /dev/shm"
+can_mount='mkdir -p /m; mount -t tmpfs tmpfs /m && echo yes || echo no'
+is "an unprivileged task mounts" no "$(inside "$can_mount")"
+first_task=$(wanted_task)
+docker service update -d --label-add com.swarmd.restart.max-delay=1m options >/dev/null
+is "the task after restart.max-delay was set" "$first_task" "$(wanted_task)"
+docker service update -d --label-add com.swarmd.container.privileged=true options >/dev/null
+eventually 30 "a privileged task" reports "$can_mount" yes
+is "Privileged, ShmSize and Devices" "true 100663296 /dev/given" "$(cluster docker 4 inspect --format \
+  '{{.HostConfig.Privileged}} {{.HostConfig.ShmSize}} {{(index .HostConfig.Devices 0).PathInContainer}}' \
+  "$(cluster docker 4 ps -q --filter name=options)")"
+# The update's status changes by itself, so a rollback may name an outdated version.
+eventually 10 "the rollback's request" ctl service rollback -d options
+eventually 30 "the rollback" reports "$can_mount" no
+if refusal=$(docker service create -d --label com.swarmd.container.privilegd=true busybox:latest 2>&1); then
+  fail "an unknown option was accepted"
+fi
+finds -F 'nearest known one is com.swarmd.container.privileged' <<<"$refusal" || fail "the refusal: $refusal"
+create --name absent --restart-condition none --label com.swarmd.container.devices=/dev/absent busybox:latest true
+names_device() { docker service ps --no-trunc --format '{{.Error}}' absent | finds -F '/dev/absent'; }
+eventually 20 "the error about a missing device" names_device
+# Five restarts wait 0.2 + 0.4 + 0.8 + 1.6 + 3.2 s. A slow machine only adds to that, and the history keeps the tasks.
+create --name backoff --restart-delay 200ms --restart-max-attempts 5 --label com.swarmd.restart.max-delay=1m \
+  busybox:latest false
+failures() { [ "$(docker service ps --format '{{.CurrentState}}' backoff | grep -c '^Failed')" = 6 ]; }
+eventually 60 "six failed tasks" failures
+last_run=$(curl -sS --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" -G http://d/tasks --data-urlencode 'filters={"service":["backoff"]}' |
+  jq -r 'max_by(.CreatedAt) | .CreatedAt, .Status.Timestamp' | date -f - +%s%3N | paste -sd' ')
+[ $((${last_run#* } - ${last_run% *})) -ge 3000 ] || fail "the last restart did not wait 3.2 s: $last_run"

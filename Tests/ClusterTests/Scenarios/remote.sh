@@ -43,6 +43,13 @@ for program in docker "$SWARM_BIN/swarmctl"; do
   gone() { [ -z "$(docker ps -aq)" ]; }
   eventually 10 "the service's end" gone
 done
+metrics=$(cluster client curl -sf -m 5 http://198.18.0.11:9323/metrics) || fail "no metrics"
+for line in 'swarmd_api_requests_total\{method="POST",route="/services/create",status="201"\} 2' \
+  'swarmd_leader_changes_total [1-9][0-9]*' 'swarmd_committed_writes_total [1-9][0-9]*'; do
+  grep -qxE "$line" <<<"$metrics" || fail "the metrics lack $line"
+done
+# Docker's gauges have names that promtool rejects.
+grep -E '^(# [A-Z]+ )?swarmd_' <<<"$metrics" | promtool check metrics || fail "promtool rejects the metrics"
 DOCKER_TLS_VERIFY=1; export DOCKER_TLS_VERIFY
 mkdir "$files/folder"; cp "$files/ca.pem" "$files/folder/ca.pem"; cp "$files/client.pem" "$files/folder/cert.pem"; cp "$files/client-key.pem" "$files/folder/key.pem"
 for program in docker "$SWARM_BIN/swarmctl"; do

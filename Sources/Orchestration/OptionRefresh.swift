@@ -1,0 +1,27 @@
+import Store
+import SwarmModel
+
+extension Workspace {
+    /// Copies changed options that replace no task into the service's live tasks, from where agents read them.
+    ///
+    /// Returns false if the draft is full and the rest must wait for the next plan.
+    mutating func refreshOptions(of service: Service) -> Bool {
+        let options = service.spec.options
+        var refreshed: [SwarmTask] = []
+        store.forEachTask(ofService: service.id) { task in
+            // A task that was rejected while it was prepared still waits for its restart delay.
+            guard !task.isStopped || task.desiredState == .ready else { return }
+            let rows = task.options.differingRows(from: options).filter { !$0.replacesTasks }
+            guard !rows.isEmpty else { return }
+            var (copy, labels) = (task, task.serviceLabels ?? [:])
+            for row in rows { labels[row.label] = service.spec.labels?[row.label] }
+            copy.serviceLabels = labels
+            refreshed.append(copy)
+        }
+        for task in refreshed.sorted(by: { $0.id < $1.id }) {
+            guard draft.accepts(.task, task.id) else { return false }
+            draft.put(.task(task))
+        }
+        return true
+    }
+}

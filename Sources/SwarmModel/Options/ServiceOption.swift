@@ -1,0 +1,56 @@
+package import SwarmCore
+
+/// A row of the ``ServiceOptionTable`` together with the type of its value.
+package struct ServiceOption<Value: Sendable & Equatable>: OptionDeclaration {
+    package let row: OptionRow
+    private let type: OptionType<Value>
+    private let defaultValue: Value
+
+    init(
+        _ key: String, _ type: OptionType<Value>, default defaultValue: Value, since level: FeatureLevel,
+        replacesTasks: Bool = false, help: String
+    ) {
+        (self.type, self.defaultValue) = (type, defaultValue)
+        row = OptionRow(
+            key: key, label: ServiceOptionTable.prefix + key, syntax: type.syntax,
+            defaultText: type.format(defaultValue), help: help, level: level, replacesTasks: replacesTasks,
+            validate: { text throws(SwarmError) in _ = try type.parse(text) },
+            areEquivalent: { type.value(of: $0, default: defaultValue) == type.value(of: $1, default: defaultValue) })
+    }
+
+    func value(in labels: [String: String]) -> Value { type.value(of: labels[row.label], default: defaultValue) }
+}
+
+protocol OptionDeclaration: Sendable {
+    var row: OptionRow { get }
+}
+
+/// A row of the ``ServiceOptionTable``, for code that handles all options alike.
+package struct OptionRow: Sendable {
+    /// `restart.max-delay`.
+    package let key: String
+    /// `com.swarmd.restart.max-delay`.
+    package let label: String
+    package let syntax: OptionSyntax
+    /// Empty if the default is to have none.
+    package let defaultText: String
+    package let help: String
+    /// The level that every node must have before the option can be set.
+    package let level: FeatureLevel
+    /// Whether a change starts a rolling update. Other changes reach the running tasks.
+    package let replacesTasks: Bool
+    fileprivate let validate: @Sendable (String) throws(SwarmError) -> Void
+    /// Whether two texts have the same effect, such as `1m` and `60s`. Nil stands for an absent label.
+    package let areEquivalent: @Sendable (String?, String?) -> Bool
+
+    /// Throws the reason why a text is not a valid value.
+    package func check(_ text: String) throws(SwarmError) { try validate(text) }
+
+    /// `restart-max-delay`.
+    package var flag: String { String(key.map { $0 == "." ? "-" : $0 }) }
+
+    /// Whether two spellings of this option are both valid and mean the same, or are the same text.
+    package func agree(_ first: String, _ second: String) -> Bool {
+        first == second || (try? check(first)) != nil && (try? check(second)) != nil && areEquivalent(first, second)
+    }
+}

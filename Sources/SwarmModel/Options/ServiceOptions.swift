@@ -1,0 +1,43 @@
+/// The typed values of a service's `com.swarmd.*` labels. An absent label has its row's default.
+@dynamicMemberLookup
+package struct ServiceOptions: Sendable {
+    private let source: [String: String]
+
+    package init(labels: [String: String]?) { source = labels ?? [:] }
+
+    package subscript<Value>(dynamicMember option: KeyPath<ServiceOptionTable, ServiceOption<Value>>) -> Value {
+        ServiceOptionTable.shared[keyPath: option].value(in: source)
+    }
+
+    /// The labels that are options; nil if there are none.
+    package var labels: [String: String]? {
+        let known = source.filter { Self.isOption($0.key) }
+        return known.isEmpty ? nil : known
+    }
+
+    /// Whether a task that was created with these options must be replaced to get the other ones.
+    package func needsNewTasks(for other: ServiceOptions) -> Bool {
+        differingRows(from: other).contains(where: \.replacesTasks)
+    }
+
+    /// The rows whose values differ.
+    package func differingRows(from other: ServiceOptions) -> [OptionRow] {
+        // This runs for every task in every plan, and nearly always ends here.
+        guard source != other.source else { return [] }
+        return ServiceOptionTable.rows.filter { row in
+            let (own, others) = (source[row.label], other.source[row.label])
+            return own != others && !row.areEquivalent(own, others)
+        }
+    }
+
+    private static func isOption(_ label: String) -> Bool { ServiceOptionTable.row(label: label) != nil }
+}
+
+extension ServiceSpec {
+    package var options: ServiceOptions { ServiceOptions(labels: labels) }
+}
+
+extension SwarmTask {
+    /// Options that replace tasks are as they were when this task was created. The leader keeps all others current.
+    package var options: ServiceOptions { ServiceOptions(labels: serviceLabels) }
+}

@@ -1,0 +1,15 @@
+import Ports
+import SwarmModel
+
+extension HostSettings {
+    /// The settings that a task's `container.*` options ask for; nil if they all have their defaults.
+    init?(_ options: ServiceOptions) {
+        self.init()
+        if options.containerPrivileged { isPrivileged = true }
+        if options.containerShmSize != Self.sharedMemoryBytesDefault { sharedMemoryBytes = options.containerShmSize }
+        devices = options.containerDevices.map {
+            DeviceMapping(hostPath: $0.hostPath, containerPath: $0.containerPath, access: $0.access)
+        }
+        if self == HostSettings() { return nil }
+    }
+}
