@@ -53,6 +53,7 @@ final class NodeDriver {
     private var isStepDue = false
     private var timer: (at: Instant, cancel: CancelTimer)?
     private var deadline: Instant?
+    private var metrics = ConsensusMetrics()
 
     init(_ context: NodeContext) { (self.context, clock) = (context, context.clock) }
 
@@ -126,6 +127,7 @@ final class NodeDriver {
         guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
         isManager = step.isManager
         for effect in step.effects { perform(effect) }
+        metrics.record(step)
         if let assignment = step.assignment { session?.agentState.save(assignment) }
         delegate?.didStep(attachments: step.attachments)
         if !watchers.isEmpty, let machine {
