@@ -150,7 +150,7 @@ import Testing
     // MARK: gzip
 
     private static func unpack(_ bytes: [UInt8], piece: Int) throws -> [UInt8] {
-        var inflater = GzipInflater()
+        let inflater = GzipInflater()
         var output: [UInt8] = []
         for start in stride(from: 0, to: bytes.count, by: piece) {
             inflater.push(Array(bytes[start..<min(start + piece, bytes.count)]))

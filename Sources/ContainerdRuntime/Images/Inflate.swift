@@ -17,7 +17,7 @@ private actor GzipSource {
 
     private let iterator: AsyncThrowingStream<[UInt8], any Error>.AsyncIterator
     private var form = Form.unknown
-    private var inflater = GzipInflater()
+    private let inflater = GzipInflater()
     private var first: [UInt8] = []
 
     init(_ archive: AsyncThrowingStream<[UInt8], any Error>) { iterator = archive.makeAsyncIterator() }
