@@ -49,6 +49,7 @@ let modules: [Module] = [
     Module("GoTemplate", .pure),
     Module("LogGathering", .pure, ["SwarmCore", "SwarmModel", "Ports"]),
     Module("NameMatching", .pure),
+    Module("Tar", .pure, ["SwarmCore"]),
     Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
     // Stack files; the CLI's alone, never swarmd's
     Module("Compose", .pure, ["SwarmCore", "SwarmModel"]),
@@ -95,7 +96,7 @@ let modules: [Module] = [
         "ContainerdRuntime", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
-            "LogDrivers", "CZlib", "VolumePlugins",
+            "LogDrivers", "CZlib", "VolumePlugins", "Tar",
         ],
         grpc + nio + [
             nioTLS, nioSSL, logging, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
@@ -143,7 +144,7 @@ let modules: [Module] = [
         "SwarmCLI", .adapter,
         [
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
-            "RegistryLogins", "LogDrivers",
+            "RegistryLogins", "LogDrivers", "Tar",
         ],
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation", "SwarmCore"]),
@@ -186,7 +187,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "ContainerdRuntimeTests",
             [
                 "ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient",
-                "VolumePlugins",
+                "VolumePlugins", "Tar",
             ],
             grpc + [logging]
         ),

@@ -7,6 +7,7 @@ package import Ports
 package import SwarmCore
 import SwarmModel
 import SwiftProtobuf
+import Tar
 
 /// Copying into containers and out of them, whether they run or not.
 extension ContainerdRuntimeService {
@@ -231,7 +232,7 @@ struct ContainerTree: Sendable {
         // `directory/.` is what is in it, and not the directory under its name.
         let shown = path.hasSuffix("/.") ? "." : known
         try await add(name, in: folder, as: shown, about, depth: 0, to: deliver)
-        try await deliver(TarWriter.end)
+        try await deliver(TarEncoder.end)
     }
 
     /// All that there is, each thing by its place below the root.
@@ -244,7 +245,7 @@ struct ContainerTree: Sendable {
             guard unsafe fstatat(folder, child, &about, AT_SYMLINK_NOFOLLOW) == 0 else { continue }
             try await add(child, in: folder, as: child, about, depth: 0, to: deliver)
         }
-        try await deliver(TarWriter.end)
+        try await deliver(TarEncoder.end)
     }
 
     private func add(
@@ -254,8 +255,8 @@ struct ContainerTree: Sendable {
         guard depth < Self.depthMax else {
             throw SwarmError(.invalidArgument, "\(shown) is too deep to be copied")
         }
-        var entry = TarEntry(path: shown, kind: .file, size: 0)
-        (entry.mode, entry.uid, entry.gid) = (UInt32(about.st_mode), about.st_uid, about.st_gid)
+        var entry = TarEntry(name: shown, kind: .file)
+        (entry.mode, entry.uid, entry.gid) = (UInt32(about.st_mode), Int64(about.st_uid), Int64(about.st_gid))
         entry.modified = Int64(about.st_mtim.tv_sec)
         switch about.st_mode & S_IFMT {
         case S_IFREG:
@@ -264,12 +265,12 @@ struct ContainerTree: Sendable {
             defer { close(file) }
             var now = stat()
             guard unsafe fstat(file, &now) == 0 else { throw Self.failure("read", shown) }
-            entry.size = Int64(now.st_size)
-            try await deliver(TarWriter.header(of: entry))
-            try await copy(file, entry.size, shown, to: deliver)
+            entry.sizeBytes = Int64(now.st_size)
+            try await deliver(TarEncoder.header(entry))
+            try await copy(file, entry.sizeBytes, shown, to: deliver)
         case S_IFDIR:
-            entry.kind = .directory
-            try await deliver(TarWriter.header(of: entry))
+            entry.kind = .folder
+            try await deliver(TarEncoder.header(entry))
             let inner = unsafe openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
             guard inner >= 0 else { throw Self.failure("read", shown) }
             defer { close(inner) }
@@ -280,8 +281,8 @@ struct ContainerTree: Sendable {
                 try await add(child, in: inner, as: shown + "/" + child, about, depth: depth + 1, to: deliver)
             }
         case S_IFLNK:
-            entry.kind = .symbolicLink(Self.target(of: name, in: folder))
-            try await deliver(TarWriter.header(of: entry))
+            (entry.kind, entry.target) = (.symbolicLink, Self.target(of: name, in: folder))
+            try await deliver(TarEncoder.header(entry))
         // Devices, pipes and sockets are nothing outside.
         default: break
         }
@@ -313,7 +314,7 @@ struct ContainerTree: Sendable {
                 left -= Int64(count)
             }
         }
-        try await deliver(TarWriter.padding(size))
+        try await deliver(TarEncoder.padding(after: size))
     }
 
     // MARK: In
@@ -332,8 +333,8 @@ struct ContainerTree: Sendable {
             Inflate.ifCompressed(archive), keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
         let base = path.hasSuffix("/") ? path : path + "/"
         while let entry = try await reader.next() {
-            guard !entry.path.isEmpty else { continue }
-            try await put(entry, at: base + entry.path, base, keepsKinds, reader)
+            guard !entry.name.isEmpty else { continue }
+            try await put(entry, at: base + entry.name, base, keepsKinds, reader)
         }
     }
 
@@ -347,20 +348,21 @@ struct ContainerTree: Sendable {
         var about = stat()
         let isThere = unsafe fstatat(folder, name, &about, AT_SYMLINK_NOFOLLOW) == 0
         let isFolder = isThere && about.st_mode & S_IFMT == S_IFDIR
-        if isThere, keepsKinds, isFolder != (entry.kind == .directory) {
+        if isThere, keepsKinds, isFolder != (entry.kind == .folder) {
             throw SwarmError(
                 .invalidArgument,
                 isFolder
                     ? "cannot overwrite directory \"\(path)\" with non-directory"
                     : "cannot overwrite non-directory \"\(path)\" with directory")
         }
-        if isThere, !(isFolder && entry.kind == .directory) {
+        if isThere, !(isFolder && entry.kind == .folder) {
             guard unsafe unlinkat(folder, name, isFolder ? AT_REMOVEDIR : 0) == 0 else {
                 throw Self.failure("replace", path)
             }
         }
+        let target = entry.target
         switch entry.kind {
-        case .directory:
+        case .folder:
             guard unsafe mkdirat(folder, name, 0o700) == 0 || errno == EEXIST else {
                 throw Self.failure("make", path)
             }
@@ -370,9 +372,9 @@ struct ContainerTree: Sendable {
             guard file >= 0 else { throw Self.failure("make", path) }
             defer { close(file) }
             try await reader.read { bytes in try Self.fill(file, bytes, path) }
-        case .symbolicLink(let target):
+        case .symbolicLink:
             guard unsafe symlinkat(target, folder, name) == 0 else { throw Self.failure("make", path) }
-        case .link(let target):
+        case .hardLink:
             let source = unsafe clinux_open_beneath(root, base + target, Self.pathOnly | O_NOFOLLOW, 0)
             guard source >= 0 else { throw Self.failure("link to", base + target) }
             defer { close(source) }
@@ -381,12 +383,12 @@ struct ContainerTree: Sendable {
                 throw Self.failure("link to", base + target)
             }
             return
-        case .other: return
         }
-        guard unsafe fchownat(folder, name, entry.uid, entry.gid, AT_SYMLINK_NOFOLLOW) == 0 else {
+        let (uid, gid) = (uid_t(truncatingIfNeeded: entry.uid), gid_t(truncatingIfNeeded: entry.gid))
+        guard unsafe fchownat(folder, name, uid, gid, AT_SYMLINK_NOFOLLOW) == 0 else {
             throw Self.failure("give an owner to", path)
         }
-        if case .symbolicLink = entry.kind { return }
+        if entry.kind == .symbolicLink { return }
         guard unsafe fchmodat(folder, name, entry.mode & 0o7777, 0) == 0 else {
             throw Self.failure("set the mode of", path)
         }

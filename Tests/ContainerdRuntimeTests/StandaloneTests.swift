@@ -5,6 +5,7 @@ import Logging
 import Ports
 import SwarmCore
 import SwarmModel
+import Tar
 import Testing
 
 @testable import ContainerdRuntime
@@ -138,15 +139,15 @@ extension ProcessStreams {
             for isUp in [false, true] {
                 if isUp { _ = try await runtime.start(asked.id) }
                 let name = "escape-\(asked.id.prefix(12))"
-                let (outside, link) = (
-                    "/tmp/" + name, TarEntry(path: "link", kind: .symbolicLink("/tmp"), size: 0)
-                )
-                var inside = TarEntry(path: "link/" + name, kind: .file, size: 3)
+                let outside = "/tmp/" + name
+                var link = TarEntry(name: "link", kind: .symbolicLink)
+                link.target = "/tmp"
+                var inside = TarEntry(name: "link/" + name, kind: .file, sizeBytes: 3)
                 (inside.mode, inside.uid, inside.gid, inside.modified) = (0o4750, 7, 8, 1_000_000_000)
                 let archive =
-                    TarWriter.header(of: TarEntry(path: "tmp", kind: .directory, size: 0, mode: 0o755))
-                    + TarWriter.header(of: link) + TarWriter.header(of: inside) + Array("abc".utf8)
-                    + TarWriter.padding(3) + TarWriter.end
+                    TarEncoder.header(TarEntry(name: "tmp", kind: .folder, mode: 0o755))
+                    + TarEncoder.header(link) + TarEncoder.header(inside) + Array("abc".utf8)
+                    + TarEncoder.padding(after: 3) + TarEncoder.end
                 try await runtime.writeArchive(
                     asked.id, "/", keepsKinds: false,
                     AsyncThrowingStream {
@@ -165,7 +166,7 @@ extension ProcessStreams {
                     }, keepsLinks: true)
                 var names: [String] = []
                 while let entry = try await reader.next() {
-                    names.append(entry.path)
+                    names.append(entry.name)
                     if entry.kind == .file {
                         #expect(entry.uid == 7 && entry.gid == 8 && entry.modified == 1_000_000_000)
                     }

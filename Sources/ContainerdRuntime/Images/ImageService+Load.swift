@@ -2,6 +2,7 @@ import ContainerdAPI
 import RegistryClient
 package import SwarmCore
 import SwarmModel
+import Tar
 
 /// A file of an archive, in the content store.
 private struct StoredFile: Sendable {
@@ -77,10 +78,10 @@ extension ImageService {
         do {
             while let entry = try await reader.next() {
                 switch entry.kind {
-                case .directory, .other, .symbolicLink: continue
-                case .link(let target): contents.addLink(entry.path, to: target)
-                case .file where entry.size == 0 || Self.isNeedless(entry.path): continue
-                case .file: contents.add(try await store(entry, reader, writer), at: entry.path)
+                case .folder, .symbolicLink: continue
+                case .hardLink: contents.addLink(entry.name, to: entry.target)
+                case .file where entry.sizeBytes == 0 || Self.isNeedless(entry.name): continue
+                case .file: contents.add(try await store(entry, reader, writer), at: entry.name)
                 }
             }
         } catch let error as SwarmError {
@@ -101,20 +102,20 @@ extension ImageService {
     ) async throws(SwarmError) -> StoredFile {
         let sniffer = PrefixSniffer()
         let written = try await writer.write(
-            total: entry.size, expected: nil, labels: [:]
+            total: entry.sizeBytes, expected: nil, labels: [:]
         ) { sink in
             try await reader.read { try await sink.write($0) }
             await sniffer.keep(await sink.prefix)
         }
         // In an OCI layout the name is a promise.
-        let parts = entry.path.split(separator: "/")
+        let parts = entry.name.split(separator: "/")
         if parts.count == 3, parts[0] == "blobs", parts[1] == "sha256", "sha256:\(parts[2])" != written.digest
         {
             throw SwarmError(
-                .invalidArgument, "the archive is damaged: \(entry.path) has the digest \(written.digest)")
+                .invalidArgument, "the archive is damaged: \(entry.name) has the digest \(written.digest)")
         }
         return StoredFile(
-            digest: written.digest, size: entry.size, compression: Compressions.suffix(await sniffer.prefix))
+            digest: written.digest, size: entry.sizeBytes, compression: Compressions.suffix(await sniffer.prefix))
     }
 
     // MARK: docker-archive
@@ -264,19 +265,17 @@ extension ImageService {
         }
         do {
             for (digest, size) in blobs.sorted(by: { $0.key < $1.key }) {
-                try await deliver(TarWriter.header("blobs/sha256/\(digest.dropFirst(7))", size: size))
+                let entry = TarEntry(name: "blobs/sha256/\(digest.dropFirst(7))", kind: .file, sizeBytes: size)
+                try await deliver(TarEncoder.header(entry))
                 try await content.stream(digest, to: deliver)
-                try await deliver(TarWriter.padding(size))
+                try await deliver(TarEncoder.padding(after: size))
             }
             let files = [
                 ("index.json", try Self.encode(index)), ("manifest.json", try Self.encode(archived)),
                 ("oci-layout", Array("{\"imageLayoutVersion\":\"1.0.0\"}".utf8)),
             ]
-            for (name, bytes) in files {
-                let size = Int64(bytes.count)
-                try await deliver(TarWriter.header(name, size: size) + bytes + TarWriter.padding(size))
-            }
-            try await deliver(TarWriter.end)
+            for (name, bytes) in files { try await deliver(TarEncoder.file(name, content: bytes)) }
+            try await deliver(TarEncoder.end)
         } catch let error as SwarmError {
             throw error
         } catch {

@@ -1,4 +1,5 @@
 import SwarmCore
+import Tar
 
 #if canImport(Glibc)
     import Glibc

@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 import SwarmCore
+import Tar
 
 #if canImport(Glibc)
     import Glibc
@@ -74,13 +75,13 @@ struct TarSource: AsyncSequence, Sendable {
             guard let item = rest.popFirst() else {
                 guard !hasEnded else { return nil }
                 hasEnded = true
-                return ByteBuffer(bytes: TarEntry.end)
+                return ByteBuffer(bytes: TarEncoder.end)
             }
             if item.entry.kind == .file, item.entry.sizeBytes > 0 {
                 let size = item.entry.sizeBytes
-                open = (try TextFile.open(item.path), item.path, size, TarEntry.padding(after: size))
+                open = (try TextFile.open(item.path), item.path, size, TarEncoder.padding(after: size).count)
             }
-            return ByteBuffer(bytes: item.entry.head)
+            return ByteBuffer(bytes: TarEncoder.header(item.entry))
         }
 
         private mutating func part(

@@ -1,21 +1,17 @@
 import SwarmClient
 package import SwarmCore
+import Tar
 
 /// The tar archive of `context export` and `context import`.
 package enum ContextArchive {
     private static let tlsDirectory = "tls/docker"
 
     package static func encode(_ context: DockerContext) -> [UInt8] {
-        func file(_ name: String, _ bytes: [UInt8]) -> [UInt8] {
-            var entry = TarEntry(name: name, kind: .file, mode: 0o600)
-            entry.sizeBytes = Int64(bytes.count)
-            return entry.head + bytes + [UInt8](repeating: 0, count: TarEntry.padding(after: entry.sizeBytes))
-        }
-        var archive = file("meta.json", Array(context.document.compact.utf8))
+        var archive = TarEncoder.file("meta.json", mode: 0o600, content: Array(context.document.compact.utf8))
         for (name, bytes) in context.tlsFiles.sorted(by: { $0.key < $1.key }) {
-            archive += file("\(tlsDirectory)/\(name)", bytes)
+            archive += TarEncoder.file("\(tlsDirectory)/\(name)", mode: 0o600, content: bytes)
         }
-        return archive + TarEntry.end
+        return archive + TarEncoder.end
     }
 
     /// Takes only the files of a context. No name in the archive is used as a path.

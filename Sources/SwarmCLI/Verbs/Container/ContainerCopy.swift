@@ -1,5 +1,6 @@
 import SwarmClient
 import SwarmCore
+import Tar
 
 #if canImport(Glibc)
     import Glibc
