@@ -44,7 +44,7 @@ package struct ContainerShutdown: Sendable {
 
     /// - Returns: Whether the container and its shim are gone.
     private func stop(_ id: String, isPaused: Bool) async -> Bool {
-        let record = await runtime.readRecord(of: id)
+        let record = runtime.recordFiles.read(of: id)
         let signal = record.flatMap { try? SignalName.number($0.stopSignal) } ?? UInt32(SIGTERM)
         // A frozen process cannot handle its stop signal. If this fails, SIGKILL follows.
         if isPaused { try? await runtime.client.resume(id) }

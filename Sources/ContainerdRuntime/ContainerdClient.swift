@@ -179,12 +179,11 @@ nonisolated(nonsending) func containerd<Value>(
     } catch let error as SwarmError {
         throw error
     } catch let error as RPCError {
-        let cause = error.cause.map { " (\($0))" } ?? ""
-        throw SwarmError(error.swarmCode, error.message, cause: "containerd \(call): \(error.code)\(cause)")
+        throw SwarmError(error, in: call)
     } catch is CancellationError {
         throw SwarmError(.unavailable, "containerd \(call) was cancelled")
     } catch {
-        throw SwarmError(.unknown, "containerd \(call) failed", cause: "\(error)")
+        throw SwarmError(.unknown, "containerd \(call) failed", cause: "\(error)", underlying: error)
     }
 }
 
@@ -200,36 +199,6 @@ nonisolated(nonsending) func containerdOnce(
             wasLost = wasLost || error.isLostAnswer
             let isDone = error.swarmCode == .conflict || error.swarmCode == .notFound
             guard wasLost, isDone else { throw error }
-        }
-    }
-}
-
-extension RPCError {
-    /// The transport gave up on the call; containerd's own refusals have other codes.
-    var isLostAnswer: Bool { code == .unavailable }
-
-    /// containerd 1.6 answers every shim error with UNKNOWN, so that some codes must be read from the text.
-    var swarmCode: SwarmError.Code {
-        switch code {
-        case .notFound: .notFound
-        case .alreadyExists: .conflict
-        case .failedPrecondition: .failedPrecondition
-        case .invalidArgument, .outOfRange: .invalidArgument
-        case .unavailable: .unavailable
-        case .deadlineExceeded: .deadlineExceeded
-        case .resourceExhausted: .resourceExhausted
-        case .unimplemented: .unimplemented
-        default:
-            if message.contains("no space left on device") {
-                .resourceExhausted
-            } else if message.contains("context deadline exceeded") {
-                // Its clock was a little faster than ours.
-                .deadlineExceeded
-            } else if message.contains("process already finished") || message.contains("not found") {
-                .notFound
-            } else {
-                .unknown
-            }
         }
     }
 }

@@ -14,10 +14,9 @@ extension ContainerdRuntimeService {
     private func withTree<Value: Sendable>(
         of id: String, _ body: @Sendable (ContainerTree) async throws -> Value
     ) async throws(SwarmError) -> Value {
-        guard let record = records[id] else { throw Self.noSuchContainer(id) }
+        let record = try table.record(of: id)
         do {
-            if let state = states[id], state.state == .running || state.state == .paused, let pid = state.pid
-            {
+            if let pid = table[id].pid {
                 return try await body(ContainerTree(root: "/proc/\(pid)/root"))
             }
             await pluginVolumes.pin(id)
@@ -36,13 +35,8 @@ extension ContainerdRuntimeService {
     private func mountTree(of record: ContainerRecord) async throws(SwarmError) -> String {
         for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount, for: record.id) }
         let root = configuration.runDirectory + "/trees/\(record.id)-\(UInt32.random(in: 0 ... .max))"
-        try makeDirectory(root)
-        let mounts = try await containerd("Snapshots.Mounts") {
-            try await client.snapshots.mounts(
-                .with { ($0.snapshotter, $0.key) = (ImageService.snapshotter, record.id) },
-                options: ContainerdClient.quick
-            ).mounts
-        }
+        try Directory.make(root)
+        let mounts = try await client.snapshotMounts(of: record.id)
         for mount in mounts {
             let isBind = mount.type == "bind"
             let data = isBind ? "" : shortened(mount.options.filter { $0 != "rw" }.joined(separator: ","))

@@ -24,13 +24,8 @@ extension ContainerdRuntimeService {
     }
 
     func layers(of containerID: String) async throws(SwarmError) -> Layers {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
-        let mounts = try await containerd("Snapshots.Mounts") {
-            try await client.snapshots.mounts(
-                .with { ($0.snapshotter, $0.key) = (ImageService.snapshotter, containerID) },
-                options: ContainerdClient.quick
-            ).mounts
-        }
+        _ = try table.record(of: containerID)
+        let mounts = try await client.snapshotMounts(of: containerID)
         var layers = Layers()
         for option in mounts.flatMap(\.options) {
             if option.hasPrefix("upperdir=") { layers.upper = String(option.dropFirst(9)) }

@@ -8,7 +8,7 @@ extension ContainerdRuntimeService {
     ) async throws(SwarmError) {
         let layers = try await layers(of: containerID)
         let root = configuration.runDirectory + "/trees/\(containerID)-\(UInt32.random(in: 0 ... .max))"
-        try makeDirectory(root)
+        try Directory.make(root)
         // What the container writes is one more layer to be read: its own mount alone may write there. An index would
         // claim that layer for one mount.
         let data = "index=off,lowerdir=" + ([layers.upper] + layers.lower).joined(separator: ":")

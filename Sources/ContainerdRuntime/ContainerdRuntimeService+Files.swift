@@ -61,15 +61,6 @@ extension ContainerdRuntimeService {
     func directory(of id: String) -> String { configuration.dataDirectory + "/containers/" + id }
     func pipeDirectory(of id: String) -> String { configuration.runDirectory + "/io/" + id }
     func secretDirectory(of id: String) -> String { configuration.runDirectory + "/secrets/" + id }
-    var volumeDirectory: String { configuration.dataDirectory + "/volumes" }
-
-    func makeDirectory(_ path: String) throws(SwarmError) {
-        do {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        } catch {
-            throw SwarmError(.resourceExhausted, "cannot make \(path)", cause: "\(error)")
-        }
-    }
 
     private func write(_ text: String, to path: String) throws(SwarmError) {
         do {
@@ -80,7 +71,7 @@ extension ContainerdRuntimeService {
     }
 
     func makeFiles(for request: ContainerRequest, in directory: String) async throws(SwarmError) {
-        try makeDirectory(directory)
+        try Directory.make(directory)
         let hostname = request.spec.hostname ?? String(request.id.prefix(12))
         try write(hostname + "\n", to: directory + "/hostname")
         try writeHosts(request.hosts, in: directory)
@@ -107,7 +98,7 @@ extension ContainerdRuntimeService {
     private func writeTaskFiles(_ request: ContainerRequest) throws(SwarmError) {
         guard !request.files.isEmpty else { return }
         let place = secretDirectory(of: request.id)
-        try makeDirectory(place)
+        try Directory.make(place)
         // A config may be a program.
         let flags = UInt(MS_NOSUID | MS_NODEV)
         guard unsafe mount("tmpfs", place, "tmpfs", flags, "mode=0755") == 0 else {
@@ -138,27 +129,5 @@ extension ContainerdRuntimeService {
                 $0.labels = ["containerd.io/gc.root": "swarmd"]
             })
         return SnapshotMounts(proto: mounts)
-    }
-
-    /// Makes the FIFOs and starts reading them; the shim's Create would wait for a reader otherwise.
-    /// A terminal has one output.
-    func openPipes(of id: String, hasTerminal: Bool) throws(SwarmError) -> (stdout: String, stderr: String) {
-        let base = pipeDirectory(of: id)
-        try makeDirectory(base)
-        let file = logStore[id] ?? .nowhere
-        let streams = [("stdout", LogLine.Stream.stdout), ("stderr", .stderr)]
-        for (name, stream) in streams.prefix(hasTerminal ? 1 : 2) {
-            let path = base + "/" + name
-            guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
-                throw SwarmError(.internal, "cannot make the pipe \(path): errno \(errno)")
-            }
-            let descriptor = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-            guard descriptor >= 0 else {
-                throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): errno \(errno)")
-            }
-            pending[id, default: []].append(
-                PendingPipe(descriptor: descriptor, stream: stream, file: file))
-        }
-        return (base + "/stdout", hasTerminal ? "" : base + "/stderr")
     }
 }

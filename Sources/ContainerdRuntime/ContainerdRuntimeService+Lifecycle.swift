@@ -13,28 +13,21 @@ import SwiftProtobuf
 /// Creating, starting, stopping and removing one container.
 extension ContainerdRuntimeService {
     package func create(_ request: ContainerRequest) async throws(SwarmError) {
-        if records[request.id] != nil || unstartable[request.id] != nil { return }
-        guard creating.insert(request.id).inserted else {
+        guard !table[request.id].isCreating else {
             throw SwarmError(.conflict, "container \(request.id) is being created already")
         }
-        volumesOfUnmade[request.id] = (request.spec.mounts ?? []).compactMap(\.source)
-        defer {
-            creating.remove(request.id)
-            volumesOfUnmade[request.id] = nil
-        }
+        guard table[request.id].beginCreation(volumes: (request.spec.mounts ?? []).compactMap(\.source)) else { return }
         do throws(SwarmError) {
             try RequestCheck.check(request, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
             let host = request.host
             try ControlGroupSupport.checkPlaces(processors: host.processors, memoryNodes: host.memoryNodes)
             try await make(request)
         } catch {
-            guard RequestCheck.isStartFailure(error) else { throw error }
-            guard request.standalone == nil else {
-                let words = String(error.message.dropFirst(RequestCheck.startFailurePrefix.count))
-                throw SwarmError(.invalidArgument, words, cause: error.cause)
-            }
-            // There would be a container, and starting it would tell.
-            unstartable[request.id] = error
+            // Docker would create a task's container, and its start would fail.
+            let isDeferred = error.reason == .startFailure && request.standalone == nil
+            table[request.id].creationFailed(startFailure: isDeferred ? error : nil)
+            guard error.reason == .startFailure else { throw error }
+            guard isDeferred else { throw error.underlying as? SwarmError ?? error }
         }
     }
 
@@ -49,7 +42,7 @@ extension ContainerdRuntimeService {
         let planned = try MountPlan.mounts(
             requested: request.spec.mounts ?? [], imageVolumes: Array((image.configuration.volumes ?? [:]).keys))
         let anonymous = planned.compactMap { Self.anonymousVolumeName(for: $0, of: request.id) }
-        volumesOfUnmade[request.id, default: []] += anonymous
+        table[request.id].reserve(volumes: anonymous)
         do throws(SwarmError) {
             try await makeFiles(for: request, in: directory)
             let mounts = try await prepareSnapshot(request.id, parent: image.topChainID)
@@ -59,7 +52,7 @@ extension ContainerdRuntimeService {
                     .resolve(
                         request.spec.user ?? image.configuration.user ?? "", groups: request.spec.groups ?? []
                     )
-            } catch { throw RequestCheck.startFailure(error.message) }
+            } catch { throw RequestCheck.startFailure(error.message, underlying: error) }
             try mounts.writeMarkerFiles()
             let resolved = try await taskMounts(planned, of: request, lower: mounts.lowerDirectories)
             let specification = try SpecificationBuilder(
@@ -71,7 +64,7 @@ extension ContainerdRuntimeService {
                     planned.filter { Self.anonymousVolumeName(for: $0, of: request.id) != nil }.map(\.mountPoint)),
                 devices: try GatheredDevices(
                     request.standalone?.host, isPrivileged: request.standalone?.isPrivileged == true),
-                sharedDirectory: sharedDirectory,
+                sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
             var record = ContainerRecord(
@@ -97,13 +90,15 @@ extension ContainerdRuntimeService {
             try await createContainer(request.id, image: image, specification)
             if request.standalone == nil {
                 try await appArmor.prepare(specification.process.apparmorProfile)
-                try await createTask(request, mounts: mounts.proto)
+                do throws(SwarmError) {
+                    try await createTask(of: record, rootfs: mounts.proto, readsOutput: record.isLogged)
+                } catch where error.rpc?.runcMessage != nil {
+                    // runc refuses at creation what Docker meets at the start.
+                    throw RequestCheck.startFailure(error.message, underlying: error)
+                }
             }
-            try makeDirectory(privateDirectory(of: request.id))
-            try record.writePrivate(to: privateFile(of: request.id))
-            try record.write(to: directory + "/record.json")
-            records[request.id] = record
-            states[request.id] = LiveState(state: .created)
+            try recordFiles.create(record)
+            table[request.id].created(record)
         } catch {
             await discard(request.id)
             // No record names them yet.
@@ -146,48 +141,41 @@ extension ContainerdRuntimeService {
         }
     }
 
-    private func createTask(
-        _ request: ContainerRequest, mounts: [Containerd_Types_Mount]
+    /// Creates the task in containerd. `input` is the path of its standard input, if it has any.
+    func createTask(
+        of record: ContainerRecord, rootfs: [Containerd_Types_Mount], input: String = "", readsOutput: Bool = true
     ) async throws(SwarmError) {
-        let (id, hasTerminal) = (request.id, request.spec.tty == true)
-        let isLogged = request.logDriver != "none" || hasTerminal
-        let pipes = isLogged ? try openPipes(of: id, hasTerminal: hasTerminal) : (stdout: "", stderr: "")
+        let (id, hasTerminal) = (record.id, record.spec.tty == true)
+        let pipes = readsOutput ? try OutputPipes(in: pipeDirectory(of: id), hasTerminal: hasTerminal) : nil
+        let file = logStore[id] ?? .nowhere
         do {
             try await containerdOnce("Tasks.Create") {
                 _ = try await client.tasks.create(
                     .with {
-                        $0.containerID = id
-                        $0.rootfs = mounts
-                        $0.terminal = hasTerminal
-                        $0.stdout = pipes.stdout
-                        $0.stderr = pipes.stderr
+                        ($0.containerID, $0.rootfs, $0.terminal) = (id, rootfs, hasTerminal)
+                        ($0.stdin, $0.stdout, $0.stderr) = (input, pipes?.stdout ?? "", pipes?.stderr ?? "")
                     }, options: ContainerdClient.slow)
             }
-            attachPipes(of: id)
+            pipes?.attach(to: pump, containerID: id, file: file)
         } catch {
-            for pipe in pending.removeValue(forKey: id) ?? [] { close(pipe.descriptor) }
-            throw Self.startFailure(error)
+            pipes?.close()
+            throw error
         }
     }
 
-    /// runc refuses at creation what Docker meets at the start.
-    static func startFailure(_ error: SwarmError) -> SwarmError {
-        error.message.contains("OCI runtime") ? RequestCheck.startFailure(error.message) : error
-    }
-
     package func start(_ containerID: String) async throws(SwarmError) -> Int {
-        if let failure = unstartable[containerID] { throw failure }
-        if records[containerID]?.standalone != nil { return try await startStandalone(containerID) }
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
+        if case .unstartable(let failure) = table[containerID].state { throw failure }
+        let record = try table.record(of: containerID)
+        if record.standalone != nil { return try await startStandalone(containerID) }
         guard record.finishedAt == nil else {
             throw SwarmError(
                 .failedPrecondition,
                 "container \(containerID) has ended and cannot be started again; create another one")
         }
         // Its task stays until containerd has answered, however short its process lives.
-        starting.insert(containerID)
+        table[containerID].operations.starts += 1
         defer {
-            starting.remove(containerID)
+            table[containerID].operations.starts -= 1
             releaseEndedTasks()
         }
         let pid = try await startProcess(of: containerID)
@@ -198,17 +186,9 @@ extension ContainerdRuntimeService {
     /// Starts the process of a task that containerd has, and notes it.
     func startProcess(of containerID: String) async throws(SwarmError) -> Int {
         let pid = try await client.startProcess(containerID)
-        guard var record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        record.startedAt = Timestamp(nanoseconds: ImageService.wallClock())
-        // It may have ended already: what the exit recorded is kept.
-        if record.finishedAt == nil {
-            record.exitCode = nil
-            states[containerID] = LiveState(state: .running, pid: pid)
-        }
-        records[containerID] = record
-        try record.write(to: directory(of: containerID) + "/record.json")
-        broadcast(.started(containerID: containerID, pid: pid))
-        if let exit = heldExits.removeValue(forKey: containerID) { broadcast(exit) }
+        let events = table[containerID].started(pid: pid, at: Self.wallTime())
+        try saveRecord(of: containerID)
+        for event in events { broadcast(event) }
         return pid
     }
 
@@ -217,14 +197,14 @@ extension ContainerdRuntimeService {
     }
 
     private func kill(_ containerID: String, signal: String, isUrgent: Bool) async throws(SwarmError) {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
+        _ = try table.record(of: containerID)
         let number = try SignalName.number(signal)
-        let state = states[containerID]?.state
+        let state = table[containerID].state
         // First, for the process may have ended before containerd has answered.
-        if state == .running || state == .paused {
+        if table[containerID].pid != nil {
             broadcast(.signalled(containerID: containerID, signal: Int(number)))
         }
-        if isUrgent, state == .running, let pid = states[containerID]?.pid,
+        if isUrgent, case .running(let pid) = state,
             ContainerProcess(pid: pid, containerID: containerID).signal(Int32(clamping: number))
         {
             return
@@ -237,16 +217,15 @@ extension ContainerdRuntimeService {
                         $0.signal = number
                     }, options: ContainerdClient.slow)
             }
-        } catch  where error.code == .notFound || error.message.contains("ttrpc: closed") {
-            // The shim ends with the process, at times in the midst of an answer.
-            throw SwarmError(.conflict, "Container \(containerID) is not running")
+        } catch  where error.code == .notFound || error.rpc?.isShimGone == true {
+            throw .notRunning(containerID)
         }
     }
 
     package func stop(
         _ containerID: String, signal: String?, gracePeriod: Duration?
     ) async throws(SwarmError) {
-        guard let record = records[containerID] else { return }
+        guard let record = table[containerID].record else { return }
         let gracePeriod = gracePeriod ?? .seconds(10)
         // Two signals by way of containerd may take longer than this.
         let isUrgent = gracePeriod < .seconds(1)
@@ -276,12 +255,12 @@ extension ContainerdRuntimeService {
                     options: ContainerdClient.within(max(.zero, ContinuousClock.now.duration(to: deadline))))
             }
             // Whoever stopped it may start it at once: its end is not left to an event that comes later.
-            if records[containerID]?.standalone != nil {
+            if table[containerID].record?.standalone != nil {
                 ended(containerID, code: Int(exit.exitStatus), seconds: exit.exitedAt)
             }
         } catch {
             // Its shim may go between its end and the answer.
-            if error.code == .notFound || states[containerID]?.state == .exited { return }
+            if error.code == .notFound || table[containerID].state == .exited { return }
             throw error
         }
     }
@@ -306,7 +285,7 @@ extension ContainerdRuntimeService {
     }
 
     /// Whether something of a container is gone from containerd, as it also is when it was never there.
-    func isGone(
+    private func isGone(
         _ id: String, _ call: String, _ body: nonisolated(nonsending) () async throws -> Void
     ) async -> Bool {
         do throws(SwarmError) {
@@ -321,23 +300,18 @@ extension ContainerdRuntimeService {
         }
     }
 
-    /// Takes away everything of a container, whatever of it is there; what containerd keeps goes with the next beat.
-    func discard(_ id: String) async {
-        withdrawing[id, default: 0] += 1
-        defer { endWithdrawal(of: id) }
-        // Fails where the process is dead, and where it is not so does what follows.
-        try? await containerdOnce("Tasks.Kill") {
-            _ = try await client.tasks.kill(
-                .with {
-                    $0.containerID = id
-                    $0.signal = 9
-                    $0.all = true
-                }, options: ContainerdClient.slow)
-            _ = try await client.tasks.wait(.with { $0.containerID = id }, options: ContainerdClient.slow)
-        }
-        let taskIsGone = await isGone(id, "Tasks.Delete") {
+    func deleteTask(of id: String) async -> Bool {
+        await isGone(id, "Tasks.Delete") {
             _ = try await client.tasks.delete(.with { $0.containerID = id }, options: ContainerdClient.slow)
         }
+    }
+
+    /// Takes away everything of a container, whatever of it is there; what containerd keeps goes with the next beat.
+    func discard(_ id: String) async {
+        table[id].operations.deletions += 1
+        defer { table[id].operations.deletions -= 1 }
+        await client.killTask(id)
+        let taskIsGone = await deleteTask(of: id)
         let recordIsGone = await isGone(id, "Containers.Delete") {
             _ = try await client.containers.delete(.with { $0.id = id }, options: ContainerdClient.quick)
         }
@@ -351,30 +325,23 @@ extension ContainerdRuntimeService {
         hasGarbage = true
         if !(taskIsGone && recordIsGone && snapshotIsGone) { hasLeftovers = true }
         forgetHealth(of: id)
-        for session in execs.removeAll(of: id) { await session.discard() }
+        // Nothing suspends from here until the files are gone, so no other call sees a half-removed container.
+        let (removed, sessions) = (table[id].remove(), execs.removeAll(of: id))
         pump.remove(containerID: id)
-        await inputs.removeValue(forKey: id)?.exited()
         logStore.remove(id)
-        releaseVolumes((records[id]?.mounts ?? []).map(\.name), of: id)
-        removeVolumes(records[id]?.anonymousVolumes ?? [], of: id)
-        let code = records[id]?.exitCode ?? (records[id]?.startedAt == nil ? 0 : 137)
-        for waiter in (removalWaiters.removeValue(forKey: id) ?? [:]).values {
-            waiter.yield(code)
-            waiter.finish()
-        }
-        exitWaiters[id] = nil
-        records[id] = nil
-        states[id] = nil
-        unstartable[id] = nil
-        endedTasks.remove(id)
-        unwrittenExits.remove(id)
+        releaseVolumes((removed.record?.mounts ?? []).map(\.name), of: id)
+        removeVolumes(removed.record?.anonymousVolumes ?? [], of: id)
         unsafe umount2(secretDirectory(of: id), Int32(MNT_DETACH))
-        removeSharing(of: id)
+        sharedNamespaces.remove(id)
         for path in [
-            directory(of: id), pipeDirectory(of: id), secretDirectory(of: id), privateDirectory(of: id),
+            directory(of: id), pipeDirectory(of: id), secretDirectory(of: id), recordFiles.privateDirectory(of: id),
         ] {
             // Absence is what is wanted.
             try? FileManager.default.removeItem(atPath: path)
         }
+        let code = removed.record?.exitCode ?? (removed.record?.startedAt == nil ? 0 : 137)
+        for waiter in removed.waiters.values { waiter.resume(with: code) }
+        for session in sessions { await session.discard() }
+        await removed.input?.exited()
     }
 }

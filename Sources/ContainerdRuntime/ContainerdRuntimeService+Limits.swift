@@ -20,10 +20,10 @@ extension ContainerdRuntimeService {
         try RequestCheck.checkProcessors(asked.nanoCPUs, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         try ControlGroupSupport.checkPlaces(processors: asked.processors ?? "", memoryNodes: asked.memoryNodes ?? "")
         let (change, warnings) = ControlGroupSupport.supported(asked)
-        while limiting.contains(containerID) { try await Self.awaitTurn() }
-        guard let before = records[containerID]?.request else { throw Self.noSuchContainer(containerID) }
-        limiting.insert(containerID)
-        defer { limiting.remove(containerID) }
+        while table[containerID].operations.isChangingLimits { try await Self.awaitTurn() }
+        let before = try table.record(of: containerID).request
+        table[containerID].operations.isChangingLimits = true
+        defer { table[containerID].operations.isChangingLimits = false }
         do throws(SwarmError) {
             let after = try before.changed(by: change)
             do throws(SwarmError) {
@@ -72,18 +72,15 @@ extension ContainerdRuntimeService {
                     $0.updateMask.paths = ["spec"]
                 }, options: ContainerdClient.quick)
         }
-        guard var record = records[id] else { throw Self.noSuchContainer(id) }
-        record.takeLimits(of: request)
-        try record.write(to: directory(of: id) + "/record.json")
-        records[id] = record
+        try changeRecord(of: id) { $0.takeLimits(of: request) }
     }
 
     /// In the control groups of the process, if there is one.
     private func limitTask(of request: ContainerRequest) async throws(SwarmError) {
         let id = request.id
         // A start that is under way may have read the limits of before.
-        while starting.contains(id) { try await Self.awaitTurn() }
-        guard let state = states[id]?.state, state != .exited, !isAtRest(id) else { return }
+        while table[id].isStarting { try await Self.awaitTurn() }
+        guard table[id].record != nil, table[id].state != .exited, !table[id].isAtRest else { return }
         let bytes = try ImageService.encode(
             OCISpecification.Resources(of: request, devices: [], limitsSwap: ControlGroupSupport.countsSwap))
         do throws(SwarmError) {
@@ -97,7 +94,7 @@ extension ContainerdRuntimeService {
             }
         } catch {
             // It has ended meanwhile: there is nothing to limit.
-            guard error.code != .notFound, let state = states[id]?.state, state != .exited else { return }
+            guard error.code != .notFound, table[id].record != nil, table[id].state != .exited else { return }
             throw error
         }
     }

@@ -64,7 +64,7 @@ extension ContainerdRuntimeService {
                     .invalidArgument,
                     "invalid mount config for type \"bind\": bind source path does not exist: \(source)")
             }
-            try makeDirectory(source)
+            try Directory.make(source)
         }
         let propagation = mount.bindOptions?.propagation.flatMap { $0.isEmpty ? nil : $0 } ?? "rprivate"
         let recursion = mount.bindOptions?.nonRecursive == true ? "bind" : "rbind"

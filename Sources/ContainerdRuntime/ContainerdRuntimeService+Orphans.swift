@@ -42,7 +42,7 @@ extension ContainerdRuntimeService {
     func removeOrphanedControlGroups(olderThan age: Duration) {
         for parent in controlGroupParents {
             for name in (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? []
-            where isOrphan(name) && withdrawing[name] == nil {
+            where isOrphan(name) && !table[name].isDeleting {
                 let path = "\(parent)/\(name)"
                 let facts = try? FileManager.default.attributesOfItem(atPath: path)
                 guard let madeAt = facts?[.modificationDate] as? Date else { continue }
@@ -65,12 +65,12 @@ extension ContainerdRuntimeService {
     private var containerDirectories: [String] {
         [
             configuration.dataDirectory + "/containers", configuration.runDirectory + "/io",
-            configuration.runDirectory + "/secrets", sharedDirectory, privateDirectory,
+            configuration.runDirectory + "/secrets", sharedNamespaces.directory, recordFiles.privateDirectory,
         ]
     }
 
     private func isOrphan(_ id: String) -> Bool {
-        records[id] == nil && !creating.contains(id) && Self.isContainerIdentifier(id)
+        table[id].isOrphan && Self.isContainerIdentifier(id)
     }
 
     static func isContainerIdentifier(_ text: String) -> Bool {

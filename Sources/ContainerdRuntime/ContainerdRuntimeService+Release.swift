@@ -13,12 +13,12 @@ extension ContainerdRuntimeService {
     ///
     /// One after another, so that a thousand exits at once do not keep containerd from what matters more.
     func releaseEndedTasks() {
-        guard !isReleasing, endedTasks.contains(where: { isReleasable($0) }) else { return }
+        guard !isReleasing, table.withEndedTask.contains(where: { isReleasable($0) }) else { return }
         isReleasing = true
         Task {
             // Each once: what fails waits for the next beat.
             var tried: Set<String> = []
-            while let id = self.endedTasks.subtracting(tried).filter({ self.isReleasable($0) }).min() {
+            while let id = self.table.withEndedTask.subtracting(tried).sorted().first(where: self.isReleasable) {
                 tried.insert(id)
                 await self.releaseTask(of: id)
             }
@@ -27,30 +27,17 @@ extension ContainerdRuntimeService {
     }
 
     /// Not while somebody still asks containerd about the task or one of its processes.
-    private func isReleasable(_ id: String) -> Bool {
-        records[id]?.finishedAt != nil && !starting.contains(id) && withdrawing[id] == nil
-            && !execs.isRunning(in: id)
-    }
+    private func isReleasable(_ id: String) -> Bool { table[id].isEndedTaskIdle && !execs.isRunning(in: id) }
 
     func releaseTask(of id: String) async {
-        if unwrittenExits.contains(id) {
-            do throws(SwarmError) {
-                try records[id]?.write(to: directory(of: id) + "/record.json")
-                unwrittenExits.remove(id)
-            } catch { return }
+        if table[id].endedTask == .holdsUnsavedExit {
+            do throws(SwarmError) { try saveRecord(of: id) } catch { return }
+            table[id].exitSaved()
         }
-        withdrawing[id, default: 0] += 1
-        defer { endWithdrawal(of: id) }
-        let isReleased = await isGone(id, "Tasks.Delete") {
-            _ = try await client.tasks.delete(.with { $0.containerID = id }, options: ContainerdClient.slow)
-        }
-        if isReleased { endedTasks.remove(id) }
+        table[id].operations.deletions += 1
+        defer { table[id].operations.deletions -= 1 }
+        if await deleteTask(of: id) { table[id].taskDeleted() }
         unmountPluginVolumes()
-    }
-
-    func endWithdrawal(of id: String) {
-        let left = withdrawing[id, default: 1] - 1
-        withdrawing[id] = left == 0 ? nil : left
     }
 
     /// Ends the shims that containerd has forgotten.
@@ -62,7 +49,7 @@ extension ContainerdRuntimeService {
             return
         }
         // In this order: a task that is made or deleted meanwhile is either in containerd's answer or left alone.
-        let underWay = creating.union(withdrawing.keys)
+        let underWay = Set(table.identifiers { $0.isCreating || $0.isDeleting })
         let suspects = ShimProcess.all().filter {
             $0.namespace == client.namespace && mayBeOrphan($0.id) && !underWay.contains($0.id)
                 && $0.containerd == socket
@@ -78,11 +65,5 @@ extension ContainerdRuntimeService {
         }
     }
 
-    private func mayBeOrphan(_ id: String) -> Bool {
-        guard Self.isContainerIdentifier(id), !creating.contains(id), withdrawing[id] == nil else {
-            return false
-        }
-        guard let record = records[id] else { return true }
-        return record.finishedAt != nil
-    }
+    private func mayBeOrphan(_ id: String) -> Bool { Self.isContainerIdentifier(id) && table[id].needsNoShim }
 }

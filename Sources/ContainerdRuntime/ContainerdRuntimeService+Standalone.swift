@@ -15,129 +15,83 @@ extension ContainerdRuntimeService {
     private static let drainTimeout = Duration.seconds(2)
     private static let withdrawalPause = Duration.milliseconds(20)
 
-    /// What a standalone container waits for between its creation and its start, or between two starts: no process.
-    func isAtRest(_ id: String) -> Bool {
-        records[id]?.standalone != nil && states[id]?.state == .created
-    }
-
     func startStandalone(_ id: String) async throws(SwarmError) -> Int {
-        guard records[id] != nil else { throw Self.noSuchContainer(id) }
-        if let state = states[id], state.state == .running || state.state == .paused, let pid = state.pid {
-            return pid
-        }
-        guard starting.insert(id).inserted else {
-            throw SwarmError(.conflict, "container \(id) is being started already")
-        }
+        if let pid = table[id].pid { return pid }
+        guard !table[id].isStarting else { throw SwarmError(.conflict, "container \(id) is being started already") }
+        table[id].operations.starts += 1
         defer {
-            starting.remove(id)
+            table[id].operations.starts -= 1
             releaseEndedTasks()
         }
         try await withdrawFormerTask(of: id)
-        guard let before = records[id] else { throw Self.noSuchContainer(id) }
-        var record = before
-        // How it ended last stays known until it runs again: who looks in the middle of a restart is shown that.
-        (record.finishedAt, record.oomKilled, record.isHealthy) = (nil, false, nil)
-        records[id] = record
-        states[id] = LiveState(state: .created)
+        let before = try table.record(of: id)
+        table[id].beginRun()
         forgetHealth(of: id)
         do throws(SwarmError) {
-            try await makeTask(of: record)
-            let pid = try await startTask(of: id)
+            try await makeTask(of: table.record(of: id))
+            let pid = try await startProcess(of: id)
             watchHealth(of: id)
             return pid
         } catch {
-            heldExits[id] = nil
             await endAttempt(of: id)
-            // As if it had not been tried, but for Docker's code of what could not be run.
-            guard records[id] != nil else { throw error }
-            records[id]?.startedAt = before.startedAt
-            records[id]?.finishedAt = before.finishedAt
-            records[id]?.exitCode = Self.exitCode(ofStartFailure: error)
-            states[id] = LiveState(state: before.startedAt == nil ? .created : .exited)
+            table[id].startFailed(restoring: before, exitCode: Self.exitCode(ofStartFailure: error))
             // It only says how a start failed; the next one is not kept by it.
-            try? records[id]?.write(to: directory(of: id) + "/record.json")
-            throw error
+            try? saveRecord(of: id)
+            throw Self.dockerStartFailure(error)
         }
     }
 
     /// containerd knows one task of a container: the last one must be gone before the next is made.
     private func withdrawFormerTask(of id: String) async throws(SwarmError) {
-        while withdrawing[id] != nil || endedTasks.contains(id) {
-            guard records[id] != nil else { throw Self.noSuchContainer(id) }
-            if withdrawing[id] == nil {
-                let before = endedTasks.contains(id)
-                await releaseTask(of: id)
-                if before && endedTasks.contains(id) {
-                    throw SwarmError(
-                        .unavailable, "containerd does not give up the last run of container \(id); try again"
-                    )
-                }
-            } else {
+        while table[id].isDeleting || table[id].endedTask != nil {
+            _ = try table.record(of: id)
+            if table[id].isDeleting {
                 try? await Task.sleep(for: Self.withdrawalPause)
+                continue
+            }
+            await releaseTask(of: id)
+            guard table[id].endedTask == nil else {
+                throw SwarmError(.unavailable, "containerd does not give up the last run of container \(id); try again")
             }
         }
     }
 
     private func makeTask(of record: ContainerRecord) async throws(SwarmError) {
         let id = record.id
-        let mounts = try await containerd("Snapshots.Mounts") {
-            try await client.snapshots.mounts(
-                .with { ($0.snapshotter, $0.key) = (ImageService.snapshotter, id) },
-                options: ContainerdClient.quick
-            ).mounts
-        }
+        let mounts = try await client.snapshotMounts(of: id)
         for mount in record.mounts ?? [] where mount.type == "volume" {
             try await remountVolume(mount, for: id)
             _ = try Self.source(of: mount)
         }
         try await appArmor.prepare(record.process?.apparmorProfile)
-        try prepareSharing(of: record)
-        defer { endSharing(of: record) }
+        // It may have been removed meanwhile, and nothing would release what is opened here.
+        _ = try table.record(of: id)
+        try sharedNamespaces.prepare(record, partners: table)
+        defer { sharedNamespaces.release(record) }
         try openInput(of: record)
-        let hasTerminal = record.spec.tty == true
         logStore.open(record)
-        let pipes = try openPipes(of: id, hasTerminal: hasTerminal)
-        let input = inputs[id] == nil ? "" : inputBase(of: id) + "-stdin"
-        do {
-            try await containerdOnce("Tasks.Create") {
-                _ = try await client.tasks.create(
-                    .with {
-                        $0.containerID = id
-                        $0.rootfs = mounts
-                        $0.terminal = hasTerminal
-                        $0.stdin = input
-                        $0.stdout = pipes.stdout
-                        $0.stderr = pipes.stderr
-                    }, options: ContainerdClient.slow)
-            }
-            attachPipes(of: id)
-        } catch {
-            for pipe in pending.removeValue(forKey: id) ?? [] { close(pipe.descriptor) }
-            throw Self.dockerStartFailure(error)
-        }
-    }
-
-    private func startTask(of id: String) async throws(SwarmError) -> Int {
-        do throws(SwarmError) {
-            return try await startProcess(of: id)
-        } catch { throw Self.dockerStartFailure(error) }
+        let input = table[id].input == nil ? "" : inputBase(of: id) + "-stdin"
+        try await createTask(of: record, rootfs: mounts, input: input)
     }
 
     /// runc's words with Docker's in front.
     private static func dockerStartFailure(_ error: SwarmError) -> SwarmError {
-        guard let range = error.message.firstRange(of: "OCI runtime") else { return error }
+        guard let message = error.rpc?.runcMessage else { return error }
         let words = "failed to create task for container: failed to create shim task: "
-        return SwarmError(.invalidArgument, words + error.message[range.lowerBound...])
+        return SwarmError(.invalidArgument, words + message, underlying: error)
+    }
+
+    /// Docker's and the shell's codes: 127 for a file that is not there, 126 for a program that cannot be run.
+    private static func exitCode(ofStartFailure error: SwarmError) -> Int {
+        error.rpc?.isProgramMissing == true || (error.origin as? FileError)?.number == ENOENT ? 127 : 126
     }
 
     private func endAttempt(of id: String) async {
-        _ = await isGone(id, "Tasks.Delete") {
-            _ = try await client.tasks.delete(.with { $0.containerID = id }, options: ContainerdClient.slow)
-        }
+        _ = await deleteTask(of: id)
         let taps = pump.taps(of: id)
         pump.remove(containerID: id)
         for tap in taps { tap.end() }
-        await inputs.removeValue(forKey: id)?.exited()
+        await table[id].input.take()?.exited()
     }
 
     // MARK: Standard input
@@ -145,28 +99,24 @@ extension ContainerdRuntimeService {
     private func inputBase(of id: String) -> String { pipeDirectory(of: id) + "/main" }
 
     func openInput(of record: ContainerRecord) throws(SwarmError) {
-        guard record.spec.openStdin == true, record.standalone != nil, inputs[record.id] == nil else {
+        guard record.spec.openStdin == true, record.standalone != nil, table[record.id].input == nil else {
             return
         }
-        try makeDirectory(pipeDirectory(of: record.id))
-        inputs[record.id] = try ExecSession(
+        try Directory.make(pipeDirectory(of: record.id))
+        table[record.id].input = try ExecSession(
             base: inputBase(of: record.id), input: true, outputs: [], poller: poller)
     }
 
     private func closeInput(of id: String) async {
-        guard let session = inputs[id], await session.closeInput() else { return }
-        // The shim holds a writing end of its own until it is told; a process that has ended needs no telling.
-        try? await containerd("Tasks.CloseIO") {
-            _ = try await client.tasks.closeIO(
-                .with { ($0.containerID, $0.stdin) = (id, true) }, options: ContainerdClient.quick)
-        }
+        guard let session = table[id].input, await session.closeInput() else { return }
+        await client.closeInput(of: id)
     }
 
     // MARK: Attached clients
 
     package func attach(_ containerID: String, input: Bool) async throws(SwarmError) -> any ProcessStreams {
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        guard states[containerID]?.state != .paused else {
+        let record = try table.record(of: containerID)
+        guard !table[containerID].isPaused else {
             throw SwarmError(
                 .conflict, "container \(containerID) is paused, unpause the container before attach")
         }
@@ -178,10 +128,10 @@ extension ContainerdRuntimeService {
     }
 
     func write(_ bytes: [UInt8], toInputOf id: String) async throws {
-        if inputs[id] == nil, let record = records[id], states[id]?.state != .exited {
+        if table[id].input == nil, let record = table[id].record, table[id].state != .exited {
             try openInput(of: record)
         }
-        guard let session = inputs[id] else {
+        guard let session = table[id].input else {
             throw SwarmError(.conflict, "the standard input of container \(id) is closed")
         }
         try await session.write(bytes)
@@ -190,7 +140,7 @@ extension ContainerdRuntimeService {
     func clientEndedInput(of id: String) async {
         // Kept in the pipe by a container that is not started yet: its end comes when the process is there.
         let deadline = ContinuousClock.now + Self.startPatience
-        while isAtRest(id) || starting.contains(id), ContinuousClock.now < deadline, !Task.isCancelled {
+        while table[id].isAtRest || table[id].isStarting, ContinuousClock.now < deadline, !Task.isCancelled {
             try? await Task.sleep(for: Self.withdrawalPause)
         }
         await closeInput(of: id)
@@ -202,7 +152,7 @@ extension ContainerdRuntimeService {
     /// The container has ended; so do, once its pipes are empty, those who are attached.
     func endAttachments(of id: String) {
         let taps = pump.taps(of: id)
-        let session = inputs.removeValue(forKey: id)
+        let session = table[id].input.take()
         Task {
             await session?.exited()
             guard !taps.isEmpty else { return }
@@ -212,52 +162,39 @@ extension ContainerdRuntimeService {
     }
 
     package func resize(_ containerID: String, width: Int, height: Int) async throws(SwarmError) {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
-        guard let state = states[containerID]?.state, state == .running || state == .paused else {
-            throw SwarmError(.conflict, "Container \(containerID) is not running")
-        }
-        try await containerd("Tasks.ResizePty") {
-            _ = try await client.tasks.resizePty(
-                .with {
-                    $0.containerID = containerID
-                    ($0.width, $0.height) = (UInt32(clamping: width), UInt32(clamping: height))
-                }, options: ContainerdClient.quick)
-        }
+        _ = try table.record(of: containerID)
+        guard table[containerID].pid != nil else { throw .notRunning(containerID) }
+        try await client.resizeTerminal(of: containerID, width: width, height: height)
     }
 
     // MARK: What changes over its life
 
     package func rename(_ containerID: String, to name: String) async throws(SwarmError) {
-        guard var record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        record.name = name
-        try record.write(to: directory(of: containerID) + "/record.json")
-        records[containerID]?.name = name
+        try changeRecord(of: containerID) { $0.name = name }
     }
 
     package func update(_ containerID: String, _ wishes: StandaloneContainer) async throws(SwarmError) {
-        guard var record = records[containerID] else { throw Self.noSuchContainer(containerID) }
+        let record = try table.record(of: containerID)
         var standalone = wishes
         // Whoever keeps its wishes has its share of the machine from the day it was made.
         if let host = record.standalone?.host { standalone.takeShare(of: host) }
         guard record.standalone != standalone else { return }
-        record.standalone = standalone
-        try record.write(to: directory(of: containerID) + "/record.json")
-        records[containerID]?.standalone = standalone
+        try changeRecord(of: containerID) { $0.standalone = standalone }
     }
 
     package func setHosts(_ containerID: String, _ hosts: [String]) async throws(SwarmError) {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
+        _ = try table.record(of: containerID)
         try writeHosts(hosts, in: directory(of: containerID))
     }
 
     package func remove(_ containerID: String, force: Bool, keepsVolumes: Bool) async throws(SwarmError) {
         guard keepsVolumes else { return try await remove(containerID, force: force) }
-        let kept = records[containerID]?.anonymousVolumes ?? []
-        records[containerID]?.anonymousVolumes = []
+        let kept = table[containerID].record?.anonymousVolumes ?? []
+        table[containerID].updateRecord { $0.anonymousVolumes = [] }
         do throws(SwarmError) {
             try await remove(containerID, force: force)
         } catch {
-            records[containerID]?.anonymousVolumes = kept
+            table[containerID].updateRecord { $0.anonymousVolumes = kept }
             throw error
         }
     }

@@ -1,26 +1,13 @@
-import FoundationEssentials
-import Glibc
 package import Ports
 package import SwarmCore
 package import SwarmModel
 import VolumePlugins
 
-/// What is remembered of a volume beside its directory.
-struct VolumeRecord: Codable, Sendable {
-    var labels: [String: String]
-    /// As they were given; what the driver makes of them is in a file of its own.
-    var options: [String: String]
-
-    /// Docker's label of volumes that nobody named, which go with their container.
-    static let anonymousLabel = "com.docker.volume.anonymous"
-}
-
 /// `docker volume …`: this node's volumes as objects.
 extension ContainerdRuntimeService: VolumeStore {
     package func volumes() async throws(SwarmError) -> [VolumeInfo] {
         let provided = await pluginVolumes.list()
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: volumeDirectory)) ?? []
-        let local = names.compactMap(volumeInfo)
+        let local = localVolumes.all()
         let taken = Set(local.map(\.name))
         return (local + provided.filter { !taken.contains($0.name) }).sorted { $0.name < $1.name }
     }
@@ -28,8 +15,8 @@ extension ContainerdRuntimeService: VolumeStore {
     package func volumePlugins() async -> [String] { await pluginVolumes.registry.available().map(\.name) }
 
     package func volume(_ name: String) async throws(SwarmError) -> VolumeInfo {
-        if let info = volumeInfo(name) { return info }
-        guard Self.isVolumeName(name), let info = await pluginVolumes.find(name) else {
+        if let info = localVolumes.info(name) { return info }
+        guard LocalVolumes.isValidName(name), let info = await pluginVolumes.find(name) else {
             throw SwarmError(.notFound, "get \(name): no such volume")
         }
         return info
@@ -52,13 +39,13 @@ extension ContainerdRuntimeService: VolumeStore {
             return try await pluginVolumes.create(name, driver: plugin, options: driver?.options, labels: labels)
         }
         let options = try LocalVolumeOptions(driver?.options ?? [:], volume: name)
-        if let present = volumeInfo(name) {
+        if let present = localVolumes.info(name) {
             guard present.options == driver?.options ?? [:] || driver?.options == nil else {
                 throw SwarmError(.conflict, "create \(name): volume already exists with other options")
             }
             return present
         }
-        try makeVolume(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options)
+        try localVolumes.make(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options)
         return try await volume(name)
     }
 
@@ -76,29 +63,15 @@ extension ContainerdRuntimeService: VolumeStore {
         }
         guard driver == "local" else { return try await pluginVolumes.remove(name, driver: driver, force: force) }
         removeVolumes([name])
-        guard volumeInfo(name) == nil else {
+        guard localVolumes.info(name) == nil else {
             throw SwarmError(
-                .resourceExhausted, "remove \(name): not all files below \(volumeDirectory)/\(name) can be removed")
+                .resourceExhausted,
+                "remove \(name): not all files below \(localVolumes.directory)/\(name) can be removed")
         }
     }
 
     /// Containers that have the volume or are being given it.
     package func volumeUsers(_ name: String) -> [String] {
-        let made = records.values.filter { ($0.mounts ?? []).contains { $0.name == name } }.map(\.id)
-        return (made + volumesOfUnmade.filter { $0.value.contains(name) }.keys).sorted()
-    }
-
-    private func volumeInfo(_ name: String) -> VolumeInfo? {
-        guard Self.isVolumeName(name), volumeExists(name) else { return nil }
-        let directory = volumeDirectory + "/" + name
-        var status = stat()
-        let made = unsafe stat(directory, &status) == 0 ? Int64(status.st_mtim.tv_sec) : 0
-        let record = FileManager.default.contents(atPath: directory + "/volume.json").flatMap {
-            try? JSONDecoder().decode(VolumeRecord.self, from: $0)
-        }
-        return VolumeInfo(
-            name: name, driver: "local", mountpoint: directory + "/_data",
-            createdAt: Timestamp(nanoseconds: made.multipliedReportingOverflow(by: 1_000_000_000).partialValue),
-            labels: record?.labels ?? [:], options: record?.options ?? [:])
+        table.identifiers { $0.volumeNames.contains(name) }
     }
 }

@@ -24,9 +24,10 @@ extension ContainerdRuntimeService {
             volume = VolumePreparation(name: name, path: path, isFromPlugin: true, logger: logger)
         } else {
             let options = try LocalVolumeOptions(driver?.options ?? [:], volume: name)
-            isNew = !volumeExists(name)
-            if isNew { try makeVolume(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options) }
-            volume = try preparation(of: name)
+            isNew = !localVolumes.exists(name)
+            let record = VolumeRecord(labels: labels, options: driver?.options ?? [:])
+            if isNew { try localVolumes.make(name, record, options) }
+            volume = try localVolumes.preparation(of: name)
         }
         let data = volume.path
         // A subpath cannot exist in a new plain volume before that is seeded.
@@ -47,12 +48,6 @@ extension ContainerdRuntimeService {
             description: description)
     }
 
-    private func preparation(of name: String) throws(SwarmError) -> VolumePreparation {
-        VolumePreparation(
-            name: name, path: volumeDirectory + "/" + name + "/_data", options: try storedOptions(of: name),
-            logger: logger)
-    }
-
     /// Runs `body` off this actor, for one container of the volume at a time.
     private nonisolated func prepare<Value: Sendable>(
         _ volume: VolumePreparation, _ body: @escaping @Sendable () throws(SwarmError) -> Value
@@ -62,29 +57,10 @@ extension ContainerdRuntimeService {
 
     private func seed(at target: String, lower: [String]) throws(SwarmError) -> VolumePreparation.Seed {
         let trees = configuration.runDirectory + "/trees"
-        try makeDirectory(trees)
+        try Directory.make(trees)
         return VolumePreparation.Seed(
             layers: lower, overlayOptions: shortened("index=off,lowerdir=" + lower.joined(separator: ":")),
             mountPoint: "\(trees)/seed-\(UInt64.random(in: 0 ... .max))", target: target)
-    }
-
-    /// Does not access a mounted volume, whose server may be unreachable.
-    func volumeExists(_ name: String) -> Bool {
-        let data = volumeDirectory + "/" + name + "/_data"
-        return MountTable.contains(data) || FileManager.default.fileExists(atPath: data)
-    }
-
-    /// Creates `_data` last, so that a crash cannot turn an NFS volume into a plain directory.
-    func makeVolume(_ name: String, _ record: VolumeRecord, _ options: LocalVolumeOptions?) throws(SwarmError) {
-        let directory = volumeDirectory + "/" + name
-        try makeDirectory(directory)
-        try write(record, to: directory + "/volume.json", isPrivate: options != nil)
-        if let options {
-            try write(options, to: optionsFile(of: name), isPrivate: true)
-        } else {
-            unsafe unlink(optionsFile(of: name))
-        }
-        try makeDirectory(directory + "/_data")
     }
 
     /// What a container has of a volume, looked at again: another one may have put a link in its place since.
@@ -120,23 +96,11 @@ extension ContainerdRuntimeService {
         return unsafe String(cString: resolved)
     }
 
-    /// No file system takes more, and each volume is a directory.
-    private static let nameBytesMax = 255
-
-    /// Docker's rule, which also keeps `.`, `..` and `_data` from being taken for volumes.
-    static func isVolumeName(_ name: String) -> Bool {
-        func isAlphanumeric(_ byte: UInt8) -> Bool {
-            (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
-        }
-        return name.utf8.first.map(isAlphanumeric) == true
-            && name.utf8.allSatisfy { isAlphanumeric($0) || [45, 46, 95].contains($0) }
-    }
-
     /// The plugin that provides a volume, or nil for a local one. An existing volume keeps its driver.
     func plugin(for name: String, _ driver: Driver?, isNew: Bool) async throws(SwarmError) -> String? {
-        try Self.checkVolumeName(name)
+        try LocalVolumes.checkName(name)
         let asked = driver?.name ?? ""
-        if volumeExists(name) {
+        if localVolumes.exists(name) {
             guard asked.isEmpty || asked == "local" else { throw PluginVolumes.conflict(name, driver: "local") }
             return nil
         }
@@ -148,51 +112,7 @@ extension ContainerdRuntimeService {
         return await pluginVolumes.find(name)?.driver
     }
 
-    /// - Throws: Docker's words for names that it does not take.
-    static func checkVolumeName(_ name: String) throws(SwarmError) {
-        guard isVolumeName(name) else {
-            throw SwarmError(
-                .invalidArgument,
-                "create \(name): \"\(name)\" includes invalid characters for a local volume name, only "
-                    + "\"[a-zA-Z0-9][a-zA-Z0-9_.-]\" are allowed")
-        }
-        guard name.utf8.count <= nameBytesMax else {
-            throw SwarmError(.invalidArgument, "create \(name): a volume's name has at most \(nameBytesMax) characters")
-        }
-    }
-
     // MARK: Volumes that are mounts
-
-    func optionsFile(of name: String) -> String { volumeDirectory + "/" + name + "/opts.json" }
-
-    /// Mount options are private, because they may contain a password.
-    private func write(_ value: some Encodable, to path: String, isPrivate: Bool) throws(SwarmError) {
-        do {
-            let bytes = try JSONEncoder().encode(value)
-            if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
-            try bytes.write(to: URL(filePath: path), options: .atomic)
-        } catch {
-            throw SwarmError(.resourceExhausted, "cannot write \(path)", cause: "\(error)")
-        }
-    }
-
-    private func isMountedVolume(_ name: String) -> Bool {
-        Self.isVolumeName(name) && FileManager.default.fileExists(atPath: optionsFile(of: name))
-    }
-
-    /// Fails if the file is damaged: the container would otherwise write to the local disk instead of the share.
-    private func storedOptions(of name: String) throws(SwarmError) -> LocalVolumeOptions? {
-        guard isMountedVolume(name) else { return nil }
-        let path = optionsFile(of: name)
-        guard let bytes = FileManager.default.contents(atPath: path),
-            let options = try? JSONDecoder().decode(LocalVolumeOptions.self, from: bytes)
-        else {
-            throw SwarmError(
-                .failedPrecondition,
-                "failed to read the options of volume \(name) from \(path): remove the volume and create it again")
-        }
-        return options
-    }
 
     /// A volume that is a mount of something else is one again, after a reboot or its last user's end.
     func remountVolume(_ mount: ContainerMount, for id: String) async throws(SwarmError) {
@@ -204,7 +124,7 @@ extension ContainerdRuntimeService {
                 "plugin \(driver) has moved volume \(mount.name) from \(mount.source) to \(path): "
                     + "create the container again")
         }
-        let volume = try preparation(of: mount.name)
+        let volume = try localVolumes.preparation(of: mount.name)
         guard volume.options != nil else { return }
         try await prepare(volume) { () throws(SwarmError) in try volume.mount() }
     }
@@ -212,12 +132,10 @@ extension ContainerdRuntimeService {
     /// Unmounts those of a container's volumes that no other container has.
     func releaseVolumes(_ names: [String], of id: String) {
         if !names.isEmpty { unmountPluginVolumes() }
-        let mounted = names.filter(isMountedVolume)
+        let mounted = names.filter(localVolumes.isMount)
         guard !mounted.isEmpty else { return }
-        let others = volumes(besidesThoseOf: id)
-        for name in mounted where !others.contains(name) {
-            MountTable.clear(volumeDirectory + "/" + name + "/_data")
-        }
+        let others = table.volumes(besidesThoseOf: id)
+        for name in mounted where !others.contains(name) { localVolumes.unmount(name) }
     }
 
     /// Does not wait for the plugins. A stopped container gives its volumes up, so that another node can attach them.
@@ -225,31 +143,19 @@ extension ContainerdRuntimeService {
         Task { await pluginVolumes.unmountUnused { await self.needsVolumes($0) } }
     }
 
-    private func needsVolumes(_ id: String) -> Bool {
-        !isAdopted || creating.contains(id) || starting.contains(id)
-            || (records[id] != nil && (states[id]?.state != .exited || endedTasks.contains(id)))
-    }
-
-    /// Includes containers that are being created: unmounting under one would send its writes to the local disk.
-    private func volumes(besidesThoseOf id: String) -> Set<String> {
-        Set(records.values.filter { $0.id != id }.flatMap { ($0.mounts ?? []).map(\.name) })
-            .union(volumesOfUnmade.filter { $0.key != id }.values.joined())
-    }
+    private func needsVolumes(_ id: String) -> Bool { !isAdopted || table[id].needsMountedVolumes }
 
     /// Removes volumes, such as the anonymous ones of a container that goes, unless another container has them; but
     /// nothing through a mount.
     func removeVolumes(_ names: [String], of id: String = "") {
-        let others = names.isEmpty ? [] : volumes(besidesThoseOf: id)
-        for name in names where !others.contains(name) && !volumeExists(name) {
+        let others = names.isEmpty ? [] : table.volumes(besidesThoseOf: id)
+        for name in names where !others.contains(name) && !localVolumes.exists(name) {
             Task {
                 guard let driver = await pluginVolumes.driver(of: name) else { return }
                 // If this fails, the volume stays in the list and can be removed by hand.
                 try? await pluginVolumes.remove(name, driver: driver, force: false)
             }
         }
-        for name in names where !others.contains(name) && MountTable.clear(volumeDirectory + "/" + name + "/_data") {
-            // Absence is what is wanted.
-            try? FileManager.default.removeItem(atPath: volumeDirectory + "/" + name)
-        }
+        for name in names where !others.contains(name) { localVolumes.remove(name) }
     }
 }

@@ -10,19 +10,6 @@ package import SwarmCore
 package import SwarmModel
 import SwiftProtobuf
 
-/// A FIFO that is open for reading and becomes a log source once the container exists.
-struct PendingPipe {
-    var descriptor: Int32
-    var stream: LogLine.Stream
-    var file: LogFile
-}
-
-/// What a container does now, as far as containerd's answers and events have told.
-struct LiveState: Sendable, Equatable {
-    var state: ContainerState
-    var pid: Int?
-}
-
 /// Containers on containerd and runc.
 package actor ContainerdRuntimeService {
     let configuration: RuntimeConfiguration
@@ -35,25 +22,12 @@ package actor ContainerdRuntimeService {
     let appArmor: AppArmorLoader
     let volumeTurns = Turnstile(limit: 1)
     let pluginVolumes: PluginVolumes
-    var records: [String: ContainerRecord] = [:]
+    let localVolumes: LocalVolumes
+    let recordFiles: ContainerRecordFiles
+    let sharedNamespaces: SharedNamespaces
     /// Kept up by events, so that looking at a container asks nobody.
-    var states: [String: LiveState] = [:]
+    var table = ContainerTable()
     var execs = ExecTable()
-    var watches: [String: HealthWatch] = [:]
-    /// Containers that are being made and have no record yet.
-    var creating: Set<String> = []
-    /// The volumes they are given, by container.
-    var volumesOfUnmade: [String: [String]] = [:]
-    /// Containers that are being started.
-    var starting: Set<String> = []
-    /// Containers whose limits are being changed.
-    var limiting: Set<String> = []
-    /// Containers whose task containerd is being asked to delete, and by how many.
-    var withdrawing: [String: Int] = [:]
-    /// Containers that have ended and whose task containerd still has: its shim, its mount and its control group.
-    var endedTasks: Set<String> = []
-    /// Containers whose exit could not be written down yet.
-    var unwrittenExits: Set<String> = []
     var isReleasing = false
     /// A removal left something in containerd.
     var hasLeftovers = false
@@ -61,28 +35,11 @@ package actor ContainerdRuntimeService {
     private(set) var isAdopted = false
     /// A snapshot was removed since containerd's collector was last called.
     var hasGarbage = false
-    /// Containers that were asked for and are not made, since their start would fail.
-    var unstartable: [String: SwarmError] = [:]
-    /// Who waits for a container's removal; each gets its exit code.
-    var removalWaiters: [String: [Int: AsyncStream<Int>.Continuation]] = [:]
-    /// Those of them who wait for its next end, too.
-    var exitWaiters: [String: [Int: AsyncStream<Int>.Continuation]] = [:]
     var waiterCount = 0
-    /// Containers that are about to be frozen: nothing is started in them.
-    var pausing: Set<String> = []
-    /// Starts of processes that are under way, by container, and who waits for their end.
-    var launches: [String: Int] = [:]
-    var launchWaiters: [String: [CheckedContinuation<Void, Never>]] = [:]
     var logStore: LogStore
-    var pending: [String: [PendingPipe]] = [:]
-    /// Standard input of standalone containers that take any.
-    var inputs: [String: ExecSession] = [:]
-    /// Ends of standalone containers whose start is not told yet.
-    var heldExits: [String: ContainerEvent] = [:]
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]
     private var nextSubscriber = 0
     private var listener: Task<Void, Never>?
-    private var outOfMemory: Set<String> = []
 
     /// Events that a slow subscriber may have outstanding.
     private static let eventsMax = 10_000
@@ -93,6 +50,9 @@ package actor ContainerdRuntimeService {
         logStore = LogStore(dataDirectory: configuration.dataDirectory, logger: logger)
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
         pluginVolumes = PluginVolumes(directory: configuration.dataDirectory + "/plugin-volumes", logger: logger)
+        localVolumes = LocalVolumes(directory: configuration.dataDirectory + "/volumes", logger: logger)
+        recordFiles = ContainerRecordFiles(configuration: configuration, logger: logger)
+        sharedNamespaces = SharedNamespaces(directory: configuration.runDirectory + "/shared")
         let supervisor: ContainerdSupervisor? =
             configuration.containerdSocket == nil
             ? ContainerdSupervisor(
@@ -115,11 +75,11 @@ package actor ContainerdRuntimeService {
     /// Brings containerd up, listens, and takes over the containers that a former daemon left.
     package func start() async throws(SwarmError) {
         for path in [
-            configuration.dataDirectory + "/containers", volumeDirectory, configuration.runDirectory + "/io",
+            configuration.dataDirectory + "/containers", localVolumes.directory, configuration.runDirectory + "/io",
         ] {
-            try makeDirectory(path)
+            try Directory.make(path)
         }
-        try preparePrivateDirectory()
+        try recordFiles.preparePrivateDirectory()
         removeTrees()
         if let supervisor { try await supervisor.start() }
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
@@ -145,17 +105,17 @@ package actor ContainerdRuntimeService {
 
     /// Containers stay; `everything` removes them and ends containerd.
     package func shutdown(everything: Bool) async {
-        if everything { for id in records.keys.sorted() { await discard(id) } }
+        if everything { for id in table.identifiers(where: { $0.record != nil }) { await discard(id) } }
         pump.writeUnfinishedLines()
         logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
         for (_, subscriber) in subscribers { subscriber.finish() }
-        for waiter in removalWaiters.values.flatMap(\.values) { waiter.finish() }
+        for waiter in table.entries.values.flatMap(\.waiters.values) { waiter.continuation.finish() }
         client.shutdown()
         await supervisor?.stop(everything: everything)
         if everything {
             removeControlGroups()
-            removePrivateDirectory()
+            recordFiles.removePrivateDirectory()
         }
     }
 
@@ -165,10 +125,6 @@ package actor ContainerdRuntimeService {
         for parent in controlGroupParents { _ = unsafe rmdir(parent) }
     }
 
-    static func noSuchContainer(_ id: String) -> SwarmError {
-        SwarmError(.notFound, "No such container: \(id)")
-    }
-
     // MARK: After a restart
 
     private func adopt() async throws(SwarmError) {
@@ -176,51 +132,41 @@ package actor ContainerdRuntimeService {
         let ids = (try? FileManager.default.contentsOfDirectory(atPath: base)) ?? []
         let running = try await processes()
         for id in ids.sorted() {
-            guard let record = readRecord(of: id) else {
+            guard let record = recordFiles.read(of: id) else {
                 await discard(id)
                 continue
             }
-            records[id] = record
             logStore.open(record)
-            states[id] = Self.state(running[id])
-            let isEarly = states[id]?.state == .exited && record.startedAt == nil
-            if record.standalone != nil, states[id]?.state == .created || isEarly {
-                await adoptAtRest(id, hasTask: running[id] != nil)
-            } else if states[id]?.state == .exited {
+            let state = Self.state(running[id])
+            if record.standalone != nil, state == .created || state == .exited && record.startedAt == nil {
+                await adoptAtRest(record, hasTask: running[id] != nil)
+                continue
+            }
+            table[id].adopt(record, as: state, at: Self.wallTime())
+            if state == .exited {
                 settle(id, exit: running[id])
-                if running[id] != nil { endedTasks.insert(id) }
-                logStore[id]?.finish()
             } else {
-                if record.isLogged || record.standalone != nil { try reopenPipes(of: id) }
+                if record.isLogged || record.standalone != nil {
+                    try OutputPipes(in: pipeDirectory(of: id), hasTerminal: record.spec.tty == true)
+                        .attach(to: pump, containerID: id, file: logStore[id] ?? .nowhere)
+                }
                 try openInput(of: record)
                 watchHealth(of: id)
             }
         }
-        for id in running.keys.sorted() where records[id] == nil { await discard(id) }
+        for id in running.keys.sorted() where table[id].record == nil { await discard(id) }
         releaseEndedTasks()
     }
 
     /// A standalone container whose start was cut short has no process that is worth anything.
-    private func adoptAtRest(_ id: String, hasTask: Bool) async {
+    private func adoptAtRest(_ record: ContainerRecord, hasTask: Bool) async {
+        table[record.id].adopt(record, as: .created, at: Self.wallTime())
         if hasTask {
             // Its init waits for a start that will not come.
-            try? await containerdOnce("Tasks.Kill") {
-                _ = try await client.tasks.kill(
-                    .with { ($0.containerID, $0.signal, $0.all) = (id, 9, true) },
-                    options: ContainerdClient.slow)
-                _ = try await client.tasks.wait(.with { $0.containerID = id }, options: ContainerdClient.slow)
-            }
-            _ = await isGone(id, "Tasks.Delete") {
-                _ = try await client.tasks.delete(
-                    .with { $0.containerID = id }, options: ContainerdClient.slow)
-            }
+            await client.killTask(record.id)
+            _ = await deleteTask(of: record.id)
         }
-        let hasRun = records[id]?.startedAt != nil
-        states[id] = LiveState(state: hasRun ? .exited : .created)
-        if hasRun {
-            settle(id, exit: nil)
-            logStore[id]?.finish()
-        }
+        if record.startedAt != nil { settle(record.id, exit: nil) }
     }
 
     func processes() async throws(SwarmError) -> [String: Containerd_Services_Tasks_V1_Process] {
@@ -237,47 +183,47 @@ package actor ContainerdRuntimeService {
         return Dictionary(list.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    private static func state(_ process: Containerd_Services_Tasks_V1_Process?) -> LiveState {
-        guard let process else { return LiveState(state: .exited) }
+    private static func state(_ process: Containerd_Services_Tasks_V1_Process?) -> ContainerEntry.State {
+        guard let process else { return .exited }
         return switch process.status {
-        case .running, .pausing: LiveState(state: .running, pid: Int(process.pid))
-        case .paused: LiveState(state: .paused, pid: Int(process.pid))
-        case .created: LiveState(state: .created)
-        default: LiveState(state: .exited)
-        }
-    }
-
-    private func reopenPipes(of id: String) throws(SwarmError) {
-        _ = try openPipes(of: id, hasTerminal: records[id]?.spec.tty == true)
-        attachPipes(of: id)
-    }
-
-    func attachPipes(of id: String) {
-        for pipe in pending.removeValue(forKey: id) ?? [] {
-            pump.add(pipe.descriptor, containerID: id, stream: pipe.stream, to: pipe.file)
+        case .running, .pausing: .running(pid: Int(process.pid))
+        case .paused: .paused(pid: Int(process.pid))
+        case .created: .created
+        default: .exited
         }
     }
 
     /// Writes down how a container ended while nobody watched.
     private func settle(_ id: String, exit process: Containerd_Services_Tasks_V1_Process?) {
-        guard var record = records[id], record.finishedAt == nil else { return }
-        record.exitCode = process.map { Int($0.exitStatus) } ?? 137
-        record.finishedAt = Timestamp(nanoseconds: ImageService.wallClock())
-        record.oomKilled = wasKilledForMemory(record)
-        keepExit(record)
+        _ = recordExit(of: id, code: process.map { Int($0.exitStatus) } ?? 137, at: Self.wallTime())
+        table[id].foundExited(hasTask: process != nil)
+        logStore[id]?.finish()
     }
 
+    /// Returns the event to report now, if any.
+    ///
     /// On a full disk the task that is left in containerd keeps the exit code until it can be written, see
     /// ``releaseTask(of:)``: neither the container's end nor swarmd's start fails for it.
-    private func keepExit(_ record: ContainerRecord) {
-        records[record.id] = record
+    private func recordExit(of id: String, code: Int, at time: Timestamp) -> ContainerEvent? {
+        guard table[id].expectsExit, let record = table[id].record else { return nil }
+        let event = table[id].exited(code: code, at: time, wasKilledForMemory: code == 137 && hasOOMKills(record))
         do throws(SwarmError) {
-            try record.write(to: directory(of: record.id) + "/record.json")
+            try saveRecord(of: id)
+            table[id].exitSaved()
         } catch {
-            unwrittenExits.insert(record.id)
-            endedTasks.insert(record.id)
             logger.warning("a container's exit is not on disk yet", metadata: ["error": "\(error)"])
         }
+        return event
+    }
+
+    func saveRecord(of id: String) throws(SwarmError) { try recordFiles.save(table.record(of: id)) }
+
+    /// Changes the record in memory only if the change could be saved.
+    func changeRecord(of id: String, _ change: (inout ContainerRecord) -> Void) throws(SwarmError) {
+        var record = try table.record(of: id)
+        change(&record)
+        try recordFiles.save(record)
+        table[id].updateRecord { $0 = record }
     }
 
     // MARK: Events
@@ -297,10 +243,7 @@ package actor ContainerdRuntimeService {
     func broadcast(_ event: ContainerEvent) {
         for (_, subscriber) in subscribers { subscriber.yield(event) }
         guard case .exited(let id, let code, _, _) = event else { return }
-        for waiter in (exitWaiters.removeValue(forKey: id) ?? [:]).values {
-            waiter.yield(code)
-            waiter.finish()
-        }
+        for waiter in table[id].waiters.values where waiter.endsAtExit { waiter.resume(with: code) }
     }
 
     /// Follows containerd's events for as long as the runtime lives; after a loss, states are read again.
@@ -333,8 +276,7 @@ package actor ContainerdRuntimeService {
             guard let event = try? Containerd_Services_Events_V1_TaskOOM(serializedBytes: bytes) else {
                 return
             }
-            // A late event must not count against the container's next run.
-            if records[event.containerID]?.finishedAt == nil { outOfMemory.insert(event.containerID) }
+            table[event.containerID].ranOutOfMemory()
         case "/tasks/exit":
             guard let event = try? Containerd_Services_Events_V1_TaskExit(serializedBytes: bytes),
                 event.id == event.containerID
@@ -345,35 +287,25 @@ package actor ContainerdRuntimeService {
     }
 
     func ended(_ id: String, code: Int, seconds: Google_Protobuf_Timestamp) {
-        guard var record = records[id], record.finishedAt == nil else { return }
-        // Its start fails, and says so.
-        guard record.standalone == nil || record.startedAt != nil || starting.contains(id) else { return }
+        guard table[id].expectsExit else { return }
         // Nobody knows when a process ended whose shim is gone.
         let time =
             seconds.seconds > 0
             ? Timestamp(nanoseconds: seconds.seconds * 1_000_000_000 + Int64(seconds.nanos)) : Self.wallTime()
-        record.exitCode = code
-        record.finishedAt = time
-        record.oomKilled = outOfMemory.remove(id) != nil || wasKilledForMemory(record)
-        states[id] = LiveState(state: .exited)
-        keepExit(record)
+        let event = recordExit(of: id, code: code, at: time)
         stepHealth(of: id, .suspended)
-        endedTasks.insert(id)
         logStore[id]?.finish()
         endAttachments(of: id)
-        let exit = ContainerEvent.exited(
-            containerID: id, exitCode: code, oomKilled: record.oomKilled, at: time)
-        // Nobody is told of an end before the start, however short a process lives.
-        if record.standalone != nil && starting.contains(id) { heldExits[id] = exit } else { broadcast(exit) }
+        if let event { broadcast(event) }
         releaseEndedTasks()
     }
 
     /// Finds the exits whose events were lost.
     private func resynchronize() async {
         // Taken first: a container that is made while containerd answers is not in the answer.
-        let known = records.values.filter { $0.finishedAt == nil && !isAtRest($0.id) }.map(\.id).sorted()
+        let known = table.identifiers { $0.expectsExit && !$0.isAtRest }
         guard let running = try? await processes() else { return }
-        for id in known where records[id] != nil {
+        for id in known {
             let process = running[id]
             guard process == nil || process?.status == .stopped else { continue }
             ended(id, code: process.map { Int($0.exitStatus) } ?? 137, seconds: process?.exitedAt ?? .init())
@@ -425,18 +357,17 @@ package actor ContainerdRuntimeService {
     // MARK: Looking
 
     package func containers() async throws(SwarmError) -> [ContainerInfo] {
-        records.values.sorted { $0.id < $1.id }.map(describe)
+        table.entries.keys.sorted().compactMap(describe)
     }
 
     package func inspect(_ containerID: String) async throws(SwarmError) -> ContainerInfo {
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        return describe(record)
+        guard let info = describe(containerID) else { throw .noSuchContainer(containerID) }
+        return info
     }
 
-    private func describe(_ record: ContainerRecord) -> ContainerInfo {
-        let live = states[record.id] ?? LiveState(state: .exited)
-        var info = record.info(state: live.state, pid: live.pid)
-        info.execIDs = execs.identifiers(of: record.id)
+    private func describe(_ id: String) -> ContainerInfo? {
+        guard var info = table[id].info else { return nil }
+        info.execIDs = execs.identifiers(of: id)
         describeHealth(&info)
         return info
     }
@@ -448,15 +379,15 @@ package actor ContainerdRuntimeService {
     package func logs(
         _ containerID: String, _ options: LogOptions
     ) async throws(SwarmError) -> AsyncThrowingStream<LogLine, any Error> {
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
+        let record = try table.record(of: containerID)
         return try logStore.readableFile(of: record).lines(options)
     }
 
     package func readLog(
         _ containerID: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
     ) async throws(SwarmError) -> LogPiece {
-        guard let record = records[containerID], record.labels["com.docker.swarm.task.id"] == task else {
-            throw Self.noSuchContainer(containerID)
+        guard let record = table[containerID].record, record.labels["com.docker.swarm.task.id"] == task else {
+            throw .noSuchContainer(containerID)
         }
         let file = try logStore.readableFile(of: record)
         // Not here: others are not to wait for the disk.

@@ -64,7 +64,8 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
         do throws(SwarmError) {
             try NetworkShare.resolved(self, by: NetworkShare.address(of:)).mountResolved(on: path)
         } catch {
-            throw RequestCheck.startFailure("error while mounting volume '\(path)': \(error.message)")
+            throw RequestCheck.startFailure(
+                "error while mounting volume '\(path)': \(error.message)", underlying: error)
         }
     }
 
@@ -72,12 +73,13 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
         let (flags, propagation, data) = parsed
         func attempt(_ flags: Int) throws(SwarmError) {
             guard unsafe Glibc.mount(device, path, type, UInt(flags), data) != 0 else { return }
-            let words = SystemText.error(errno)
+            let failure = FileError(number: errno, name: FileName(path))
             let details = data.isEmpty ? "" : ", data: \(MountOptionList.redacted(data))"
             throw SwarmError(
                 .unknown,
                 "failed to mount local volume: mount \(MountOptionList.redacted(device: device)):\(path), "
-                    + "flags: 0x\(String(flags, radix: 16))\(details): \(words)")
+                    + "flags: 0x\(String(flags, radix: 16))\(details): \(SystemText.error(failure.number))",
+                underlying: failure)
         }
         try attempt(flags)
         // A bind takes its other flags only from a second look.

@@ -33,8 +33,9 @@ package struct ImageSource: Sendable {
             return try await readRegistry(body)
         } catch {
             guard !failures.isEmpty else { throw error }
-            let causes = [error.cause].compactMap(\.self) + failures
-            throw SwarmError(error.code, error.message, cause: causes.joined(separator: "; "))
+            var failure = error
+            failure.cause = ([error.cause].compactMap(\.self) + failures).joined(separator: "; ")
+            throw failure
         }
     }
 

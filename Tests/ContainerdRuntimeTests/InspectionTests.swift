@@ -61,7 +61,7 @@ import Testing
             let id = try await runtime.sleeper()
             let exit = Task { try await runtime.wait(id, for: .nextExit) }
             let removal = Task { try await runtime.wait(id, for: .removed) }
-            while await runtime.removalWaiters[id]?.count != 2 { await Task.yield() }
+            while await runtime.table[id].waiters.count != 2 { await Task.yield() }
             try await runtime.stop(id, gracePeriod: .zero)
             try await runtime.remove(id, force: false)
             #expect(try await removal.value == 137)
@@ -76,7 +76,7 @@ import Testing
             let id = asked.id
             try await runtime.create(asked)
             let exit = Task { try await runtime.wait(id, for: .nextExit) }
-            while await runtime.removalWaiters.isEmpty { await Task.yield() }
+            while await runtime.table[id].waiters.isEmpty { await Task.yield() }
             try await runtime.remove(id, force: false)
             #expect(try await exit.value == 0)
         }
@@ -221,8 +221,5 @@ import Testing
 
 extension ContainerdRuntimeService {
     /// As if a crash had lost the record.
-    func forget(_ id: String) {
-        records[id] = nil
-        states[id] = nil
-    }
+    func forget(_ id: String) { _ = table[id].remove() }
 }

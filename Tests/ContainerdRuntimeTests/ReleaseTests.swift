@@ -54,7 +54,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
             let short = request(["sh", "-c", "echo words; exit 7"])
             #expect(try await runtime.run(short).code == 7)
             #expect(await eventually { shims(short.id).isEmpty })
-            #expect(await eventually { await runtime.endedTasks.isEmpty })
+            #expect(await eventually { await runtime.table.withEndedTask.isEmpty })
             #expect(try await runtime.containerdTasks() == [])
             let mounts = try String(contentsOfFile: "/proc/self/mountinfo", encoding: .utf8)
             #expect(!mounts.contains(short.id))
@@ -77,7 +77,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
                 try await heir.stop(short.id, gracePeriod: .seconds(1))
             }
             try await runtime.remove(short.id, force: false)
-            #expect(try await runtime.containers().isEmpty)
+            #expect(await eventually { await runtime.table.entries.isEmpty })
         }
     }
 
@@ -277,7 +277,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
             let server = request(["sleep", "1000"]) { $0.env = ["MARK=MARKOLD"] }
             try await runtime.create(server)
             let file = configuration.dataDirectory + "/containers/\(server.id)/record.json"
-            let whole = try #require(await runtime.records[server.id])
+            let whole = try #require(await runtime.table[server.id].record)
             try JSONEncoder().encode(whole).write(to: URL(filePath: file))
             try FileManager.default.removeItem(atPath: configuration.runDirectory + "/private/" + server.id)
             try await withHeir(configuration) { heir in
@@ -308,15 +308,15 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
 
 extension ContainerdRuntimeService {
     func containerdTasks() async throws -> [String] { try await processes().keys.sorted() }
-    func beginCreating(_ id: String) { creating.insert(id) }
-    func endCreating(_ id: String) { creating.remove(id) }
+    func beginCreating(_ id: String) { _ = table[id].beginCreation(volumes: []) }
+    func endCreating(_ id: String) { table[id].creationFailed() }
 
     /// Asks containerd for no end of its task, as a daemon that is killed before it could.
-    func keepTask(of id: String) { withdrawing[id] = 1 }
+    func keepTask(of id: String) { table[id].operations.deletions += 1 }
 
     /// As if it had ended after this daemon's death.
     func forgetExit(of id: String) throws {
-        guard var record = records[id] else { return }
+        guard var record = table[id].record else { return }
         (record.finishedAt, record.exitCode) = (nil, nil)
         try record.write(to: directory(of: id) + "/record.json")
     }

@@ -84,6 +84,7 @@ import Testing
             try await runtime.remove(leaving.id, force: true)
             let data = try await runtime.volume("share").mountpoint
             #expect(MountTable.contains(data))
+            await runtime.endCreating(coming.id)
             _ = try await runtime.run(coming)
             try await runtime.remove(coming.id, force: true)
             #expect(!MountTable.contains(data))
@@ -127,5 +128,5 @@ import Testing
 
 extension ContainerdRuntimeService {
     /// The state between the start of `create` and the container's record.
-    fileprivate func beginCreating(_ id: String, with volume: String) { volumesOfUnmade[id] = [volume] }
+    fileprivate func beginCreating(_ id: String, with volume: String) { _ = table[id].beginCreation(volumes: [volume]) }
 }

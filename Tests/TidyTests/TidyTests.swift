@@ -79,6 +79,21 @@ import Testing
         }
     }
 
+    /// Text from other programs is classified where it enters, as in ContainerdErrors.swift and EngineRefusal.swift.
+    @Test func `no code tests the text of an error`() throws {
+        let test = try Regex(
+            #"\b(error|failure|refusal)\??\.(message|description|cause)\??(\.lowercased\(\))?"#
+                + #"(\.(contains|hasPrefix|hasSuffix|starts|firstRange)\(| [!=]= ")"#
+        ).wordBoundaryKind(.simple)
+        for file in Self.files(under: "Sources") {
+            // Matching the expression against every line is slow.
+            for (index, line) in file.lines.enumerated()
+            where [".message", ".description", ".cause"].contains(where: { line.contains($0) }) && line.contains(test) {
+                Issue.record("\(file.path):\(index + 1) tests an error's text: use its code or reason")
+            }
+        }
+    }
+
     @Test func `no module has a type of its own name`() {
         for file in Self.files(under: "Sources") {
             for line in file.lines {

@@ -75,9 +75,9 @@ extension ContainerdRuntimeService {
     /// The mounts that may be of an API socket, each with whether it lies inside a bound directory.
     fileprivate func socketMounts(names: Set<String>) -> [SocketMountRepair.Target: Bool] {
         var targets: [SocketMountRepair.Target: Bool] = [:]
-        for (id, record) in records {
-            for mount in record.mounts ?? [] where mount.type == "bind" {
-                guard let pid = states[id]?.pid else { continue }
+        for (id, entry) in table.entries {
+            for mount in entry.record?.mounts ?? [] where mount.type == "bind" {
+                guard let pid = entry.pid else { continue }
                 var target = SocketMountRepair.Target(
                     containerID: id, pid: pid, source: mount.part ?? mount.source, destination: mount.destination,
                     isReadOnly: !mount.isWritable)

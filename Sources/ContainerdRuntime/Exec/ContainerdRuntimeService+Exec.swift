@@ -26,14 +26,13 @@ extension ContainerdRuntimeService {
     }
 
     private func runningRecord(_ containerID: String) throws(SwarmError) -> ContainerRecord {
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        switch states[containerID]?.state {
-        case .running where !pausing.contains(containerID): return record
-        case .running, .paused:
-            throw SwarmError(
-                .conflict, "Container \(containerID) is paused, unpause the container before exec")
-        default: throw SwarmError(.conflict, "Container \(containerID) is not running")
+        let record = try table.record(of: containerID)
+        let entry = table[containerID]
+        guard entry.pid != nil else { throw .notRunning(containerID) }
+        guard entry.isRunning, !entry.operations.isPausing else {
+            throw SwarmError(.conflict, "Container \(containerID) is paused, unpause the container before exec")
         }
+        return record
     }
 
     package func inspectExec(_ execID: String) async throws(SwarmError) -> ExecInfo {
@@ -43,21 +42,10 @@ extension ContainerdRuntimeService {
 
     package func resizeExec(_ execID: String, width: Int, height: Int) async throws(SwarmError) {
         guard let entry = execs[execID] else { throw Self.noSuchExec(execID) }
-        guard entry.info.isRunning, states[entry.info.containerID]?.state != .exited else {
+        guard entry.info.isRunning, table[entry.info.containerID].state != .exited else {
             throw SwarmError(.conflict, "exec process \(execID) is not running")
         }
-        try await resize(entry.info.containerID, exec: execID, ConsoleSize(height: height, width: width))
-    }
-
-    private func resize(_ containerID: String, exec: String, _ size: ConsoleSize) async throws(SwarmError) {
-        try await containerd("Tasks.ResizePty") {
-            _ = try await client.tasks.resizePty(
-                .with {
-                    $0.containerID = containerID
-                    $0.execID = exec
-                    ($0.width, $0.height) = (UInt32(clamping: size.width), UInt32(clamping: size.height))
-                }, options: ContainerdClient.quick)
-        }
+        try await client.resizeTerminal(of: entry.info.containerID, execID: execID, width: width, height: height)
     }
 
     package func startExec(
@@ -73,8 +61,8 @@ extension ContainerdRuntimeService {
         execs[execID] = entry
         let info = entry.info
         // In one step with the look at its state: whoever freezes the container waits for this start.
-        launches[info.containerID, default: 0] += 1
-        defer { launchEnded(in: info.containerID) }
+        table[info.containerID].operations.execStarts += 1
+        defer { table[info.containerID].operations.execStarts -= 1 }
         do throws(SwarmError) {
             return try await toTheEnd { () throws(SwarmError) in try await self.launch(info, record, options) }
         } catch {
@@ -90,10 +78,10 @@ extension ContainerdRuntimeService {
         // Also where nobody takes the output: without pipes the shim gives the process one that it cannot write to.
         let streams: [LogLine.Stream] = info.request.tty ? [.stdout] : [.stdout, .stderr]
         // A container whose own output nobody keeps has none yet.
-        try makeDirectory(pipeDirectory(of: info.containerID))
+        try Directory.make(pipeDirectory(of: info.containerID))
         let base = pipeDirectory(of: info.containerID) + "/exec-" + info.id.prefix(24)
         let wantsInput = info.request.attachStdin && !options.isDetached
-        let process = try execProcess(info.request, in: record, hostPID: states[info.containerID]?.pid)
+        let process = try execProcess(info.request, in: record, hostPID: table[info.containerID].pid)
         try await appArmor.prepare(process.apparmorProfile)
         let session = try ExecSession(base: base, input: wantsInput, outputs: streams, poller: poller)
         execs[info.id]?.session = session
@@ -109,12 +97,13 @@ extension ContainerdRuntimeService {
         }
         if info.request.tty, let size = options.consoleSize {
             // A wrong size is better than no process.
-            try? await resize(info.containerID, exec: info.id, size)
+            try? await client.resizeTerminal(
+                of: info.containerID, execID: info.id, width: size.width, height: size.height)
         }
         let exit = Task { await self.superviseExec(info, session) }
         let handle = ExecStreams(session: session, exit: exit) {
             // The end of a terminal's input hangs up on the process, which goes on without its client.
-            if !info.request.tty { await self.closeExecInput(info) }
+            if !info.request.tty { await self.client.closeInput(of: info.containerID, execID: info.id) }
         }
         if options.isDetached { handle.detach() }
         return handle
@@ -124,16 +113,9 @@ extension ContainerdRuntimeService {
         let start: @Sendable () async throws(SwarmError) -> Int = { [client] () throws(SwarmError) in
             try await client.startProcess(info.containerID, execID: info.id)
         }
-        guard supervisor != nil, let pid = states[info.containerID]?.pid else { return try await start() }
+        guard supervisor != nil, let pid = table[info.containerID].pid else { return try await start() }
         return try await InheritedSignalMask.startExec(
             in: ContainerProcess(pid: pid, containerID: info.containerID), logger: logger, start)
-    }
-
-    private func launchEnded(in containerID: String) {
-        launches[containerID, default: 1] -= 1
-        guard launches[containerID] == 0 else { return }
-        launches[containerID] = nil
-        for waiter in launchWaiters.removeValue(forKey: containerID) ?? [] { waiter.resume() }
     }
 
     private func register(
@@ -181,7 +163,7 @@ extension ContainerdRuntimeService {
                             .with { ($0.containerID, $0.execID) = (containerID, exec) }
                         ).exitStatus)
                 }
-            } catch  where error.code == .unavailable && records[containerID] != nil && !Task.isCancelled {
+            } catch  where error.code == .unavailable && table[containerID].record != nil && !Task.isCancelled {
                 // containerd restarts; the process goes on and its shim keeps the exit code.
                 try? await Task.sleep(for: backoff.next(using: &generator))
             } catch {
@@ -196,15 +178,6 @@ extension ContainerdRuntimeService {
         try? await containerdOnce("Tasks.DeleteProcess") {
             _ = try await client.tasks.deleteProcess(
                 .with { ($0.containerID, $0.execID) = (info.containerID, info.id) },
-                options: ContainerdClient.quick)
-        }
-    }
-
-    private func closeExecInput(_ info: ExecInfo) async {
-        // The shim holds a writing end of its own until it is told; a process that has ended needs no telling.
-        try? await containerd("Tasks.CloseIO") {
-            _ = try await client.tasks.closeIO(
-                .with { ($0.containerID, $0.execID, $0.stdin) = (info.containerID, info.id, true) },
                 options: ContainerdClient.quick)
         }
     }
@@ -261,19 +234,11 @@ extension ContainerdRuntimeService {
 
     /// runc's text without containerd's prefixes, as Docker shows it.
     private static func execFailure(_ error: SwarmError) -> SwarmError {
-        guard let range = error.message.firstRange(of: "OCI runtime exec failed") else { return error }
-        return SwarmError(.invalidArgument, String(error.message[range.lowerBound...]))
+        error.rpc?.runcMessage.map { SwarmError(.invalidArgument, $0, underlying: error) } ?? error
     }
 
     /// Of an exec whose program did not start, for whatever reason: so Docker's engine has it, and its clients' tests.
     private static let execFailureCode = 126
-
-    /// Of a container: Docker's and the shell's codes, 127 for a program that is not there, 126 for one that cannot be
-    /// run.
-    static func exitCode(ofStartFailure error: SwarmError) -> Int {
-        let missing = ["executable file not found", "no such file or directory"]
-        return missing.contains { error.message.contains($0) } ? 127 : 126
-    }
 }
 
 /// The handle on a started exec.

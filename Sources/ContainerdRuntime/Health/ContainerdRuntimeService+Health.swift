@@ -27,10 +27,10 @@ extension ContainerdRuntimeService {
 
     /// Begins, or begins again, to watch a container that runs.
     func watchHealth(of id: String) {
-        guard let record = records[id], states[id]?.state == .running else { return }
-        if watches[id] == nil {
+        guard let record = table[id].record, table[id].isRunning else { return }
+        if table[id].health == nil {
             guard let settings = HealthSettings(record.healthcheck) else { return }
-            watches[id] = HealthWatch(
+            table[id].health = HealthWatch(
                 machine: HealthMachine(settings: settings, wasHealthy: record.isHealthy == true))
         }
         let age = Self.wallTime() - (record.startedAt ?? Self.wallTime())
@@ -38,7 +38,7 @@ extension ContainerdRuntimeService {
     }
 
     func stepHealth(of id: String, _ event: HealthMachine.Event) {
-        guard var watch = watches[id] else { return }
+        guard var watch = table[id].health else { return }
         let effects = watch.machine.receive(event, at: Self.monotonicTime())
         watch.timer?.cancel()
         watch.timer = watch.machine.deadline.map { deadline in
@@ -48,25 +48,25 @@ extension ContainerdRuntimeService {
                 self.stepHealth(of: id, .deadlineReached(Self.wallTime()))
             }
         }
-        watches[id] = watch
+        table[id].health = watch
         for effect in effects { perform(effect, of: id) }
     }
 
     private func perform(_ effect: HealthMachine.Effect, of id: String) {
         switch effect {
         case .run(let check):
-            guard let command = watches[id]?.machine.settings.command else { return }
+            guard let command = table[id].health?.machine.settings.command else { return }
             Task {
                 let result = await self.runCheck(check, command, in: id)
                 self.stepHealth(of: id, .finished(check: check, result))
             }
         case .kill:
-            guard let exec = watches[id]?.exec else { return }
+            guard let exec = table[id].health?.exec else { return }
             Task { await self.killExec(exec) }
         case .report(let status, let output):
-            records[id]?.isHealthy = status == .healthy
+            table[id].updateRecord { $0.isHealthy = status == .healthy }
             // Lost, the status is only found out again after a restart.
-            try? records[id]?.write(to: directory(of: id) + "/record.json")
+            try? saveRecord(of: id)
             broadcast(
                 .health(
                     containerID: id, status == .healthy ? .healthy : status == .unhealthy ? .unhealthy : .starting,
@@ -82,11 +82,11 @@ extension ContainerdRuntimeService {
             defer { execs[execID] = nil }
             let streams = try await startExec(execID, ExecStart())
             let info = execs[execID]?.info
-            watches[id]?.exec = info
+            table[id].health?.exec = info
             // Given up while it was being started: there was nothing to kill then.
-            if let info, watches[id]?.machine.currentCheck != check { await killExec(info) }
+            if let info, table[id].health?.machine.currentCheck != check { await killExec(info) }
             defer {
-                watches[id]?.exec = nil
+                table[id].health?.exec = nil
                 streams.detach()
             }
             for try await (_, bytes) in streams.output where output.count < HealthWatch.outputBytesMax {
@@ -103,15 +103,15 @@ extension ContainerdRuntimeService {
 
     func forgetHealth(of id: String) {
         stepHealth(of: id, .suspended)
-        watches[id]?.timer?.cancel()
-        watches[id] = nil
+        table[id].health?.timer?.cancel()
+        table[id].health = nil
     }
 
     /// Adds what is known of a container's health to its description.
     func describeHealth(_ info: inout ContainerInfo) {
-        guard let machine = watches[info.id]?.machine else {
+        guard let machine = table[info.id].health?.machine else {
             // A container that is created but not started has its check ahead of it.
-            if HealthSettings(records[info.id]?.healthcheck) != nil { info.health = .starting }
+            if HealthSettings(table[info.id].record?.healthcheck) != nil { info.health = .starting }
             return
         }
         info.health = HealthStatus(rawValue: machine.status.rawValue) ?? .none

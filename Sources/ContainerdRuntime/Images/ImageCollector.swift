@@ -134,5 +134,5 @@ package struct ImageCollector: Sendable {
 }
 
 extension ContainerdRuntimeService {
-    fileprivate var imagesInUse: Set<String> { Set(records.values.map(\.imageID)) }
+    fileprivate var imagesInUse: Set<String> { Set(table.entries.values.compactMap(\.record?.imageID)) }
 }

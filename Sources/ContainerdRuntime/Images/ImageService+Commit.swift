@@ -110,12 +110,12 @@ extension ImageConfiguration {
 
 extension ContainerdRuntimeService {
     package func commit(_ containerID: String, _ wish: ImageCommit) async throws(SwarmError) -> String {
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
+        let record = try table.record(of: containerID)
         let image = try await images.resolve(record.imageID)
         let configuration = try DockerfileChanges.apply(wish.changes, to: wish.configuration)
             .merged(over: Self.configuration(of: record, image.configuration))
         // What is being written would be torn.
-        let mustPause = wish.pauses && states[containerID]?.state == .running
+        let mustPause = wish.pauses && table[containerID].isRunning
         if mustPause { try await pause(containerID) }
         do throws(SwarmError) {
             let id = try await images.commit(containerID, of: record.imageID, wish, configuration)

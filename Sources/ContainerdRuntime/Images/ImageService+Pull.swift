@@ -133,7 +133,7 @@ extension ImageService {
         do {
             try await attempt()
         } catch {
-            guard error.message.hasPrefix("no space left on device"), await freeSpace?() == true else { throw error }
+            guard error.reason == .diskFull, await freeSpace?() == true else { throw error }
             try await attempt()
         }
     }

@@ -378,13 +378,13 @@ package actor ImageService {
     /// What the operator must do about a disk that takes no more.
     static func explain(_ error: SwarmError) -> SwarmError {
         let text = error.description
-        if text.contains("no space left on device") {
+        if error.reason == .diskFull {
             return SwarmError(
                 .resourceExhausted,
                 "no space left on device: the disk of containerd's data directory is full: free some space, "
-                    + "for example with image prune", cause: text)
+                    + "for example with image prune", cause: text, reason: .diskFull, underlying: error)
         }
-        if text.contains("read-only file system") {
+        if error.rpc?.isDiskReadOnly == true {
             return SwarmError(
                 .unavailable, "read-only file system: containerd's data directory cannot be written", cause: text)
         }

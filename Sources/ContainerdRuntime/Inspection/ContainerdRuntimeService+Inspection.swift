@@ -5,9 +5,9 @@ package import SwarmCore
 /// What the kernel knows of running containers, and stopping them in their tracks.
 extension ContainerdRuntimeService {
     private func hostProcess(of containerID: String) throws(SwarmError) -> Int {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
-        guard let pid = states[containerID]?.pid else {
-            throw SwarmError(.conflict, "Container \(containerID) is not running")
+        _ = try table.record(of: containerID)
+        guard let pid = table[containerID].pid else {
+            throw .notRunning(containerID)
         }
         return pid
     }
@@ -18,17 +18,17 @@ extension ContainerdRuntimeService {
     }
 
     /// Asks the cgroup of a container that has exited, which exists until its task is deleted.
-    func wasKilledForMemory(_ record: ContainerRecord) -> Bool {
+    func hasOOMKills(_ record: ContainerRecord) -> Bool {
         let parent = SpecificationBuilder.groupParent(
             asked: record.standalone?.host?.controlGroupParent, default: configuration.cgroupParent)
-        return record.exitCode == 137 && OutOfMemoryCount.read(group: "\(parent)/\(record.id)") > 0
+        return OutOfMemoryCount.read(group: "\(parent)/\(record.id)") > 0
     }
 
     package func statistics(_ containerID: String) async throws(SwarmError) -> ContainerStatistics {
-        guard records[containerID] != nil else { throw Self.noSuchContainer(containerID) }
+        _ = try table.record(of: containerID)
         var statistics = ContainerStatistics(readAt: Self.wallTime())
         // Docker answers for a stopped container with zeros.
-        guard let pid = states[containerID]?.pid, let group = ControlGroup(process: pid) else {
+        guard let pid = table[containerID].pid, let group = ControlGroup(process: pid) else {
             return statistics
         }
         group.fill(&statistics)
@@ -59,60 +59,43 @@ extension ContainerdRuntimeService {
     }
 
     private func freeze(_ containerID: String) async throws(SwarmError) {
-        switch states[containerID]?.state {
-        case .running: break
-        case .paused: throw SwarmError(.conflict, "Container \(containerID) is already paused")
-        case nil: throw Self.noSuchContainer(containerID)
-        default: throw SwarmError(.conflict, "Container \(containerID) is not running")
-        }
-        guard pausing.insert(containerID).inserted else {
+        _ = try hostProcess(of: containerID)
+        guard !table[containerID].isPaused, !table[containerID].operations.isPausing else {
             throw SwarmError(.conflict, "Container \(containerID) is already paused")
         }
-        defer { pausing.remove(containerID) }
+        table[containerID].operations.isPausing = true
+        defer { table[containerID].operations.isPausing = false }
         // A process that is started in a frozen group holds the shim, and the thaw would wait for it in vain.
-        while launches[containerID, default: 0] > 0 {
-            await withCheckedContinuation { launchWaiters[containerID, default: []].append($0) }
-        }
-        guard states[containerID]?.state == .running else {
-            throw SwarmError(.conflict, "Container \(containerID) is not running")
-        }
+        while table[containerID].operations.execStarts > 0 { try await Self.awaitTurn() }
+        guard table[containerID].isRunning else { throw .notRunning(containerID) }
         try await containerd("Tasks.Pause") { try await client.pause(containerID) }
         // Unless it ended meanwhile.
-        guard states[containerID]?.state == .running else { return }
-        states[containerID]?.state = .paused
-        stepHealth(of: containerID, .suspended)
+        if table[containerID].paused() { stepHealth(of: containerID, .suspended) }
     }
 
     private func thaw(_ containerID: String) async throws(SwarmError) {
-        guard let state = states[containerID] else { throw Self.noSuchContainer(containerID) }
-        guard state.state == .paused else {
+        _ = try table.record(of: containerID)
+        guard table[containerID].isPaused else {
             throw SwarmError(.conflict, "Container \(containerID) is not paused")
         }
         try await containerd("Tasks.Resume") { try await client.resume(containerID) }
         // A signal that waited for this may have ended it before containerd answered.
-        guard states[containerID]?.state == .paused else { return }
-        states[containerID]?.state = .running
-        watchHealth(of: containerID)
+        if table[containerID].resumed() { watchHealth(of: containerID) }
     }
 
     package func wait(
         _ containerID: String, for condition: WaitCondition
     ) async throws(SwarmError) -> Int {
         // In the middle of a start it only seems to be at rest.
-        while condition == .notRunning, starting.contains(containerID) { try await Self.awaitTurn() }
-        guard let record = records[containerID] else { throw Self.noSuchContainer(containerID) }
-        let state = states[containerID]?.state
-        if condition == .notRunning && (state == .exited || state == .created) { return record.exitCode ?? 0 }
+        while condition == .notRunning, table[containerID].isStarting { try await Self.awaitTurn() }
+        let record = try table.record(of: containerID)
+        if condition == .notRunning && table[containerID].pid == nil { return record.exitCode ?? 0 }
         let (codes, continuation) = AsyncStream.makeStream(of: Int.self)
         waiterCount += 1
         let key = waiterCount
         // One that never runs has no other end than its removal.
-        removalWaiters[containerID, default: [:]][key] = continuation
-        if condition != .removed { exitWaiters[containerID, default: [:]][key] = continuation }
-        defer {
-            removalWaiters[containerID]?[key] = nil
-            exitWaiters[containerID]?[key] = nil
-        }
+        table[containerID].waiters[key] = .init(endsAtExit: condition != .removed, continuation: continuation)
+        defer { table[containerID].waiters[key] = nil }
         // Ends early with the client that waits: a container may live for ever.
         for await code in codes { return code }
         throw SwarmError(.unavailable, "the wait for container \(containerID) was cut short: swarmd stops")

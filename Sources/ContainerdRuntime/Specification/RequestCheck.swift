@@ -6,11 +6,11 @@ import SwarmModel
 /// What Docker refuses in a container, in its order and words: before anything is made, or as a start that fails.
 enum RequestCheck {
     /// A container that Docker would create and could not start; tasks tell the two apart (rejected, failed).
-    static let startFailurePrefix = "starting container failed: "
-
-    static func startFailure(_ words: String) -> SwarmError { SwarmError(.unknown, startFailurePrefix + words) }
-
-    static func isStartFailure(_ error: SwarmError) -> Bool { error.message.hasPrefix(startFailurePrefix) }
+    static func startFailure(_ words: String, underlying: SwarmError) -> SwarmError {
+        SwarmError(
+            .unknown, "starting container failed: " + words, reason: .startFailure,
+            underlying: SwarmError(.invalidArgument, words, underlying: underlying))
+    }
 
     /// - Parameter processors: what this machine has of them.
     static func check(_ request: ContainerRequest, processors: Int) throws(SwarmError) {
@@ -63,7 +63,7 @@ enum RequestCheck {
     }
 
     static func loggingFailure(_ error: SwarmError) -> SwarmError {
-        startFailure("failed to initialize logging driver: \(error)")
+        startFailure("failed to initialize logging driver: \(error)", underlying: error)
     }
 
     private static func refusal(_ words: String) -> SwarmError { SwarmError(.invalidArgument, words) }

@@ -7,9 +7,10 @@ import SwarmCore
 ///
 /// A container's specification is made once, its partner's process anew at each start. So the specification names a
 /// place of ours, to which the partner's namespaces are bound for as long as runc needs to enter them.
-extension ContainerdRuntimeService {
-    var sharedDirectory: String { configuration.runDirectory + "/shared" }
-    private func sharedDirectory(of id: String) -> String { sharedDirectory + "/" + id }
+struct SharedNamespaces: Sendable {
+    let directory: String
+
+    private func directory(of id: String) -> String { directory + "/" + id }
 
     /// The namespaces that it has of other containers, as /proc names them.
     private static func borrowed(_ record: ContainerRecord) -> [(type: String, partner: String)] {
@@ -18,23 +19,23 @@ extension ContainerdRuntimeService {
         return modes.compactMap { type, mode in HostSettings.partner(mode).map { (type: type, partner: $0) } }
     }
 
-    func prepareSharing(of record: ContainerRecord) throws(SwarmError) {
+    func prepare(_ record: ContainerRecord, partners table: ContainerTable) throws(SwarmError) {
         if let host = record.standalone?.host, host.ipcMode == "shareable" {
             try makeSharedMemory(of: record.id, host)
         }
         for (type, partner) in Self.borrowed(record) {
             let what = type == "net" ? "network" : type.uppercased()
-            guard let live = states[partner], live.state == .running, let pid = live.pid else {
+            guard case .running(let pid) = table[partner].state else {
                 throw SwarmError(.conflict, "cannot join \(what) of a non running container: \(partner)")
             }
-            if type == "ipc", records[partner]?.standalone?.host?.ipcMode != "shareable" {
+            if type == "ipc", table[partner].record?.standalone?.host?.ipcMode != "shareable" {
                 throw SwarmError(
                     .conflict,
                     "cannot join IPC of container \(partner): non-shareable IPC (hint: use IpcMode:shareable for the "
                         + "donor container)")
             }
-            let place = sharedDirectory(of: record.id) + "/" + type
-            try makeDirectory(sharedDirectory(of: record.id))
+            let place = directory(of: record.id) + "/" + type
+            try Directory.make(directory(of: record.id))
             MountTable.clear(place)
             guard FileManager.default.createFile(atPath: place, contents: nil),
                 unsafe mount("/proc/\(pid)/ns/\(type)", place, "", UInt(MS_BIND), nil) == 0
@@ -46,14 +47,14 @@ extension ContainerdRuntimeService {
     }
 
     /// The process is in them, or will never be.
-    func endSharing(of record: ContainerRecord) {
-        for (type, _) in Self.borrowed(record) { MountTable.clear(sharedDirectory(of: record.id) + "/" + type) }
+    func release(_ record: ContainerRecord) {
+        for (type, _) in Self.borrowed(record) { MountTable.clear(directory(of: record.id) + "/" + type) }
     }
 
     /// Kept until the container is removed, as Docker's.
     private func makeSharedMemory(of id: String, _ host: HostSettings) throws(SwarmError) {
-        let place = sharedDirectory(of: id) + "/shm"
-        try makeDirectory(place)
+        let place = directory(of: id) + "/shm"
+        try Directory.make(place)
         guard !MountTable.contains(place) else { return }
         let size = host.sharedMemoryBytes > 0 ? host.sharedMemoryBytes : HostSettings.sharedMemoryBytesDefault
         let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)
@@ -62,8 +63,8 @@ extension ContainerdRuntimeService {
         }
     }
 
-    func removeSharing(of id: String) {
-        let folder = sharedDirectory(of: id)
+    func remove(_ id: String) {
+        let folder = directory(of: id)
         guard FileManager.default.fileExists(atPath: folder) else { return }
         for name in ["shm", "pid", "ipc", "net"] { MountTable.clear(folder + "/" + name) }
         // Only what is bare: a mount that stays would be emptied.

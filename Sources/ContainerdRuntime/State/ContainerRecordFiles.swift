@@ -3,15 +3,28 @@ import Glibc
 import Logging
 import SwarmCore
 
-/// The place of what must not lie on a disk and yet outlive swarmd: as long as the containers themselves can live.
-extension ContainerdRuntimeService {
+/// Stores each container's record in two files: one on disk, and one on a tmpfs for what must not reach a disk.
+struct ContainerRecordFiles: Sendable {
+    let configuration: RuntimeConfiguration
+    let logger: Logger
+
     var privateDirectory: String { configuration.runDirectory + "/private" }
     func privateDirectory(of id: String) -> String { privateDirectory + "/" + id }
-    func privateFile(of id: String) -> String { privateDirectory(of: id) + "/record.json" }
+    private func privateFile(of id: String) -> String { privateDirectory(of: id) + "/record.json" }
+    private func file(of id: String) -> String { configuration.dataDirectory + "/containers/\(id)/record.json" }
 
-    /// Makes it, on a tmpfs of its own, for the run directory may be on a disk; a former daemon's stays.
+    /// Writes both files. The one on disk comes last, because it marks the container as complete.
+    func create(_ record: ContainerRecord) throws(SwarmError) {
+        try Directory.make(privateDirectory(of: record.id))
+        try record.writePrivate(to: privateFile(of: record.id))
+        try save(record)
+    }
+
+    func save(_ record: ContainerRecord) throws(SwarmError) { try record.write(to: file(of: record.id)) }
+
+    /// Mounts a tmpfs, because the run directory may be on a disk. The mount of an earlier daemon is kept.
     func preparePrivateDirectory() throws(SwarmError) {
-        try makeDirectory(privateDirectory)
+        try Directory.make(privateDirectory)
         // A mount is another device than what it is mounted on.
         if FileIdentity(privateDirectory)?.device == FileIdentity(configuration.runDirectory)?.device {
             let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)
@@ -31,9 +44,8 @@ extension ContainerdRuntimeService {
     }
 
     /// A container's record, from both of its files.
-    func readRecord(of id: String) -> ContainerRecord? {
-        let path = directory(of: id) + "/record.json"
-        guard var record = ContainerRecord.read(path, private: privateFile(of: id)) else { return nil }
+    func read(of id: String) -> ContainerRecord? {
+        guard var record = ContainerRecord.read(file(of: id), private: privateFile(of: id)) else { return nil }
         for name in record.coveringVolumes {
             logger.warning(
                 "an anonymous volume covers another mount of this container and will be kept; copy its data over",
@@ -41,17 +53,15 @@ extension ContainerdRuntimeService {
             record.anonymousVolumes.removeAll { $0 == name }
         }
         if !record.environment.isEmpty && !FileManager.default.fileExists(atPath: privateFile(of: id)) {
-            divide(record, path)
+            divide(record)
         }
         return record
     }
 
     /// An older swarmd wrote everything into one file.
-    private func divide(_ record: ContainerRecord, _ path: String) {
+    private func divide(_ record: ContainerRecord) {
         do throws(SwarmError) {
-            try makeDirectory(privateDirectory(of: record.id))
-            try record.writePrivate(to: privateFile(of: record.id))
-            try record.write(to: path)
+            try create(record)
         } catch {
             logger.warning("a container's record stays in one file", metadata: ["error": "\(error)"])
         }

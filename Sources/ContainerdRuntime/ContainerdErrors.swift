@@ -1,0 +1,55 @@
+import GRPCCore
+import SwarmCore
+
+/// Classifies containerd's errors. This is the only place that reads their text: containerd 1.6 reports every error of
+/// a shim, of runc and of the kernel as UNKNOWN.
+extension RPCError {
+    /// The transport gave up on the call; containerd's own refusals have other codes.
+    var isLostAnswer: Bool { code == .unavailable }
+
+    var swarmCode: SwarmError.Code {
+        switch code {
+        case .notFound: .notFound
+        case .alreadyExists: .conflict
+        case .failedPrecondition: .failedPrecondition
+        case .invalidArgument, .outOfRange: .invalidArgument
+        case .unavailable: .unavailable
+        case .deadlineExceeded: .deadlineExceeded
+        case .resourceExhausted: .resourceExhausted
+        case .unimplemented: .unimplemented
+        case _ where isDiskFull: .resourceExhausted
+        // Its clock was a little faster than ours.
+        case _ where message.contains("context deadline exceeded"): .deadlineExceeded
+        case _ where message.contains("process already finished") || message.contains("not found"): .notFound
+        default: .unknown
+        }
+    }
+
+    var isDiskFull: Bool { message.contains("no space left on device") }
+    var isDiskReadOnly: Bool { message.contains("read-only file system") }
+
+    /// The shim exits with the process, sometimes in the middle of a response.
+    var isShimGone: Bool { message.contains("ttrpc: closed") }
+
+    var isProgramMissing: Bool {
+        message.contains("executable file not found") || message.contains("no such file or directory")
+    }
+
+    /// runc's message without containerd's prefixes, or nil if the error is not runc's.
+    var runcMessage: String? { message.firstRange(of: "OCI runtime").map { String(message[$0.lowerBound...]) } }
+}
+
+extension SwarmError {
+    init(_ error: RPCError, in call: String) {
+        let detail = error.cause.map { " (\($0))" } ?? ""
+        self.init(
+            error.swarmCode, error.message, cause: "containerd \(call): \(error.code)\(detail)",
+            reason: error.isDiskFull ? .diskFull : nil, underlying: error)
+    }
+
+    /// The first error in the chain of underlying errors that is not a `SwarmError`.
+    var origin: (any Error)? { (underlying as? SwarmError).map(\.origin) ?? underlying }
+
+    /// Nil unless this error comes from containerd.
+    var rpc: RPCError? { origin as? RPCError }
+}

@@ -1,0 +1,46 @@
+import Glibc
+import Ports
+import SwarmCore
+
+/// The FIFOs of a container's output. They are opened before its task is created, because the shim waits for a reader.
+///
+/// The owner must call either `attach` or `close`.
+struct OutputPipes {
+    let stdout: String
+    /// Empty for a terminal, which has one output.
+    let stderr: String
+    private var readers: [(descriptor: Int32, stream: LogLine.Stream)] = []
+
+    init(in directory: String, hasTerminal: Bool) throws(SwarmError) {
+        try Directory.make(directory)
+        (stdout, stderr) = (directory + "/stdout", hasTerminal ? "" : directory + "/stderr")
+        do throws(SwarmError) {
+            for (path, stream) in [(stdout, LogLine.Stream.stdout), (stderr, .stderr)] where !path.isEmpty {
+                readers.append((try Self.openPipe(path), stream))
+            }
+        } catch {
+            close()
+            throw error
+        }
+    }
+
+    private static func openPipe(_ path: String) throws(SwarmError) -> Int32 {
+        guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
+            throw SwarmError(.internal, "cannot make the pipe \(path): errno \(errno)")
+        }
+        let descriptor = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): errno \(errno)")
+        }
+        return descriptor
+    }
+
+    /// The pump owns the descriptors afterwards.
+    func attach(to pump: LogPump, containerID: String, file: LogFile) {
+        for reader in readers { pump.add(reader.descriptor, containerID: containerID, stream: reader.stream, to: file) }
+    }
+
+    func close() {
+        for reader in readers { Glibc.close(reader.descriptor) }
+    }
+}
