@@ -62,8 +62,7 @@ extension ContainerdRuntimeService {
                 taskMounts: resolved.map(\.specification),
                 anonymousTargets: Set(
                     planned.filter { Self.anonymousVolumeName(for: $0, of: request.id) != nil }.map(\.mountPoint)),
-                devices: try GatheredDevices(
-                    request.standalone?.host, isPrivileged: request.standalone?.isPrivileged == true),
+                devices: try GatheredDevices(request.host, isPrivileged: request.isPrivileged),
                 sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
@@ -85,6 +84,7 @@ extension ContainerdRuntimeService {
             (record.limits, record.reservations) = (request.limits, request.reservations)
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone
+            record.taskHost = request.taskHost
             try LogStore.check(record)
             logStore.open(record)
             try await createContainer(request.id, image: image, specification)
