@@ -12,6 +12,8 @@ package struct IdentityStore: Sendable {
 
     static let sealedLabel = "SWARM SEALED KEYS"
     static let storageLabel = "SWARM STORAGE KEY"
+    /// Begins the line before the first block, which PEM readers treat as a comment.
+    private static let formatPrefix = "swarmd format version: "
     private static let purpose = "node keys"
 
     package let directory: String
@@ -24,7 +26,15 @@ package struct IdentityStore: Sendable {
     /// What ``load(unlockKey:)`` would meet.
     package enum State: Sendable, Equatable { case absent, clear, locked }
 
+    /// Throws `failedPrecondition` if a newer release wrote the identity.
+    package func checkFormat() throws(SwarmError) {
+        guard let file = try? ProtectedFile.read(nodePath), file.starts(with: Self.formatPrefix.utf8) else { return }
+        let line = file.dropFirst(Self.formatPrefix.utf8.count).prefix { $0 != UInt8(ascii: "\n") }
+        try DataFormat.check(Int(String(decoding: line, as: UTF8.self)) ?? 0, of: nodePath)
+    }
+
     package func state() throws(SwarmError) -> State {
+        try checkFormat()
         guard let file = try ProtectedFile.read(nodePath) else { return .absent }
         let blocks = try PEMFile.blocks(file, in: nodePath)
         return blocks.contains { $0.label == Self.sealedLabel } ? .locked : .clear
@@ -39,10 +49,12 @@ package struct IdentityStore: Sendable {
         }
         try ProtectedFile.makeDirectory(directory)
         try ProtectedFile.replace(rootsPath, with: identity.trust.pem)
-        try ProtectedFile.replace(nodePath, with: identity.chain.flatMap(\.pem) + secrets)
+        let header = Array("\(Self.formatPrefix)\(DataFormat.current)\n".utf8)
+        try ProtectedFile.replace(nodePath, with: header + identity.chain.flatMap(\.pem) + secrets)
     }
 
     package func load(unlockKey: UnlockKey? = nil) throws(SwarmError) -> NodeIdentity {
+        try checkFormat()
         guard let file = try ProtectedFile.read(nodePath) else {
             throw SwarmError(
                 .notFound, "This node is not part of a swarm", cause: "\(nodePath) does not exist")

@@ -98,7 +98,7 @@ struct ContainerRecord: Codable, Sendable {
         throws(SwarmError)
     {
         do {
-            let bytes = try JSONEncoder().encode(value)
+            let bytes = try JSONEncoder().encode(Versioned(value))
             if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
             try bytes.write(to: URL(filePath: path), options: .atomic)
         } catch let error as SwarmError {

@@ -233,12 +233,15 @@ private actor AgentStateWorker {
     private func open() throws(SwarmError) -> SQLiteConnection {
         if let connection { return connection }
         guard !isClosed else { throw SwarmError(.unavailable, "\(path) is closed") }
+        try DatabaseFormat.check(path)
         let opened = try SQLiteConnection(path: path, isExclusive: true)
         try opened.execute(
             "CREATE TABLE IF NOT EXISTS held (id INTEGER PRIMARY KEY CHECK (id = 1), record BLOB NOT NULL) STRICT")
         try opened.execute(
             "CREATE TABLE IF NOT EXISTS item (key TEXT PRIMARY KEY, fingerprint INTEGER NOT NULL, "
                 + "record BLOB NOT NULL) STRICT, WITHOUT ROWID")
+        // A full disk cannot take the stamp, and a file without one is read all the same.
+        try? DatabaseFormat.stamp(opened)
         connection = opened
         return opened
     }

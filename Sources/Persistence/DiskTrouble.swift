@@ -8,6 +8,8 @@ package enum DiskTrouble: Sendable, Equatable {
     case refusing
     /// What is stored cannot be trusted, or swarmd asked for what makes no sense: trying again is of no use.
     case damaged
+    /// A newer release wrote the file. It is sound, and must stay as it is until that release runs again.
+    case newerFormat
 
     /// Whether the same write may succeed later.
     package var mayPass: Bool { self != .damaged }
@@ -19,6 +21,7 @@ extension SwarmError {
         switch code {
         case .resourceExhausted: .full
         case .unavailable: .refusing
+        case .failedPrecondition: .newerFormat
         default: .damaged
         }
     }

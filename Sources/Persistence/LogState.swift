@@ -3,7 +3,7 @@ import SwarmCore
 
 /// The one record that says what else there must be: a lost row is noticed, not only a changed one.
 struct LogState: Equatable {
-    private static let formatVersion: UInt8 = 3
+    static let formatVersion: UInt8 = 3
     /// From which version on there is a ``round``.
     private static let roundVersion: UInt8 = 2
     var hardState = HardState()

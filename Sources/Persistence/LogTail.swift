@@ -186,8 +186,11 @@ final class LogTail {
         var records: [TailRecord] = []
         var position = 0
         while let head = Head(bytes, at: position), head.round == round, head.number == UInt64(records.count),
-            let record = Self.content(bytes, head, seal).flatMap({ Self.decode($0.bytes) })
+            let content = Self.content(bytes, head, seal)?.bytes
         {
+            // A newer record is whole. Taken for a torn one, it would be dropped although it was acknowledged.
+            try DataFormat.check(Int(content.first ?? 0), of: path, supported: Int(Self.formatVersion))
+            guard let record = Self.decode(content) else { break }
             records.append(record)
             position += Self.blocks(Self.headByteCount + head.byteCount)
         }

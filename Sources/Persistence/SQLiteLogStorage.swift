@@ -51,6 +51,7 @@ package final class SQLiteLogStorage {
         self.path = path
         tail = LogTail(path: path + "-tail", byteCountMax: tailByteCountMax ?? LogTail.usualByteCountMax)
         (entrySeal, imageSeal) = (RecordSeal(path: path, ring: log), RecordSeal(path: path, ring: snapshot))
+        try DatabaseFormat.check(path)
         try JournalFile.check(path + "-wal")
         connection = try SQLiteConnection(path: path, isExclusive: isExclusive)
         // A full disk cannot take the journal, which then simply stays.
@@ -59,6 +60,8 @@ package final class SQLiteLogStorage {
         }
         try prepareFile()
         try takeUp()
+        // A full disk cannot take the stamp, and a file without one is read all the same.
+        if (try? DatabaseFormat.stamp(connection)) == nil { mustEmptyJournal = true }
         removeGarbage()
         isOpen = true
     }
@@ -273,9 +276,9 @@ package final class SQLiteLogStorage {
         guard rows.count == 1, case .blob(let record) = rows[0][0] else {
             throw damaged(LogState.place.name, "it is missing")
         }
-        guard let state = LogState(encoded: try entrySeal.open(record, at: LogState.place)) else {
-            throw damaged(LogState.place.name, "was it written by a newer swarmd?")
-        }
+        let bytes = try entrySeal.open(record, at: LogState.place)
+        try DataFormat.check(Int(bytes.first ?? 0), of: path, supported: Int(LogState.formatVersion))
+        guard let state = LogState(encoded: bytes) else { throw damaged(LogState.place.name, "it is malformed") }
         return state
     }
 

@@ -230,6 +230,7 @@ extension World {
             throw Violation(text: "\(machine.nodeID) goes on from writes that nobody agreed on")
         }
         try observeStreams(machine, events, effects)
+        try checkLevels(node, machine, effects)
         if !machine.deadNodes.isEmpty { try checkEndpoints(machine, node, effects) }
     }
 

@@ -11,6 +11,7 @@ struct Clients {
         case scale(ObjectID, UInt64)
         case remove(ObjectID)
         case changeNode
+        case other
         case join(Int)
         case read(floor: UInt64)
     }
@@ -120,7 +121,7 @@ struct Clients {
                 checker.truth.services[id]?.version.index == version
             else { return }
             throw Violation(text: "a change of service \(id) is refused although its version is the last")
-        case .remove, .changeNode, .join, .read: return
+        case .remove, .changeNode, .other, .join, .read: return
         }
     }
 
@@ -140,7 +141,7 @@ struct Clients {
             let overlapping = (replicas[id] ?? []).filter { $0.answer > entry.answers }
             replicas[id] = overlapping + [Replicas(count: count, answer: answers)]
         case .join(let node): joined[ticket] = node
-        case .changeNode, .read: break
+        case .changeNode, .other, .read: break
         }
     }
 

@@ -3,6 +3,7 @@ import Dispatching
 import Overlay
 import Ports
 import SwarmCore
+import SwarmModel
 import SwarmNode
 
 /// One machine: its daemon, its disk, its containers and its clocks.
@@ -16,6 +17,8 @@ struct SimulatedNode {
     var machine: NodeMachine?
     /// Counts starts of the daemon; what was meant for an earlier one is dropped.
     var boot = 0
+    /// The level of the installed release.
+    var level = FeatureLevel.newest
     var isMember = false
     var isRemoved = false
     /// It said farewell; its entry in the store is for somebody to remove.

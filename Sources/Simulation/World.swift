@@ -22,6 +22,7 @@ package struct WorldPlan: Sendable {
     package var isVaried = false
     /// Machines take what arrived in the last moments in one step, as a busy driver's do.
     package var sharesSteps = false
+    package var levels = LevelPlan.uniform
     package var nodeMutations: NodeMutations = []
     package var raftMutations: RaftMutations = []
     package var gossipMutations: MembershipMutations = []
@@ -76,6 +77,7 @@ package struct World {
         case heal(String)
         case deafen
         case client
+        case upgrade
         case join(node: Int)
         case finish(node: Int, container: String)
         case leave(node: Int)
@@ -122,6 +124,7 @@ package struct World {
         (self.seed, self.plan) = (seed, plan)
         generator = SeededGenerator(seed: seed)
         for index in 0..<(plan.managers + plan.workers) { nodes.append(SimulatedNode(index: index)) }
+        if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .base } }
         network.draw(using: &generator, hasFaults: plan.hasFaults)
     }
 
@@ -157,9 +160,11 @@ package struct World {
         begin()
         if plan.hasFaults { schedule(.fault, after: milliseconds(4000...6000)) }
         if plan.hasClients { schedule(.client, after: milliseconds(2000...3000)) }
+        if plan.levels != .uniform { schedule(.upgrade, after: milliseconds(3000...4000)) }
         try advance(to: plan.faultSeconds * 1_000_000_000)
         calm()
         try settle()
+        try checkRecordedLevels()
     }
 
     package mutating func begin() {
@@ -267,6 +272,7 @@ package struct World {
             network.cut(links, as: name)
         case .deafen: deafenLeader()
         case .client: try clientActs()
+        case .upgrade: try continueUpgrade()
         case .join(let node): join(node)
         case .finish(let node, let container): endContainer(container, on: node, code: 0)
         case .leave(let node): try leave(node)
@@ -361,6 +367,7 @@ package struct World {
         (setup.epoch, setup.isForced) = (nodes[node].epoch, nodes[node].isForced)
         setup.managers = nodes[node].managers.isEmpty ? [nodes[0].id] : nodes[node].managers
         setup.snapshotInterval = 40
+        setup.featureLevel = reportedLevel(of: node)
         // More of them under way is more to go wrong; the driver's own number comes with its way to share steps.
         if !plan.sharesSteps { setup.batchesMax = 4 }
         // So do its times on a LAN.
@@ -411,6 +418,7 @@ package struct World {
     func description(of node: Int) -> NodeDescription {
         var description = NodeDescription()
         description.hostname = nodes[node].id
+        description.featureLevel = reportedLevel(of: node)
         description.platform = Platform(architecture: "x86_64", os: "linux")
         description.resources = Resources(nanoCPUs: 8_000_000_000, memoryBytes: 8 << 30)
         return description

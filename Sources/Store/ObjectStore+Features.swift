@@ -12,9 +12,17 @@ extension ObjectStore {
     }
 
     /// Throws `failedPrecondition`, naming the nodes to upgrade, unless the swarm can use the feature.
-    package func require(_ feature: Feature) throws(SwarmError) {
+    ///
+    /// A node that has `advertised` a sufficient level is not named, even if the store does not have that level yet.
+    package func require(_ feature: Feature, advertised: [ObjectID: FeatureLevel] = [:]) throws(SwarmError) {
         guard feature.level > featureLevelInUse, feature.level > featureLevel else { return }
-        let outdated = nodes.sorted.filter { $0.description.featureLevel < feature.level }
+        let problem = "\(feature.name) needs feature level \(feature.level), but the swarm is at level \(featureLevel)"
+        let outdated = nodes.sorted.filter {
+            max($0.description.featureLevel, advertised[$0.id] ?? .base) < feature.level
+        }
+        guard !outdated.isEmpty else {
+            throw SwarmError(.failedPrecondition, "\(problem). The last upgrade is not recorded yet: try again")
+        }
         var names = outdated.prefix(Self.maximumNamedNodes).map { node in
             let state = node.status.state == "down" ? ", down" : ""
             return "\(node.description.hostname ?? "node") (\(node.id)\(state))"
@@ -22,8 +30,7 @@ extension ObjectStore {
         if outdated.count > names.count { names.append("and \(outdated.count - names.count) more") }
         throw SwarmError(
             .failedPrecondition,
-            "\(feature.name) needs feature level \(feature.level), but the swarm is at level \(featureLevel). Upgrade "
-                + "swarmd on these nodes, or remove them from the swarm: \(names.joined(separator: ", "))")
+            "\(problem). Upgrade swarmd on these nodes, or remove them from the swarm: \(names.joined(separator: ", "))")
     }
 
     /// The write that records the first use of a level; nil if that level is in use already.

@@ -29,6 +29,8 @@ package enum Daemon {
             throw SwarmError(
                 .permissionDenied, "swarmd needs root: it runs containers and programs the kernel's network")
         }
+        let formats = StoredFormats(dataDirectory: configuration.dataDirectory)
+        try formats.check()
         guard !configuration.stopsContainers else {
             for case .unix(let path) in try configuration.addresses() {
                 guard unsafe clinux_unix_socket_accepts(path) == 0 else {
@@ -43,6 +45,7 @@ package enum Daemon {
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         try StateDirectory.make(configuration.dataDirectory)
+        formats.stamp(logger: logger)
         try StateDirectory.make(configuration.runDirectory)
         let sockets = try APISockets(configuration)
         let containerSocket = configuration.removesEverything ? nil : try sockets.listenForContainers()

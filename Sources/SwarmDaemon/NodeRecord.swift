@@ -81,7 +81,7 @@ struct NodeRecord: Codable, Sendable, Equatable {
             var kept = self
             kept.sealedPeers = Base64Text.encode(ring.seal(Array(try JSONEncoder().encode(peers))))
             kept.peers = []
-            try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(kept)))
+            try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(Versioned(kept))))
         } catch { throw SwarmError(.internal, "\(path) cannot be written", cause: "\(error)") }
     }
 }

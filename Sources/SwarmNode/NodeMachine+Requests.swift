@@ -105,7 +105,7 @@ extension NodeMachine {
                 let number = nextForward
                 let message: PeerMessage
                 do throws(SwarmError) {
-                    for feature in features { try store.require(feature) }
+                    for feature in features { try store.require(feature, advertised: advertisedLevels) }
                     message =
                         if case .attachment(_, let own) = request {
                             .ask(number: number, own, leader: leader)

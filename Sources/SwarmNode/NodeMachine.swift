@@ -135,8 +135,10 @@ package struct NodeMachine: Sendable {
         session.featureLevel = setup.featureLevel
         nodeIDs[id] = nodeID
         gossip = setup.gossip.map {
-            MembershipMachine(
-                id: nodeID, contact: $0.contact, incarnation: $0.incarnation, seed: generator.next(),
+            var contact = $0.contact
+            contact.metadata.advertise(setup.featureLevel)
+            return MembershipMachine(
+                id: nodeID, contact: contact, incarnation: $0.incarnation, seed: generator.next(),
                 configuration: $0.configuration)
         }
     }

@@ -8,6 +8,7 @@ import SwarmNode
 /// `simulate --count N [--from SEED]` many; the exit status is 1 when one fails.
 /// `--varied` plays more kinds of faults, `--shared` lets events share a step, `--faults N` and `--settle N` change
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
+/// `--upgrade` starts the nodes at the lowest feature level and upgrades them during the run;
 /// `bench` and `scale` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
 
@@ -20,6 +21,7 @@ func run(_ seed: UInt64, _ mutant: Mutant?) -> Bool {
     var plan = WorldPlan(seed: seed)
     plan.isVaried = words.contains("--varied")
     plan.sharesSteps = words.contains("--shared")
+    if words.contains("--upgrade") { plan.levels = .rollingUpgrade }
     if let seconds = number(after: "--faults") { plan.faultSeconds = Int64(clamping: seconds) }
     if let seconds = number(after: "--settle") { plan.settleSeconds = Int64(clamping: seconds) }
     mutant?.plant(in: &plan)
@@ -73,7 +75,7 @@ if mutant != nil && !Mutants.areCompiledIn {
     print("\(failures.count) failures among \(count) seeds in \(seconds) s: \(failures)")
     exit(failures.isEmpty ? 0 : 1)
 } else if let word = words.first, UInt64(word) == nil, !word.hasPrefix("--") || word == "--help" {
-    print("usage: simulate [SEED] [--verbose] | --count N [--from SEED]; --varied --faults N --settle N")
+    print("usage: simulate [SEED] [--verbose] | --count N [--from SEED]; --varied --upgrade --faults N --settle N")
     print("       --all --mutant \(Mutant.allCases.map(\.rawValue))")
     exit(word == "--help" ? 0 : 2)
 } else {

@@ -19,6 +19,8 @@ final class TableCodec: ObjectCodec, @unchecked Sendable {
     var padding = 0
     /// The same for each object in it.
     var bytesPerObject = 0
+    /// Encodes for real, as the daemon does.
+    var isPacked = false
     /// Transactions that somebody has written or wanted to.
     var transactionCount: Int { transactions.count }
 
@@ -28,18 +30,25 @@ final class TableCodec: ObjectCodec, @unchecked Sendable {
     private func number(_ bytes: [UInt8]) -> Int { bytes.reduce(0) { $0 << 8 | Int($1) } }
 
     func encode(_ transaction: Transaction) -> [UInt8] {
+        if isPacked { return (try? Packed.encode(transaction)) ?? [] }
         transactions.append(transaction)
         let weight = padding + bytesPerObject * transaction.actions.count
         return bytes(transactions.count - 1) + [UInt8](repeating: 0, count: weight)
     }
     func decodeTransaction(_ bytes: [UInt8]) throws(SwarmError) -> Transaction {
-        transactions[number(Array(bytes.prefix(3)))]
+        isPacked ? try unpack(bytes) : transactions[number(Array(bytes.prefix(3)))]
     }
     func encode(_ store: ObjectStore) -> [UInt8] {
+        if isPacked { return (try? Packed.encode(store)) ?? [] }
         images.append(StoreImage(store))
         return bytes(images.count - 1)
     }
-    func decodeImage(_ bytes: [UInt8]) throws(SwarmError) -> StoreImage { images[number(bytes)] }
+    func decodeImage(_ bytes: [UInt8]) throws(SwarmError) -> StoreImage {
+        isPacked ? try unpack(bytes) : images[number(bytes)]
+    }
+    private func unpack<Value: Decodable>(_ bytes: [UInt8]) throws(SwarmError) -> Value {
+        do { return try Packed.decode(Value.self, from: bytes) } catch { throw SwarmError(.internal, "\(error)") }
+    }
 }
 
 /// A node with a disk, a runtime and a kernel of its own, all in memory and on virtual time.

@@ -102,7 +102,7 @@ struct LocalVolumes: Sendable {
     /// Mount options are private, because they may contain a password.
     private func write(_ value: some Encodable, to path: String, isPrivate: Bool) throws(SwarmError) {
         do {
-            let bytes = try JSONEncoder().encode(value)
+            let bytes = try JSONEncoder().encode(Versioned(value))
             if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
             try bytes.write(to: URL(filePath: path), options: .atomic)
         } catch {

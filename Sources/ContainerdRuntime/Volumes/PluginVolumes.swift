@@ -202,7 +202,7 @@ actor PluginVolumes {
         let place = "\(directory)/\(name)"
         do {
             try FileManager.default.createDirectory(atPath: place, withIntermediateDirectories: true)
-            try ProtectedRecord.write(JSONEncoder().encode(record), to: place + "/volume.json")
+            try ProtectedRecord.write(JSONEncoder().encode(Versioned(record)), to: place + "/volume.json")
         } catch {
             throw SwarmError(.resourceExhausted, "failed to record volume \(name) in \(place)", cause: "\(error)")
         }

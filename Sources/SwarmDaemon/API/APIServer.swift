@@ -20,6 +20,7 @@ struct APIServer: Service {
         ]
         var router = EngineRoutes.router(api)
         DoctorRoute.add(to: &router, api)
+        FeatureRoute.add(to: &router, api)
         let configured = APIListeners(api.node.context.configuration)
         let metrics = try configured.metrics(MetricsRoutes.router(api), logger)
         let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }

@@ -210,7 +210,9 @@ final class StandaloneDriver {
     private func save(_ networks: [LocalNetwork]) {
         let (path, logger) = (networksFile, context.logger)
         context.files.save(path) {
-            do { try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(networks))) } catch {
+            // Earlier releases expect a list, so each network carries the format version.
+            let records = networks.map(Versioned.init)
+            do { try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(records))) } catch {
                 logger.error(
                     "this node's networks are not on disk: a restart would lose them", metadata: ["error": "\(error)"])
             }

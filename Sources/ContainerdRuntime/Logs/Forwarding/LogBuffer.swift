@@ -26,7 +26,7 @@ struct LogBuffer: Sendable {
             try FileManager.default.createDirectory(
                 atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
             if readEnvelope() != envelope {
-                try JSONEncoder().encode(envelope).write(
+                try JSONEncoder().encode(Versioned(envelope)).write(
                     to: URL(filePath: directory + "/envelope.json"), options: .atomic)
             }
         } catch {
@@ -41,7 +41,7 @@ struct LogBuffer: Sendable {
 
     /// A checkpoint that cannot be written only causes duplicates after a restart.
     func save(_ checkpoint: Checkpoint) {
-        guard let json = try? JSONEncoder().encode(checkpoint) else { return }
+        guard let json = try? JSONEncoder().encode(Versioned(checkpoint)) else { return }
         let padding = repeatElement(UInt8(ascii: " "), count: max(Self.checkpointBytes - json.count, 0))
         write([UInt8](json) + padding, to: "checkpoint.json")
     }

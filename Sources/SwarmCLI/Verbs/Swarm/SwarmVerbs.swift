@@ -5,7 +5,8 @@ package import SwarmModel
 /// `swarmctl swarm …`.
 enum SwarmVerbs {
     static let command = Command(
-        "swarm", "Manage Swarm", children: [authority, initialize, join, joinToken, leave, unlock, unlockKey, update])
+        "swarm", "Manage Swarm",
+        children: [authority, SwarmFeatures.command, initialize, join, joinToken, leave, unlock, unlockKey, update])
 
     private static let listenFlag = Flag(
         "listen-addr", FlagKind("node-addr"), "Listen address (format: \"<ip|interface>[:port]\")",

@@ -1,0 +1,37 @@
+package import Store
+import SwarmCore
+package import SwarmModel
+
+/// The body of `GET /swarmd/features`.
+package struct FeatureReport: Sendable, Encodable {
+    package struct Entry: Sendable, Encodable {
+        package var id: ObjectID
+        package var hostname: String
+        package var state: String
+        package var level: FeatureLevel
+
+        enum CodingKeys: String, CodingKey { case id = "ID", hostname = "Hostname", state = "State", level = "Level" }
+    }
+
+    package var level: FeatureLevel
+    package var levelInUse: FeatureLevel
+    /// The level of the daemon that answers.
+    package var supportedLevel = FeatureLevel.newest
+    package var dataFormat = DataFormat.current
+    package var nodes: [Entry]
+
+    /// `advertised` takes the place of the stored levels, which a leader of the base level does not record.
+    package init(_ store: ObjectStore, advertised: [ObjectID: FeatureLevel]) {
+        (level, levelInUse) = (store.featureLevel, store.featureLevelInUse)
+        nodes = store.nodes.sorted.map { node in
+            Entry(
+                id: node.id, hostname: node.description.hostname ?? "", state: node.status.state,
+                level: advertised[node.id] ?? node.description.featureLevel)
+        }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case level = "Level", levelInUse = "LevelInUse", supportedLevel = "SupportedLevel"
+        case dataFormat = "DataFormat", nodes = "Nodes"
+    }
+}
