@@ -1,0 +1,29 @@
+import Simulation
+import Testing
+
+/// Clusters whose nodes are upgraded one at a time, under faults, while clients ask for newer features.
+@Suite struct UpgradeTests {
+    private func world(seed: UInt64, _ levels: LevelPlan) -> World {
+        var plan = WorldPlan(seed: seed)
+        (plan.levels, plan.isVaried) = (levels, seed % 3 == 0)
+        return World(seed: seed, plan: plan)
+    }
+
+    @Test func `no node is given what its level cannot read, and the level rises in the end`() {
+        var used = 0
+        for seed in 1...15 as ClosedRange<UInt64> {
+            var world = world(seed: seed, .rollingUpgrade)
+            do throws(Violation) { try world.run() } catch {
+                Issue.record("Scripts/simulate \(seed) --upgrade\(seed % 3 == 0 ? " --varied" : "") fails: \(error)")
+            }
+            if world.usesNewestLevel { used += 1 }
+        }
+        #expect(used >= 6, "few runs got as far as using a new feature")
+    }
+
+    @Test func `the checker notices nodes that claim a level that they do not have`() {
+        var world = world(seed: 5, .misreported)
+        let violation = #expect(throws: Violation.self) { try world.run() }
+        #expect(violation?.text.contains("its level cannot read") == true)
+    }
+}
