@@ -41,7 +41,7 @@ package enum LogCallCodec {
                 task: try reader.text(), container: try reader.text(), position: try reader.position(),
                 tail: try reader.optional { reader throws(SwarmError) in try reader.size() })
         }
-        try reader.end()
+        // A newer release may append fields.
         return LogAsk(wants, options, patience: patience, bytesMax: bytesMax)
     }
 
@@ -78,7 +78,7 @@ package enum LogCallCodec {
             case let other: throw reader.damaged("outcome \(other) is not known")
             }
         }
-        try reader.end()
+        // A newer release may append fields.
         for (index, outcome) in entries { answer.outcomes[index] = outcome }
         return answer
     }
