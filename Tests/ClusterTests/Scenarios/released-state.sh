@@ -29,3 +29,15 @@ is "the config" colour=blue "$(in_service 1 store cat /settings)"
 is "log lines of the old and the new task" 2 "$(ctl service logs store | grep -c 'store started')"
 eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
 ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
+is "the feature level of the upgraded swarm" 2 "$(ctl swarm features --format '{{.Level}}')"
+
+# A file of a newer release stops the daemon before it changes anything.
+swarmd=$(readlink "/proc/$(<"$CLUSTER_DIR/n1/swarmd.pid")/exe")
+cluster stop 1
+is "the format of node.json" "$(<"$data/format-version")" "$(jq .formatVersion "$data/swarm/node.json")"
+sed -i -E 's/"formatVersion":[0-9]+/"formatVersion":99/' "$data/swarm/node.json"
+checksums() { find "$data/swarm" -type f -exec sha256sum {} + | sort; }
+before=$(checksums)
+! message=$(on_host 1 timeout 60 "$swarmd" --data-dir "$data" 2>&1) || fail "the daemon accepted a newer release's data"
+finds 'node.json: a newer release of swarmd wrote it in format 99' <<<"$message" || fail "the refusal: $message"
+is "files after the refusal" "$before" "$(checksums)"
