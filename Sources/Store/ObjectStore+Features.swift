@@ -30,7 +30,8 @@ extension ObjectStore {
         if outdated.count > names.count { names.append("and \(outdated.count - names.count) more") }
         throw SwarmError(
             .failedPrecondition,
-            "\(problem). Upgrade swarmd on these nodes, or remove them from the swarm: \(names.joined(separator: ", "))")
+            "\(problem). Upgrade swarmd on these nodes, or remove them from the swarm: \(names.joined(separator: ", "))"
+        )
     }
 
     /// The write that records the first use of a level; nil if that level is in use already.

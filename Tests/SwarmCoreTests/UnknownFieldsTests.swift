@@ -35,7 +35,8 @@ import Testing
         var record = try older()
         change(&record)
         // Twice, as a log entry is followed by a snapshot.
-        return try Packed.decode(Newer.self, from: Packed.encode(Packed.decode(Older.self, from: Packed.encode(record))))
+        return try Packed.decode(
+            Newer.self, from: Packed.encode(Packed.decode(Older.self, from: Packed.encode(record))))
     }
 
     @Test func `unknown fields survive a change at every depth`() throws {

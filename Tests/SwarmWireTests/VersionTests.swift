@@ -94,7 +94,8 @@ import Testing
         let unknownBody: [UInt8] = [3, 200, 1, 2]
         let unknownClaim: [UInt8] = [5, 1, 98, 6, 200, 1]
         let longerClaim: [UInt8] = [6, 1, 99, 6, 4, 8, 8]
-        let datagram = try GossipCodec.decodeDatagram([2, 1, 97] + unknownBody + [2] + unknownClaim + longerClaim + [9])
+        let datagram = try GossipCodec.decodeDatagram(
+            [2, 1, 97] + unknownBody + [2] + unknownClaim + longerClaim + [9])
         let known = Claim(subject: "c", incarnation: 6, content: .left)
         #expect(datagram == GossipDatagram(from: "a", body: .gossip, claims: [known]))
     }
