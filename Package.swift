@@ -83,6 +83,7 @@ let modules: [Module] = [
     Module("Threading", .adapter, ["SwarmCore", "CLinux"]),
     Module("Listening", .adapter, [], nio),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
+    Module("Backup", .adapter, ["SwarmCore", "LibCrypto", "ClusterSecurity"]),
     Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
     Module(
         "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "RegistryLogins"],
@@ -136,7 +137,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle",
+            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -171,6 +172,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             ],
             nio + [nioHTTP]
         ),
+        ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
         ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
         ("ThreadingTests", ["Threading"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
@@ -221,7 +223,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             [
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
-                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store",
+                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
             ],
             nio + [logging]
         ),

@@ -20,6 +20,8 @@ package struct DaemonState: Sendable {
     package var swarmError: String?
     package var runtimeError: String?
     package var diskError: String?
+    /// Why the latest scheduled backup failed.
+    package var backupError: String?
     /// False if the daemon was given a containerd with `--containerd`.
     package var startsContainerd = true
     package var isInSwarm = false

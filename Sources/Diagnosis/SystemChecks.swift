@@ -155,6 +155,12 @@ struct SystemChecks {
             findings.append(
                 .problem(.disk, "the Raft log cannot be written: \(error)", remedy: "free space or repair the disk"))
         }
+        if let error = daemon.backupError {
+            findings.append(
+                .problem(
+                    .disk, "the latest scheduled backup failed: \(error)",
+                    remedy: "check swarmd's --backup-dir and --backup-passphrase-file; the backup is retried"))
+        }
         if let disk = host.dataDisk { findings.append(dataFinding(disk)) }
         if let disk = host.runDisk, disk.isReadOnly || disk.freeBytes < 4 << 20 {
             findings.append(

@@ -20,6 +20,7 @@ package struct LifecycleMachine: Sendable {
         case initialize
         case forceNewCluster
         case join
+        case restore
         case unlock
         case leave(force: Bool)
         /// Closes the session and opens it again: with other addresses, or after its log was lost.
@@ -39,6 +40,8 @@ package struct LifecycleMachine: Sendable {
         case bootstrap
         /// Makes this manager the only member in its log.
         case rewriteLog
+        /// Creates the log from a backup's state.
+        case installSnapshot
         case awaitAdmission
         case awaitLeadership
         case transferLeadership
@@ -145,6 +148,12 @@ package struct LifecycleMachine: Sendable {
         case (.join, .inactive):
             // Saved first: a manager has already admitted the node. A join that times out continues in the background.
             [(.prepare, .nothing), (.save, .erase), (.open, .erase), (.awaitAdmission, .nothing)]
+        case (.restore, .inactive):
+            // Saved before it opens: from then on the surviving nodes follow this manager.
+            [
+                (.prepare, .nothing), (.installSnapshot, .erase), (.save, .erase), (.open, .erase),
+                (.awaitLeadership, .nothing),
+            ]
         case (.forceNewCluster, .active):
             [
                 (.prepare, .nothing), (.close, .reopen), (.rewriteLog, .reopen), (.open, .reopen),

@@ -38,6 +38,7 @@ package struct LifecycleSimulation {
         if chance(30) {
             let commands: [LifecycleMachine.Command] = [
                 .initialize, .join, .forceNewCluster, .unlock, .restart, .leave(force: false), .leave(force: true),
+                .restore,
             ]
             try begin(commands[Int.random(in: commands.indices, using: &generator)])
         }
@@ -80,7 +81,7 @@ package struct LifecycleSimulation {
         case .resume where error != nil: try restartDaemon()
         case .leave where error == nil: try require(stored == nil, "the node left and kept its swarm")
         case .initialize where error != nil: try require(stored == nil, "a failed init left a swarm behind")
-        case .initialize, .join, .forceNewCluster, .unlock: if error == nil { promised = open }
+        case .initialize, .join, .forceNewCluster, .unlock, .restore: if error == nil { promised = open }
         case .resume, .leave, .restart: break
         }
     }
@@ -108,6 +109,9 @@ package struct LifecycleSimulation {
             try require(open != nil, "there was no swarm to open")
         case .bootstrap: hasObjects = open != nil
         case .rewriteLog: try require(open == nil, "an open log was rewritten")
+        case .installSnapshot:
+            try require(stored == nil && open == nil, "a backup replaced a swarm's log")
+            hasObjects = true
         case .close: (closed, open) = (open ?? closed, nil)
         case .erase:
             try require(open == nil, "an open session's files were removed")

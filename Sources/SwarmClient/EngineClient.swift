@@ -113,7 +113,7 @@ package final class EngineClient: Sendable {
 
     // MARK: Steps
 
-    private func open(
+    func open(
         _ method: HTTPVerb, _ path: String, _ query: Query, headers: [(String, String)],
         body: HTTPClientRequest.Body? = nil
     ) async throws(SwarmError) -> HTTPClientResponse {
@@ -134,7 +134,7 @@ package final class EngineClient: Sendable {
         return response
     }
 
-    private func collect(_ response: HTTPClientResponse) async throws(SwarmError) -> [UInt8] {
+    func collect(_ response: HTTPClientResponse) async throws(SwarmError) -> [UInt8] {
         do {
             let buffer = try await response.body.collect(upTo: Self.answerBytesMax)
             return Array(buffer.readableBytesView)

@@ -96,6 +96,7 @@ package enum Daemon {
             StopAction { await names.shutdown() },
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
+                { await node.scheduledBackups.run() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),

@@ -1,3 +1,4 @@
+import Backup
 import FoundationEssentials
 package import Logging
 package import SwarmCore
@@ -26,6 +27,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// `HOST`, `HOST:PORT` or networks: registries without a trusted certificate. All places' values add up.
     package var insecureRegistries: [String] = []
     package var registries = RegistryOptions()
+    var backups = BackupSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.
@@ -59,6 +61,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         self = parser.configuration
         _ = try addresses()
         try registries.validate()
+        try backups.validate()
     }
 
     /// The API's addresses.

@@ -40,6 +40,7 @@ enum DoctorRoute {
         if local.state == .error { state.swarmError = local.error }
         if node.lifecycle.state == .interrupted { state.swarmError = "the daemon failed to restore its swarm state" }
         state.diskError = driver.diskError?.message
+        state.backupError = api.node.scheduledBackups.status.error
         state.startsContainerd = node.context.configuration.containerdSocket == nil
         state.gossipPort = node.context.configuration.gossipPort
         if let record = driver.session?.record {

@@ -21,6 +21,7 @@ struct APIServer: Service {
         var router = EngineRoutes.router(api)
         DoctorRoute.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
+        BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         let configured = APIListeners(api.node.context.configuration)
         let metrics = try configured.metrics(MetricsRoutes.router(api), logger)
         let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }

@@ -1,5 +1,6 @@
 import ClusterSecurity
 import Dispatching
+import Consensus
 import Logging
 import NodeLifecycle
 import Ports
@@ -31,6 +32,8 @@ final class ClusterLifecycle {
         /// A new swarm's first objects.
         var firstObjects: [StoreAction] = []
         var joinsAsManager = false
+        /// A restored swarm's state.
+        var snapshot: Snapshot?
     }
 
     weak var observer: (any SessionObserver)?
@@ -87,6 +90,13 @@ final class ClusterLifecycle {
         try await run(.join) { () async throws(SwarmError) in
             try self.requireNoStoredSwarm()
             return try await JoinClient(self.context, request).enrol()
+        }
+    }
+
+    func restore(_ credentials: SwarmCredentials, from snapshot: Snapshot) async throws(SwarmError) {
+        try await run(.restore) { () throws(SwarmError) in
+            try self.requireNoStoredSwarm()
+            return Plan(credentials: credentials, opening: .stored, snapshot: snapshot)
         }
     }
 
@@ -184,6 +194,10 @@ final class ClusterLifecycle {
             let actions = try prepared.firstObjects
             _ = try await driver.write { .bootstrap(ticket: $0, actions) }
         case .rewriteLog: try await rewriteLog()
+        case .installSnapshot:
+            guard let snapshot = try prepared.snapshot else { throw SwarmError(.internal, "no backup was prepared") }
+            try StateDirectory.make(context.paths.directory)
+            try await context.ports.storage.install(snapshot, at: context.paths.log, for: prepared.credentials.identity)
         case .awaitAdmission:
             let isManager = try prepared.joinsAsManager
             let hasJoined = await driver.wait(upTo: Self.joinTimeout) {

@@ -38,7 +38,7 @@ struct Departure {
         let hasPeers = driver.machine.map { $0.voters.count > 1 || !$0.likelyPeers.isEmpty } == true
         driver.step(.leave)
         await driver.wait(upTo: Self.stopTimeout) { $0.agent.isEmpty }
-        if hasPeers { await driver.wait(upTo: NodeMachine.farewellTimeout) { $0.mayGo } }
+        if hasPeers { await driver.wait(upTo: NodeMachine.departureTimeout) { $0.mayGo } }
     }
 
     private static func refusal(_ machine: NodeMachine) -> SwarmError {

@@ -21,6 +21,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let containers: Containers
     let networks: LocalNetworks
     let logs: Logs
+    let backups: Backups
+    let scheduledBackups: ScheduledBackups
     private let announcer: NodeAnnouncer
     private let rotator: RootRotator
     private let autolock: Autolock
@@ -53,6 +55,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         autolock = Autolock(context, driver, lifecycle)
         gossipKeys = GossipKeyUpdater(context, driver)
         settings = SwarmSettings(context, driver, autolock)
+        backups = Backups(context, driver, lifecycle)
+        scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
         opener.calls.certificates = certificates
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
@@ -135,6 +139,12 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
 
     func needsManagerCertificate() { certificates.renewSoon() }
     func wasRemoved() { lifecycle.leaveAfterRemoval() }
+
+    func epochChanged() {
+        // A restored swarm may have older gossip keys, and an older description of this node.
+        gossipKeys.reset()
+        announcer.reset()
+    }
 
     // MARK: The lifecycle's events
 

@@ -1,3 +1,4 @@
+import Dispatching
 import NodeLifecycle
 import SwarmCore
 import SwarmNode
@@ -31,7 +32,11 @@ struct ManagerClient {
             peers.append(peer)
         }
         let leader = machine.leaderID
+        // Gossip may not know a restored manager yet. The session's connection to it needs no address.
+        let isLeaderMissing = leader != machine.nodeID && !peers.contains { $0.nodeID == leader }
+        let extra = isLeaderMissing && machine.session.session != nil ? leader.map { [machine.route(to: $0)] } : nil
         peers.sort { ($0.nodeID == leader ? 0 : 1, $0.nodeID) < ($1.nodeID == leader ? 0 : 1, $1.nodeID) }
-        return peers.map { session.complete(PeerRoute(nodeID: $0.nodeID, addresses: $0.addresses)) }
+        return ((extra ?? []) + peers.map { PeerRoute(nodeID: $0.nodeID, addresses: $0.addresses) })
+            .map(session.complete)
     }
 }

@@ -18,6 +18,8 @@ protocol NodeDriverDelegate: AnyObject, Sendable {
     /// The leader's log is arriving, and only a manager's certificate may answer it.
     func needsManagerCertificate()
     func wasRemoved()
+    /// Another manager forced a new cluster or restored a backup.
+    func epochChanged()
 }
 
 /// Steps the node machine and performs its effects through the ports. It decides nothing itself.
@@ -241,7 +243,9 @@ final class NodeDriver {
     private func eraseLog(_ epoch: UInt64) {
         guard let session else { return }
         context.logger.warning(
-            "another manager forced a new cluster; this node erases its log", metadata: ["epoch": "\(epoch)"])
+            "another manager forced a new cluster or restored a backup; this node erases its log",
+            metadata: ["epoch": "\(epoch)"])
+        delegate?.epochChanged()
         // On disk first: a founder with an empty log would start another swarm.
         session.updateRecord(waitsForDisk: true) { ($0.isFounder, $0.isForced) = (false, false) }
         session.log?.erase()

@@ -6,17 +6,20 @@ package import SwarmModel
 enum SwarmVerbs {
     static let command = Command(
         "swarm", "Manage Swarm",
-        children: [authority, SwarmFeatures.command, initialize, join, joinToken, leave, unlock, unlockKey, update])
+        children: [
+            SwarmBackup.backup, authority, SwarmFeatures.command, initialize, join, joinToken, leave,
+            SwarmBackup.restore, unlock, unlockKey, update,
+        ])
 
-    private static let listenFlag = Flag(
+    static let listenFlag = Flag(
         "listen-addr", FlagKind("node-addr"), "Listen address (format: \"<ip|interface>[:port]\")",
         default: "0.0.0.0:2377")
-    private static let advertiseFlag = Flag(
+    static let advertiseFlag = Flag(
         "advertise-addr", .string, "Advertised address (format: \"<ip|interface>[:port]\")")
-    private static let dataPathFlag = Flag(
+    static let dataPathFlag = Flag(
         "data-path-addr", .string,
         "Address or interface to use for data path traffic (format: \"<ip|interface>\")")
-    private static let availabilityFlag = Flag(
+    static let availabilityFlag = Flag(
         "availability", .string, "Availability of the node (\"active\", \"pause\", \"drain\")",
         default: "\"active\"")
 
@@ -87,7 +90,7 @@ enum SwarmVerbs {
         if flags.isOn("autolock") { printUnlockHint(try await invocation.client.unlockKey(), invocation) }
     }
 
-    private static func availability(_ flags: ParsedFlags) throws(CommandFailure) -> String {
+    static func availability(_ flags: ParsedFlags) throws(CommandFailure) -> String {
         let text = flags.text("availability") ?? ""
         guard ["", "active", "pause", "drain"].contains(text.lowercased()) else {
             throw CommandFailure("invalid availability \"\(text)\", only active, pause and drain are supported")
@@ -217,7 +220,7 @@ enum SwarmVerbs {
         if isQuiet { invocation.console.print(key) } else { printUnlockHint(key, invocation) }
     }
 
-    private static func printUnlockHint(_ key: String, _ invocation: Invocation) {
+    static func printUnlockHint(_ key: String, _ invocation: Invocation) {
         invocation.console.print(
             """
             To unlock a swarm manager after it restarts, run the `docker swarm unlock`

@@ -1,0 +1,86 @@
+import Glibc
+import SwarmClient
+import SwarmCore
+
+/// `swarmctl swarm backup` and `swarmctl swarm restore`. The file is on the client's machine.
+enum SwarmBackup {
+    /// Keeps the request's header small. The daemon applies the exact limit.
+    private static let passphraseFileBytesMax = 2048
+    private static let passphraseFlag = Flag(
+        "passphrase-file", .string, "File that holds the backup's passphrase, or \"-\" for standard input (required)"
+    ).offering(.files)
+
+    static let backup = Command(
+        "backup", "Write the swarm's state to an encrypted file", usage: "[OPTIONS] FILE", arguments: .exactly(1),
+        flags: [passphraseFlag]
+    ) { invocation in
+        let path = invocation.arguments[0]
+        guard path != "-", LocalFile.isPlain(path) != false else {
+            throw CommandFailure("cannot write the backup to \(path): it must be a regular file")
+        }
+        let folder = CopyPlace.parent(path)
+        guard LocalFile.isFolder(folder) == true else {
+            throw CommandFailure("cannot write the backup to \(path): directory \"\(folder)\" does not exist")
+        }
+        let (file, mayLag) = try await invocation.client.backup(passphrase: try passphrase(invocation))
+        try PrivateFile.write(file, to: path)
+        if mayLag {
+            invocation.console.complain(
+                "Warning: no quorum confirmed this manager's state, so the backup may lag behind the latest changes.")
+        }
+        invocation.console.print("Backup written to \(path) (\(file.count) bytes).")
+    }
+
+    static let restore = Command(
+        "restore", "Restore a swarm from a backup, with this node as its manager", usage: "[OPTIONS] FILE",
+        arguments: .exactly(1),
+        flags: [
+            passphraseFlag, SwarmVerbs.listenFlag, SwarmVerbs.advertiseFlag, SwarmVerbs.dataPathFlag,
+            SwarmVerbs.availabilityFlag,
+        ]
+    ) { invocation in
+        let (path, flags) = (invocation.arguments[0], invocation.flags)
+        let query: Query = [
+            "listenAddr": AddressArgument.listening(flags), "advertiseAddr": flags.text("advertise-addr") ?? "",
+            "dataPathAddr": flags.text("data-path-addr") ?? "", "availability": try SwarmVerbs.availability(flags),
+        ]
+        let passphrase = try passphrase(invocation)
+        guard LocalFile.isFolder(path) != true else {
+            throw CommandFailure("cannot restore \(path): it is a directory")
+        }
+        let descriptor = try TextFile.open(path)
+        defer { close(descriptor) }
+        let report = try await invocation.client.restore(
+            from: FileBytes(descriptor: descriptor), passphrase: passphrase, query)
+        show(report, invocation)
+    }
+
+    private static func passphrase(_ invocation: Invocation) throws -> [UInt8] {
+        guard let path = invocation.flag("passphrase-file"), !path.isEmpty else {
+            throw CommandFailure("--passphrase-file is required: backups hold secrets and are always encrypted")
+        }
+        let bytes = try TextFile.bytes(path)
+        guard (1...passphraseFileBytesMax).contains(bytes.count) else {
+            throw CommandFailure("the passphrase file \(path) is \(bytes.isEmpty ? "empty" : "too large")")
+        }
+        return bytes
+    }
+
+    private static func show(_ report: JSONValue, _ invocation: Invocation) {
+        func texts(_ key: String) -> [String] { (report[key]?.elements ?? []).compactMap(\.text) }
+        for warning in texts("Warnings") { invocation.console.complain("Warning: \(warning)") }
+        invocation.console.print(
+            """
+            Swarm restored to its state of \(report["CreatedAt"]?.text ?? ""): current node \
+            (\(report["NodeID"]?.text ?? "")) is now its only manager.
+
+            Surviving nodes reattach by themselves; 'swarmctl node ls' shows them.
+            The former managers are now workers: \(texts("FormerManagers").joined(separator: ", ")).
+            Promote those that return, and remove the others with 'swarmctl node rm'.
+            Join tokens that were rotated after the backup are valid again.
+            """)
+        guard let key = report["UnlockKey"]?.text else { return }
+        invocation.console.print("")
+        SwarmVerbs.printUnlockHint(key, invocation)
+    }
+}
