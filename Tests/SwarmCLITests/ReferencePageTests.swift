@@ -30,8 +30,8 @@ import Testing
             holds [extensions](extensions.md), and other `x-` keys are ignored. The column "Docker" shows what
             `docker stack deploy` and `swarmctl stack deploy --strict` do with a key.
 
-            A key that is read can still [have no effect](../stacks.md#keys-without-effect) with some values, or on
-            Linux. `swarmctl stack config` then prints a warning.
+            A key that is read can still [have no effect](../stacks.md#keys-without-effect) with some values.
+            `swarmctl stack config` prints a warning for those and for every ignored key.
             """
         let heading = "| Key | Docker | `swarmctl` |\n|---|---|---|"
         var sections = [introduction, "## Top level", lines([heading] + TopShape.object.rows.map { row($0, "") })]
@@ -80,7 +80,7 @@ import Testing
 
     private func sections(_ command: Command, path: [String]) -> [String] {
         let name = path.joined(separator: " ")
-        guard !command.isHidden, Self.shortcuts[name] == nil else { return [] }
+        guard !command.name.hasPrefix("__"), Self.shortcuts[name] == nil else { return [] }
         var result = [
             "\(path.count > 2 ? "###" : "##") \(name)",
             lines(command.summary.split(separator: "\n").map { cell(String($0)) }),
@@ -105,9 +105,24 @@ import Testing
 
     // MARK: Compose keys
 
+    /// Keys that the schema accepts and a later check warns about, by their path in a section.
+    private static let ignoredLater = [
+        "credential_spec": "it is for Windows containers", "isolation": "it is for Windows containers",
+        "networks.NAME.driver_opts": "attachments have no options",
+        "ports[].host_ip": "a service's port is open on all of a node's addresses",
+        "volumes[].consistency": "it is for Docker Desktop", "volumes[].image": "image mounts are not supported",
+        "enable_ipv6": "networks are IPv4 only", "ipam.options": "the address allocator has no options",
+        "ipam.config[].aux_addresses": "use ip_range to keep addresses free",
+        "x-cluster-spec": "cluster volumes (CSI) are not supported",
+    ]
+
+    private func reasonToIgnore(_ key: Row, _ prefix: String) -> String? {
+        key.meaningless ?? Self.ignoredLater[prefix + key.key]
+    }
+
     private func rows(_ object: ObjectShape, prefix: String) -> [String] {
         object.rows.sorted { $0.key < $1.key }.flatMap { key -> [String] in
-            guard key.meaningless == nil, !key.key.hasPrefix("x-"), let inner = nested(in: key.shape) else {
+            guard reasonToIgnore(key, prefix) == nil, let inner = nested(in: key.shape) else {
                 return [row(key, prefix)]
             }
             return [row(key, prefix)] + rows(inner.object, prefix: prefix + key.key + inner.step + ".")
@@ -121,7 +136,7 @@ import Testing
             case .ignored, .deprecated, .dropped: "ignored"
             case .forbidden, .unknown: "rejected"
             }
-        let ours = key.meaningless.map { "ignored: " + cell($0) } ?? "read"
+        let ours = reasonToIgnore(key, prefix).map { "ignored: " + cell($0) } ?? "read"
         return "| `\(prefix)\(key.key)` | \(docker) | \(ours) |"
     }
 
