@@ -20,6 +20,17 @@ extension World {
         trouble(stalled, until: now + nanoseconds)
     }
 
+    /// These nodes cannot reach each other until `mendLink`. They still reach all others.
+    package mutating func separate(_ group: [Int]) {
+        let links = group.flatMap { one in group.filter { $0 != one }.map { Network.Link(from: one, to: $0) } }
+        network.cut(Set(links), as: "link")
+    }
+
+    /// Messages in one direction arrive late until `mendLink`.
+    package mutating func delay(from sender: Int, to receiver: Int, by nanoseconds: Int64) {
+        network.clog([Network.Link(from: sender, to: receiver)], by: nanoseconds, as: "link")
+    }
+
     /// The daemon stops and its machine is switched off for good.
     package mutating func switchOff(_ node: Int) {
         nodes[node].hasLeft = true

@@ -7,6 +7,7 @@ import Testing
     static let scenes: [(Mutant, String)] = [
         (.grantsNoGrace, "although nothing is wrong with it"), (.appliesStalePlans, "belongs to"),
         (.keepsOldAddresses, "come to rest"), (.resendsUnansweredRequests, "nobody asked for last"),
+        (.obeysStaleSessions, "was deposed"),
     ]
 
     @Test(arguments: scenes)
@@ -32,6 +33,7 @@ import Testing
             case .appliesStalePlans: try outlivePlan(&world)
             case .keepsOldAddresses: try moveWorker(&world)
             case .resendsUnansweredRequests: try loseAnswer(&world)
+            case .obeysStaleSessions: try delayAssignment(&world)
             default: Issue.record("\(mutant) has no scene")
             }
             try world.settle()
@@ -46,6 +48,17 @@ import Testing
         world.kill(leader)
         try world.advance(by: 6_000_000_000)
         world.revive(leader)
+    }
+
+    /// A leader's assignment reaches a worker after the next leader's.
+    private static func delayAssignment(_ world: inout World) throws(Violation) {
+        guard let leader = world.leader else { return }
+        world.delay(from: leader, to: 4, by: 2_000_000_000)
+        try world.scaleService(to: 10)
+        try world.advance(by: 300_000_000)
+        try world.standDown(leader)
+        try world.advance(by: 3_000_000_000)
+        world.mendLink()
     }
 
     private static func moveWorker(_ world: inout World) throws(Violation) {

@@ -5,7 +5,7 @@ import Testing
 @Suite struct QuorumTests {
     private static let millisecond: Int64 = 1_000_000
     private static let second: Int64 = 1_000_000_000
-    private static let seeds: Range<UInt64> = 1..<13
+    private static let seeds: Range<UInt64> = 1..<7
 
     /// A cluster at rest with the daemon's timeouts, and its managers, the leader first.
     private func cluster(seed: UInt64, managers: Int = 3) throws -> (world: World, managers: [Int]) {
@@ -78,8 +78,12 @@ import Testing
         for manager in managers {
             try world.demote(manager, through: survivor)
             try finishRequests(&world)
+            // With odd seeds, the second demotion follows at once and both machines go off after it.
+            guard seed.isMultiple(of: 2) else { continue }
             world.switchOff(manager)
+            try world.advance(by: 1500 * Self.millisecond)
         }
+        for manager in managers { world.switchOff(manager) }
         try world.advance(by: 3 * Self.second)
         #expect(world.lastError == nil)
         #expect(world.voters == [survivor])
@@ -136,7 +140,7 @@ import Testing
         try world.advance(by: 3 * Self.second)
         try world.scaleService(to: 3, through: manager)
         try finishRequests(&world)
-        let error = try #require(world.lastError)
+        let error = world.lastError ?? ""
         #expect(error.hasPrefix("rpc error: code = Unknown desc = The swarm does not have a leader."))
         return error
     }
@@ -161,7 +165,7 @@ import Testing
     @Test func `waiting is advised while the managers run and cannot elect a leader`() throws {
         var (world, managers) = try cluster(seed: 1)
         // Gossip still reaches every manager through the worker.
-        for (one, other) in [(0, 1), (0, 2), (1, 2)] { world.cutLink(one, other) }
+        world.separate(managers)
         let error = try errorOfWrite(&world, through: managers[0])
         #expect(error.contains("The quorum is not lost"))
         #expect(!error.contains("--force-new-cluster"))

@@ -93,7 +93,7 @@ import Testing
     /// protocol has changed; `simulate --mutant NAME --all --faults 12 --settle 40 --count 80` finds better ones.
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
         (.appliesStepsBlindly, 4, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
-        (.acceptsForeignStatuses, 7, 12, "does not run it"), (.obeysStaleSessions, 56, 12, "was deposed"),
+        (.acceptsForeignStatuses, 7, 12, "does not run it"),
         (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 7, 12, "belongs to"),
         (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 2, 12, "both led"),
         (.sendsBeforePersisting, 77, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),

@@ -41,9 +41,8 @@ extension NodeMachine {
         let pending = demotions
         demotions = []
         for demotion in pending {
-            // A leader steps down when its own removal commits, and a response sent then could come too late.
-            let index = demotion.member == raft.id ? raft.log.lastIndex : raft.commitIndex
-            if raft.isLeader, now < demotion.respondsAt, raft.membership(at: index).isVoter(demotion.member) {
+            let isVoter = raft.membership(at: raft.commitIndex).isVoter(demotion.member)
+            if isVoter, raft.isLeader, now < demotion.respondsAt {
                 demotions.append(demotion)
             } else {
                 effects += answer(demotion.origin, .success(demotion.response))
