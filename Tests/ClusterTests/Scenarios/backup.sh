@@ -50,8 +50,8 @@ services:
 secrets: {password: {file: ./secret}}
 configs: {settings: {file: ./config}}
 STACK
-for replicas in 1 2; do REPLICAS=$replicas on 1 stack deploy -c "$work/stack.yml" --wait shop >/dev/null; done
-on 1 service create -d --name reader --constraint node.role==manager --secret shop_password --config shop_settings \
+for replicas in 1 2; do REPLICAS=$replicas on 1 stack deploy -c "$work/stack.yml" --resolve-image never --wait shop >/dev/null; done
+on 1 service create -d --no-resolve-image --name reader --constraint node.role==manager --secret shop_password --config shop_settings \
   --stop-signal SIGKILL busybox:latest sleep 10000 >/dev/null
 eventually 30 "the reader to run" has_tasks 1 reader 1
 before=$(objects 1) processes=$(web_pids)
@@ -69,7 +69,7 @@ cluster start 2
 eventually 30 "the quorum to return" on 1 service ls
 late() {
   on 1 service inspect late ||
-    on 1 service create -d --name late --constraint node.hostname==node3 busybox:latest sleep 10000
+    on 1 service create -d --no-resolve-image --name late --constraint node.hostname==node3 busybox:latest sleep 10000
   has_tasks 1 late 1
 }
 eventually 30 "a service that the backups lack" late
