@@ -4,7 +4,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@Suite struct AcceptRetryTests {
+@Suite struct RetryingAcceptTests {
     @Test(.timeLimit(.minutes(1))) func `a server pauses after a failed accept, then accepts again`() async throws {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let (accepted, continuation) = AsyncStream<Void>.makeStream()
