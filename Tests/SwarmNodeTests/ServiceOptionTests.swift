@@ -51,6 +51,8 @@ import Testing
         let id = try create([Self.maxDelay: "6s"]) { spec in
             if isJob { spec.mode = ServiceMode(replicatedJob: ReplicatedJobMode()) }
         }
+        // A job finds its last attempt by creation time, so no two attempts may have the same one.
+        node.advance(.milliseconds(100))
         #expect(try (0..<7).map { _ in try restartTime(id) } == [1000, 2000, 4000, 6000, 6000, 6000, 6000])
         node.advance(.seconds(6))
         #expect(try (0..<2).map { _ in try restartTime(id) } == [1000, 2000])
