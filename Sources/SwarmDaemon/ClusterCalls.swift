@@ -38,6 +38,13 @@ enum ClusterCall {
         }
     }
 
+    static func bytes(ofBase64 text: String) throws(SwarmError) -> [UInt8] {
+        guard let bytes = Base64.decode(Array(text.utf8)) else {
+            throw SwarmError(.invalidArgument, "a call between nodes holds bytes that are not base 64")
+        }
+        return bytes
+    }
+
     static func decode<Value: Decodable>(_ type: Value.Type, _ bytes: [UInt8]) throws(SwarmError) -> Value {
         do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
             throw SwarmError(
@@ -101,17 +108,6 @@ struct ReenrolmentRequest: Codable, Sendable {
 struct NodeAnnouncement: Codable, Sendable {
     var description: NodeDescription
     var address: String
-}
-
-/// Base 64 as `String`.
-enum Base64Text {
-    static func encode(_ bytes: [UInt8]) -> String { String(decoding: Base64.encode(bytes), as: UTF8.self) }
-    static func decode(_ text: String) throws(SwarmError) -> [UInt8] {
-        guard let bytes = Base64.decode(Array(text.utf8)) else {
-            throw SwarmError(.invalidArgument, "a call between nodes holds bytes that are not base 64")
-        }
-        return bytes
-    }
 }
 
 /// The certificates that a manager showed, kept until the roots that judge them are here.

@@ -64,7 +64,7 @@ struct NodeRecord: Codable, Sendable, Equatable {
     mutating func openPeers(with ring: KeyRing, of path: String) throws(SwarmError) {
         guard let sealed = sealedPeers else { return }
         do {
-            let bytes = try ring.open(Base64Text.decode(sealed))
+            let bytes = try ring.open(Base64.decode(Array(sealed.utf8)) ?? [])
             peers = try JSONDecoder().decode([Peer].self, from: Data(bytes))
             sealedPeers = nil
         } catch {
@@ -79,7 +79,7 @@ struct NodeRecord: Codable, Sendable, Equatable {
     func save(to path: String, with ring: KeyRing) throws(SwarmError) {
         do {
             var kept = self
-            kept.sealedPeers = Base64Text.encode(ring.seal(Array(try JSONEncoder().encode(peers))))
+            kept.sealedPeers = Base64.string(ring.seal(Array(try JSONEncoder().encode(peers))))
             kept.peers = []
             try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(Versioned(kept))))
         } catch { throw SwarmError(.internal, "\(path) cannot be written", cause: "\(error)") }

@@ -142,7 +142,7 @@ final class Certificates {
                 X509Request.forNode(key: key), to: identity.principal.nodeID, by: cluster, role: "manager")
         case .askManager:
             let body = try ClusterCall.encode(
-                RenewalRequest(request: Base64Text.encode(X509Request.forNode(key: key).der)))
+                RenewalRequest(request: Base64.string(X509Request.forNode(key: key).der)))
             let answer = try await ManagerClient(driver: driver).call(ClusterCall.renew, body: body)
             return try ClusterCall.decode(RenewalGrant.self, answer)
         case .reenrol:
@@ -164,8 +164,8 @@ final class Certificates {
         let proof = try Reenrolment(of: identity, newKey: key, challenge: challenge)
         let body = try ClusterCall.encode(
             ReenrolmentRequest(
-                challenge: Base64Text.encode(challenge), chain: proof.chain.map(Base64Text.encode),
-                request: Base64Text.encode(proof.request), proof: Base64Text.encode(proof.proof)))
+                challenge: Base64.string(challenge), chain: proof.chain.map { Base64.string($0) },
+                request: Base64.string(proof.request), proof: Base64.string(proof.proof)))
         // A longer timeout: the manager has answered, and may have to wait for an external CA.
         let answer = try await peers.callAsStranger(
             PeerCall(name: ClusterCall.reenrol, body: body), address: address, timeout: ClusterLifecycle.joinTimeout,

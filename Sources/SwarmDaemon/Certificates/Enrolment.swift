@@ -34,7 +34,7 @@ final class Enrolment {
             let (epoch, peers) = driver.machine.map({ ($0.epoch, $0.knownPeers) })
         else { throw SwarmError(.unavailable, SwarmText.preparing) }
         let role = try JoinTokenPair(worker: tokens.worker, manager: tokens.manager).role(of: asked.token)
-        let request = try X509Request.received(Base64Text.decode(asked.request))
+        let request = try X509Request.received(ClusterCall.bytes(ofBase64: asked.request))
         let (host, advertised) = (HostAndPort.host(of: address), HostAndPort.host(of: asked.address))
         var generator = SecureRandom()
         let join = NodeJoin(
@@ -73,15 +73,16 @@ final class Enrolment {
     }
 
     func reenrol(_ asked: ReenrolmentRequest) async throws(SwarmError) -> RenewalGrant {
-        let challenge = try Base64Text.decode(asked.challenge)
+        let challenge = try ClusterCall.bytes(ofBase64: asked.challenge)
         guard let made = challenges.removeValue(forKey: challenge), context.clock.now() - made < Self.challengeLifetime,
             let trust = driver.session?.identity.trust
         else {
             throw SwarmError(.unauthenticated, "re-enrolment refused: the challenge is not known or too old; try again")
         }
         let proof = Reenrolment(
-            chain: try asked.chain.map(Base64Text.decode), request: try Base64Text.decode(asked.request),
-            proof: try Base64Text.decode(asked.proof))
+            chain: try asked.chain.map(ClusterCall.bytes(ofBase64:)),
+            request: try ClusterCall.bytes(ofBase64: asked.request),
+            proof: try ClusterCall.bytes(ofBase64: asked.proof))
         let (principal, request) = try proof.verify(challenge: challenge, trust: trust, at: context.clock.timestamp())
         let store = try await driver.read()
         guard let cluster = store.cluster, let node = store.nodes[principal.nodeID] else {

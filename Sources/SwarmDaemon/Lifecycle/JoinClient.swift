@@ -80,7 +80,7 @@ struct JoinClient {
         let host = HostAndPort.resolve(request.advertiseAddress, interfaces: peers.addresses().interfaces)
         let body = try ClusterCall.encode(
             EnrolmentRequest(
-                token: request.joinToken, request: Base64Text.encode(X509Request.forNode(key: key).der),
+                token: request.joinToken, request: Base64.string(X509Request.forNode(key: key).der),
                 availability: request.availability, description: context.facts.description(TLSInfo()),
                 address: host?.description ?? ""))
         let answer = try await peers.callAsStranger(

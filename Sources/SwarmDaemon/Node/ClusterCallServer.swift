@@ -77,7 +77,7 @@ final class ClusterCallServer {
         switch call.name {
         case ClusterCall.renew:
             let asked = try ClusterCall.decode(RenewalRequest.self, call.body)
-            let request = try X509Request.received(Base64Text.decode(asked.request))
+            let request = try X509Request.received(ClusterCall.bytes(ofBase64: asked.request))
             return try ClusterCall.encode(await issuer.issue(request, to: node.id, by: cluster, role: node.spec.role))
         case ClusterCall.announce:
             try await driver.register(NodeJoin(node.id, ClusterCall.decode(NodeAnnouncement.self, call.body)))
