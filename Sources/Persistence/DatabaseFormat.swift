@@ -2,12 +2,12 @@ package import SwarmCore
 
 /// The ``DataFormat`` of a SQLite file, kept as `PRAGMA application_id`. Earlier releases leave that field at zero.
 package enum DatabaseFormat {
-    /// "SW" in the upper half; the format is in the lower half.
-    private static let mark: UInt32 = 0x5357_0000
     private static let magic = Array("SQLite format 3\0".utf8)
-    /// Offsets in the database header; see https://www.sqlite.org/fileformat.html.
-    private static let userVersionOffset = 60
+    /// In the database header; see https://www.sqlite.org/fileformat.html.
     private static let applicationOffset = 68
+
+    /// "SW", the format and its complement. The header has no checksum, and a flipped bit must not look like a format.
+    static func applicationID(of version: UInt8) -> Int64 { 0x5357_0000 | Int64(version) << 8 | Int64(~version) }
 
     /// Throws `failedPrecondition` if a newer release wrote the file. A missing or damaged file passes.
     ///
@@ -17,15 +17,14 @@ package enum DatabaseFormat {
         guard let header = try? FileReader(path)?.read(applicationOffset + 4), header.count == applicationOffset + 4,
             header.starts(with: magic)
         else { return }
-        func number(at offset: Int) -> UInt32 { header[offset..<offset + 4].reduce(0) { $0 << 8 | UInt32($1) } }
-        let stamp = number(at: applicationOffset)
-        let version = max(stamp & 0xFFFF_0000 == mark ? stamp & 0xFFFF : 0, number(at: userVersionOffset))
+        let version = header[applicationOffset + 2]
+        guard header.suffix(4).reduce(0, { $0 << 8 | Int64($1) }) == applicationID(of: version) else { return }
         try DataFormat.check(Int(version), of: path)
     }
 
     /// Writes this build's format into the file itself, not only into its journal, so that ``check(_:)`` sees it.
     static func stamp(_ connection: SQLiteConnection) throws(SwarmError) {
-        let stamp = Int64(mark) + Int64(DataFormat.current)
+        let stamp = applicationID(of: UInt8(DataFormat.current))
         guard try connection.query("PRAGMA application_id") != [[.integer(stamp)]] else { return }
         try connection.execute("PRAGMA application_id = \(stamp)")
         try connection.emptyJournal()

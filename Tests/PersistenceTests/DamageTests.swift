@@ -24,7 +24,7 @@ import Testing
             "entry 2")
         try refused(
             isSealed, "UPDATE log_state SET record = (SELECT record FROM log_entry WHERE log_index = 2)", "hard state")
-        try refused(isSealed, "PRAGMA user_version = 3", "format")
+        try refused(isSealed, "PRAGMA user_version = 9", "format")
         try refused(isSealed, "PRAGMA user_version = 0", "format")
     }
 

@@ -10,7 +10,8 @@ import Testing
 /// Files of a newer release are refused with their version, and not changed.
 @Suite struct NewerFormatTests {
     private let scratch = Scratch()
-    private let stamp = Int64(0x5357_0000 + DataFormat.current)
+    private let stamp = DatabaseFormat.applicationID(of: UInt8(DataFormat.current))
+    private let newerStamp = DatabaseFormat.applicationID(of: UInt8(DataFormat.current + 1))
 
     private func expectRefusal(of path: String, version: Int) {
         let before = scratch.files("").sorted().map(Files.read)
@@ -25,7 +26,7 @@ import Testing
         try SQLiteConnection(path: scratch.database).execute("PRAGMA application_id = 0")
         #expect(try SQLiteLogStorage(path: scratch.database).recover().entries.count == 3)
         #expect(try SQLiteConnection(path: scratch.database).query("PRAGMA application_id") == [[.integer(stamp)]])
-        try SQLiteConnection(path: scratch.database).execute("PRAGMA application_id = \(stamp + 1)")
+        try SQLiteConnection(path: scratch.database).execute("PRAGMA application_id = \(newerStamp)")
         expectRefusal(of: scratch.database, version: DataFormat.current + 1)
     }
 
@@ -51,7 +52,7 @@ import Testing
         first.save(held)
         await first.shutdown()
         #expect(try SQLiteConnection(path: path).query("PRAGMA application_id") == [[.integer(stamp)]])
-        try SQLiteConnection(path: path).execute("PRAGMA application_id = \(stamp + 1)")
+        try SQLiteConnection(path: path).execute("PRAGMA application_id = \(newerStamp)")
         let before = Files.read(path)
         let warnings = Mutex<[DiskTrouble]>([])
         let second = AgentStateStore(path: path) { error in warnings.withLock { $0.append(error.diskTrouble) } }

@@ -25,7 +25,7 @@ import Testing
         case "networks.json": Array("[{},\(record)]".utf8)
         case "swarm-node.pem": Array("swarmd format version: \(version)\nanything".utf8)
         case "raft.db", "agent.db":
-            Array("SQLite format 3".utf8) + repeatElement(0, count: 53) + [0x53, 0x57, 0, UInt8(version)]
+            Array("SQLite format 3".utf8) + repeatElement(0, count: 53) + [0x53, 0x57, UInt8(version), ~UInt8(version)]
         default: Array(record.utf8)
         }
     }
