@@ -7,7 +7,7 @@ import Testing
     static let scenes: [(Mutant, String)] = [
         (.grantsNoGrace, "although nothing is wrong with it"), (.appliesStalePlans, "belongs to"),
         (.keepsOldAddresses, "come to rest"), (.resendsUnansweredRequests, "nobody asked for last"),
-        (.obeysStaleSessions, "was deposed"),
+        (.obeysStaleSessions, "node-4 holds another assignment"),
     ]
 
     @Test(arguments: scenes)

@@ -78,12 +78,9 @@ import Testing
         for manager in managers {
             try world.demote(manager, through: survivor)
             try finishRequests(&world)
-            // With odd seeds, the second demotion follows at once and both machines go off after it.
-            guard seed.isMultiple(of: 2) else { continue }
             world.switchOff(manager)
             try world.advance(by: 1500 * Self.millisecond)
         }
-        for manager in managers { world.switchOff(manager) }
         try world.advance(by: 3 * Self.second)
         #expect(world.lastError == nil)
         #expect(world.voters == [survivor])
