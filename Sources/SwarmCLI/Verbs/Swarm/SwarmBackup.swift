@@ -22,7 +22,19 @@ enum SwarmBackup {
         guard LocalFile.isFolder(folder) == true else {
             throw CommandFailure("cannot write the backup to \(path): directory \"\(folder)\" does not exist")
         }
-        let (file, mayLag) = try await invocation.client.backup(passphrase: try passphrase(invocation))
+        guard LocalFile.isPlain(path) == nil || mayReplace(path) else {
+            throw CommandFailure(
+                "cannot write the backup to \(path): the file exists and is no backup. Remove it or choose another name"
+            )
+        }
+        let passphrase = try passphrase(invocation)
+        let (file, mayLag): ([UInt8], Bool)
+        do {
+            (file, mayLag) = try await invocation.client.backup(passphrase: passphrase)
+        } catch let error as SwarmError where error.code == .notFound {
+            throw CommandFailure(
+                "the daemon at \(invocation.client.host) cannot take backups: upgrade it, or ask an upgraded manager")
+        }
         try PrivateFile.write(file, to: path)
         if mayLag {
             invocation.console.complain(
@@ -32,7 +44,7 @@ enum SwarmBackup {
     }
 
     static let restore = Command(
-        "restore", "Restore a swarm from a backup, with this node as its manager", usage: "[OPTIONS] FILE",
+        "restore", "Restore a backup on this node, and take over every node of that swarm", usage: "[OPTIONS] FILE",
         arguments: .exactly(1),
         flags: [
             passphraseFlag, SwarmVerbs.listenFlag, SwarmVerbs.advertiseFlag, SwarmVerbs.dataPathFlag,
@@ -53,6 +65,16 @@ enum SwarmBackup {
         let report = try await invocation.client.restore(
             from: FileBytes(descriptor: descriptor), passphrase: passphrase, query)
         show(report, invocation)
+    }
+
+    /// Only an earlier backup or an empty file. Replacing the passphrase file would make every backup useless.
+    private static func mayReplace(_ path: String) -> Bool {
+        guard let descriptor = try? TextFile.open(path) else { return false }
+        defer { close(descriptor) }
+        let magic = Array("SWARMDBK".utf8)
+        var start = [UInt8](repeating: 0, count: magic.count)
+        let count = unsafe read(descriptor, &start, magic.count)
+        return count == 0 || start == magic
     }
 
     private static func passphrase(_ invocation: Invocation) throws -> [UInt8] {
