@@ -11,6 +11,7 @@ import Transport
 @NodeLoop
 final class ClusterCallServer {
     weak var certificates: Certificates?
+    weak var nodeCalls: NodeCalls?
     private let context: NodeContext
     private let driver: NodeDriver
     private let enrolment: Enrolment
@@ -58,6 +59,10 @@ final class ClusterCallServer {
     /// Calls that any node answers, on the strength of the caller's certificate.
     private func answerNode(_ call: PeerCall, _ caller: NodePrincipal) async throws(SwarmError) -> [UInt8] {
         guard driver.machine?.isExpelled(caller.nodeID) != true else { throw Self.removed(caller.nodeID) }
+        if call.name.hasPrefix(NodeCalls.prefix), let nodeCalls {
+            try caller.require(.manager)
+            return try await nodeCalls.answer(call)
+        }
         switch call.name {
         case ClusterCall.followRoots:
             try caller.require(.manager)

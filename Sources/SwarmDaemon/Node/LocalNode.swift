@@ -21,6 +21,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let containers: Containers
     let networks: LocalNetworks
     let logs: Logs
+    let nodeCalls: NodeCalls
     let backups: Backups
     let scheduledBackups: ScheduledBackups
     private let announcer: NodeAnnouncer
@@ -43,6 +44,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         networks = LocalNetworks(context, driver, standalone)
         tasks = TaskRunner(context, driver, containerEvents)
         logs = Logs(context, driver)
+        nodeCalls = NodeCalls(context, driver)
         announcer = NodeAnnouncer(context, driver)
         let issuer = CertificateIssuer(context, driver)
         let opener = SessionOpener(
@@ -58,6 +60,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         backups = Backups(context, driver, lifecycle)
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
         opener.calls.certificates = certificates
+        opener.calls.nodeCalls = nodeCalls
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
         lifecycle.observer = self

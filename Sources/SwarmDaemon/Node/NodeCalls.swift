@@ -1,0 +1,217 @@
+import NodeLifecycle
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// A call that a manager makes to any node. It may arrive more than once, so it must change nothing.
+struct NodeCall<Request: Codable & Sendable, Response: Codable & Sendable>: Sendable {
+    let name: String
+
+    init(_ name: String) { self.name = NodeCalls.prefix + name }
+}
+
+/// Makes a manager's calls to nodes, and answers those of other managers.
+///
+/// A worker behind NAT is reachable only over the connection that it opened, so other managers relay calls to it.
+@NodeLoop
+final class NodeCalls {
+    /// Starts the name of every such call.
+    nonisolated static let prefix = "nodes."
+    /// Calls in progress for one ``callAll(_:on:timeout:totalTimeout:request:)``. A connection admits 64.
+    private nonisolated static let maximumConcurrentCalls = 24
+    private static let maximumRelays = 3
+    private static let maximumRelayTimeout: Duration = .seconds(60)
+    private static let relay = NodeCall<RelayRequest, RelayResponse>("relay")
+
+    private struct RelayRequest: Codable, Sendable {
+        var node: ObjectID
+        var name: String
+        /// JSON.
+        var body: String
+        var timeoutNanoseconds: Int64
+    }
+
+    /// Holds the node's error as a value, to tell it apart from the relay's own.
+    private struct RelayResponse: Codable, Sendable {
+        /// JSON, or the error's message.
+        var body: String
+        var errorCode: String?
+    }
+
+    private struct Handler: Sendable {
+        var run: @Sendable ([UInt8]) async throws(SwarmError) -> [UInt8]
+    }
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private var handlers: [String: Handler] = [:]
+
+    init(_ context: NodeContext, _ driver: NodeDriver) {
+        (self.context, self.driver) = (context, driver)
+        register(Self.relay) { [weak self] request throws(SwarmError) in
+            guard let self else { throw SwarmError(.unavailable, SwarmText.notMember) }
+            return try await forward(request)
+        }
+    }
+
+    // MARK: Answering
+
+    /// Makes this node answer the call.
+    func register<Request, Response>(
+        _ call: NodeCall<Request, Response>,
+        _ handler: @escaping @Sendable (Request) async throws(SwarmError) -> Response
+    ) {
+        handlers[call.name] = Handler { body throws(SwarmError) in
+            let request = try ClusterCall.decode(Request.self, body)
+            let response = try await handler(request)
+            return try ClusterCall.encode(response)
+        }
+    }
+
+    /// The caller must be a manager.
+    func answer(_ call: PeerCall) async throws(SwarmError) -> [UInt8] {
+        guard let handler = handlers[call.name] else { throw Self.unimplemented(call) }
+        return try await handler.run(call.body)
+    }
+
+    private func forward(_ request: RelayRequest) async throws(SwarmError) -> RelayResponse {
+        try driver.requireManager()
+        guard request.name.hasPrefix(Self.prefix), request.name != Self.relay.name else {
+            throw SwarmError(.invalidArgument, "the call \(request.name) cannot be relayed")
+        }
+        let call = PeerCall(name: request.name, body: Array(request.body.utf8))
+        let timeout = min(.nanoseconds(max(0, request.timeoutNanoseconds)), Self.maximumRelayTimeout)
+        do throws(SwarmError) {
+            let body = try await sendDirectly(call, to: request.node, timeout: timeout)
+            return RelayResponse(body: String(decoding: body, as: UTF8.self))
+        } catch { return RelayResponse(body: error.description, errorCode: error.code.rawValue) }
+    }
+
+    // MARK: Calling
+
+    /// Calls each node, this one too, and returns a result for each. Nodes that are down are called last.
+    ///
+    /// A node of a release without the call fails with `unimplemented`. One call takes at most `timeout`, and all
+    /// together at most `totalTimeout`.
+    nonisolated func callAll<Request, Response>(
+        _ call: NodeCall<Request, Response>, on nodes: [ObjectID], timeout: Duration, totalTimeout: Duration,
+        request: @escaping @Sendable (ObjectID) -> Request
+    ) async -> [ObjectID: Result<Response, SwarmError>] {
+        let (clock, store) = (context.clock, await driver.store)
+        let deadline = clock.now() + totalTimeout
+        let ordered = nodes.filter { !Self.isDown($0, in: store) } + nodes.filter { Self.isDown($0, in: store) }
+        return await withTaskGroup(of: (ObjectID, Result<Response, SwarmError>).self) { group in
+            var results: [ObjectID: Result<Response, SwarmError>] = [:]
+            for (index, node) in ordered.enumerated() {
+                if index >= Self.maximumConcurrentCalls, let (done, result) = await group.next() {
+                    results[done] = result
+                }
+                let remaining = min(timeout, deadline - clock.now())
+                group.addTask { (node, await self.call(call, on: node, request(node), timeout: remaining)) }
+            }
+            for await (node, result) in group { results[node] = result }
+            return results
+        }
+    }
+
+    /// Calls one node, which may be this one.
+    nonisolated func call<Request, Response>(
+        _ call: NodeCall<Request, Response>, on node: ObjectID, _ request: Request, timeout: Duration
+    ) async -> Result<Response, SwarmError> {
+        do throws(SwarmError) {
+            let encoded = PeerCall(name: call.name, body: try ClusterCall.encode(request))
+            let response = try await send(encoded, to: node, timeout: timeout)
+            return .success(try ClusterCall.decode(Response.self, response))
+        } catch { return .failure(error) }
+    }
+
+    /// Tries one path after the other while the node is unavailable.
+    private func send(_ call: PeerCall, to node: ObjectID, timeout: Duration) async throws(SwarmError) -> [UInt8] {
+        try driver.requireManager()
+        let deadline = context.clock.now() + timeout
+        var failure: SwarmError?
+        for relay in paths(to: node) {
+            let remaining = deadline - context.clock.now()
+            guard remaining > .zero, !Task.isCancelled else { break }
+            do throws(SwarmError) {
+                guard let relay else { return try await sendDirectly(call, to: node, timeout: remaining) }
+                if let body = try await send(call, to: node, through: relay, timeout: remaining) { return body }
+            } catch {
+                guard error.code == .unavailable else { throw error }
+                failure = failure ?? error
+            }
+        }
+        throw failure ?? SwarmError(.deadlineExceeded, "node \(node) did not respond in time")
+    }
+
+    /// The managers that may relay a call, in order; nil is the direct path. Workers are already connected to the
+    /// leader, so it comes first.
+    private func paths(to node: ObjectID) -> [ObjectID?] {
+        guard let machine = driver.machine, node != machine.nodeID, !Self.isDown(node, in: machine.store) else {
+            return [nil]
+        }
+        let managers = ManagerClient(driver: driver).routes().map(\.nodeID)
+        let relays = managers.filter { $0 != node && !Self.isDown($0, in: machine.store) }.prefix(Self.maximumRelays)
+        var paths: [ObjectID?] = Array(relays)
+        let prefersLeader = !managers.contains(node) && !relays.isEmpty && relays.first == machine.leaderID
+        paths.insert(nil, at: prefersLeader ? 1 : 0)
+        return paths
+    }
+
+    private func sendDirectly(
+        _ call: PeerCall, to node: ObjectID, timeout: Duration
+    ) async throws(SwarmError) -> [UInt8] {
+        guard let machine = driver.machine, let session = driver.session else {
+            throw SwarmError(.unavailable, SwarmText.notMember)
+        }
+        if node == machine.nodeID { return try await answerLocally(call, timeout: timeout).get() }
+        let route = session.complete(machine.route(to: node))
+        do throws(SwarmError) {
+            return try await session.links.call(call, to: route, needsManager: false, timeout: timeout)
+        } catch {
+            // Workers of older releases take every unknown call for one that needs a manager.
+            throw error.message == SwarmText.worker ? Self.unimplemented(call) : error
+        }
+    }
+
+    /// Returns after the timeout even if the handler does not.
+    private func answerLocally(_ call: PeerCall, timeout: Duration) async -> Result<[UInt8], SwarmError> {
+        let late = SwarmError(.deadlineExceeded, "this node did not answer \(call.name) within \(timeout)")
+        let (results, continuation) = AsyncStream<Result<[UInt8], SwarmError>>.makeStream(
+            bufferingPolicy: .bufferingOldest(1))
+        let cancelTimer = context.clock.schedule(after: timeout) { continuation.yield(.failure(late)) }
+        defer { cancelTimer() }
+        Task {
+            do throws(SwarmError) {
+                let response = try await answer(call)
+                continuation.yield(.success(response))
+            } catch { continuation.yield(.failure(error)) }
+        }
+        for await result in results { return result }
+        return .failure(late)
+    }
+
+    /// Returns nil if the relay itself failed.
+    private func send(
+        _ call: PeerCall, to node: ObjectID, through relay: ObjectID, timeout: Duration
+    ) async throws(SwarmError) -> [UInt8]? {
+        let request = RelayRequest(
+            node: node, name: call.name, body: String(decoding: call.body, as: UTF8.self),
+            timeoutNanoseconds: timeout.wholeNanoseconds)
+        let wrapped = PeerCall(name: Self.relay.name, body: try ClusterCall.encode(request))
+        guard let bytes = try? await sendDirectly(wrapped, to: relay, timeout: timeout) else { return nil }
+        let response = try ClusterCall.decode(RelayResponse.self, bytes)
+        guard let code = response.errorCode else { return Array(response.body.utf8) }
+        throw SwarmError(SwarmError.Code(rawValue: code) ?? .unknown, response.body)
+    }
+
+    private nonisolated static func isDown(_ node: ObjectID, in store: ObjectStore) -> Bool {
+        (store.nodes[node]?.status.state ?? "down") == "down"
+    }
+
+    private static func unimplemented(_ call: PeerCall) -> SwarmError {
+        SwarmError(.unimplemented, "\(call.name): the node's version of swarmd has no such call")
+    }
+}
