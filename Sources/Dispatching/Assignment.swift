@@ -39,6 +39,12 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable {
     package var endpoints: [TaskEndpoint] = []
     /// The service's `com.swarmd.*` options, for balancers and DNS; nil if it has none.
     package var optionLabels: [String: String]?
+    /// The share of new connections that goes to the canary endpoints; nil without a canary.
+    package var canaryShare: Share?
+    /// When the faults of the `fault.*` options end.
+    package var faultExpiry: Timestamp?
+    /// The name of the service's stack.
+    package var stack: String?
 
     package var options: ServiceOptions { ServiceOptions(labels: optionLabels) }
 
@@ -63,6 +69,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var isServing: Bool
     /// The node's address in the store, for who has not heard of it by gossip.
     package var nodeAddress: IPv4Address?
+    /// True if the task gets only the service's ``ServiceEndpoints/canaryShare``.
+    package var isCanary: Bool?
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -118,7 +126,7 @@ extension TaskEndpoint {
     /// - Parameter node: where it runs; a node that is down serves nobody.
     package init?(seenFromAfar task: SwarmTask, on node: Node?) {
         guard task.nodeID != nil, task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
-        let isUp = task.status.state == .running && !task.status.isWithdrawn
+        let isUp = task.status.state == .running && !task.status.isWithdrawn && task.status.isNotReady != true
         let serves = isUp && task.desiredState <= .running && node?.status.state != "down"
         self.init(
             task, containerID: serves ? task.status.containerStatus?.containerID ?? "" : "",

@@ -146,6 +146,7 @@ extension ServiceEndpoints {
         }
         ports = service.endpoint.ports ?? []
         optionLabels = service.spec.options.labels
+        (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
         endpoints = store.tasks(ofService: service.id).compactMap { task in
             TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }

@@ -31,6 +31,8 @@ package enum TaskEvent: Sendable, Equatable {
     case healthCheckFound
     case exited(code: Int, oomKilled: Bool)
     case health(isHealthy: Bool, output: String)
+    /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
+    case readiness(isReady: Bool, reason: String = "")
     /// The agent came back and found the container in this state.
     case adopted(AdoptedContainer)
 }
@@ -63,6 +65,8 @@ package struct TaskMachine: Sendable, Equatable {
     package var hostModePorts: [PortConfig]
     /// A check can end before the start's own answer is here.
     private var isHealthyEarly = false
+    /// The readiness probe has yet to pass for the first time.
+    private var awaitsReadiness: Bool
 
     private enum Step: Sendable, Equatable {
         case idle, preparing, creating, created, starting, running, withdrawing, stopping, ended, removing, gone
@@ -77,10 +81,13 @@ package struct TaskMachine: Sendable, Equatable {
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
         desired = task.desiredState
+        awaitsReadiness = task.status.state < .running && task.options.hasReadinessProbe
     }
 
     /// Whether names and balancers may send traffic to the task.
-    package var isServing: Bool { step == .running && status.state == .running && desired <= .running }
+    package var isServing: Bool {
+        step == .running && status.state == .running && desired <= .running && status.isNotReady != true
+    }
     /// Whether the task's network namespace must exist.
     package var needsNetwork: Bool { isAttached }
     /// Whether the container is gone and the machine can be forgotten.
@@ -136,6 +143,7 @@ package struct TaskMachine: Sendable, Equatable {
         case .failed(let operation, let reason): return failed(operation, reason, at: time)
         case .exited(let code, let oomKilled): return exited(code, oomKilled: oomKilled, at: time)
         case .health(let isHealthy, let output): return health(isHealthy, output, at: time)
+        case .readiness(let isReady, let reason): return readiness(isReady, reason, at: time)
         case .adopted(let container): return adopt(container, at: time)
         }
     }
@@ -155,17 +163,17 @@ package struct TaskMachine: Sendable, Equatable {
         status.containerStatus = ContainerStatus(containerID: containerID, pid: pid, exitCode: 0)
         if !hostModePorts.isEmpty { status.portStatus = PortStatus(ports: hostModePorts) }
         step = .running
-        if !hasHealthCheck || isHealthyEarly { report(.running, "started", at: time) }
+        reportRunningIfDue(at: time)
         // Found unhealthy before the agent was restarted: that verdict stands.
         if status.isWithdrawn { return withdrawUnhealthy("") }
         return proceed(at: time)
     }
 
     private mutating func health(_ isHealthy: Bool, _ output: String, at time: Timestamp) -> [TaskOperation] {
-        if step == .starting { isHealthyEarly = isHealthy }
+        if step == .starting || step == .running { isHealthyEarly = isHealthy }
         guard step == .running else { return [] }
         if isHealthy {
-            if status.state < .running { report(.running, "started", at: time) }
+            reportRunningIfDue(at: time)
             return []
         }
         // Other nodes must not send it anything for as long as its end may take.
@@ -174,6 +182,26 @@ package struct TaskMachine: Sendable, Equatable {
             status.timestamp = time
         }
         return withdrawUnhealthy(output)
+    }
+
+    private mutating func reportRunningIfDue(at time: Timestamp) {
+        guard step == .running, !hasHealthCheck || isHealthyEarly, !awaitsReadiness else { return }
+        report(.running, "started", at: time)
+    }
+
+    /// The status keeps its timestamp, which says since when the task runs.
+    private mutating func readiness(_ isReady: Bool, _ reason: String, at time: Timestamp) -> [TaskOperation] {
+        if isReady { awaitsReadiness = false }
+        guard step == .running else { return [] }
+        let message: String = reason.isEmpty ? "not ready" : "not ready: \(reason)"
+        if status.state == .running {
+            (status.isNotReady, status.message) = isReady ? (nil, "started") : (true, message)
+        } else {
+            awaitsReadiness = !isReady
+            status.message = isReady ? "starting" : message
+            reportRunningIfDue(at: time)
+        }
+        return []
     }
 
     private mutating func withdrawUnhealthy(_ output: String) -> [TaskOperation] {

@@ -67,6 +67,8 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var lost: Set<IPv4Address> = []
     /// With one, there is no namespace, bridge, balancer or way out: containers are on the parent's LAN by themselves.
     package var parent: DesiredParent?
+    /// Nil unless the network is dual-stack.
+    package var ipv6: IPv6Mapping?
 
     package init(
         id: String, name: String, subnet: IPv4Subnet, gateway: IPv4Address, mtu: Int, vni: UInt32?,
@@ -85,9 +87,10 @@ package struct VirtualService: Sendable, Equatable {
     package var id: String
     package var virtualIP: IPv4Address
     package var backends: [IPv4Address]
+    package var policy: BalancingPolicy
 
-    package init(id: String, virtualIP: IPv4Address, backends: [IPv4Address]) {
-        (self.id, self.virtualIP, self.backends) = (id, virtualIP, backends)
+    package init(id: String, virtualIP: IPv4Address, backends: [IPv4Address], policy: BalancingPolicy = .init()) {
+        (self.id, self.virtualIP, self.backends, self.policy) = (id, virtualIP, backends, policy)
     }
 }
 
@@ -169,6 +172,9 @@ package struct PublishedPort: Sendable, Equatable {
     package var backends: [IPv4Address]
     /// The one address of this node at which the port is open; nil is all of them.
     package var hostAddress: IPv4Address?
+    package var policy = BalancingPolicy()
+    /// Whether the backends also have their network's IPv6 addresses.
+    package var isDualStack = false
 
     package init(
         transport: TransportProtocol, publishedPort: UInt16, targetPort: UInt16, mode: Mode,

@@ -18,6 +18,12 @@ package struct Uplink: Sendable, Equatable {
     package var hostAddress: IPv4Address { IPv4Address(Self.firstAddress + UInt32(number) * 2) }
     package var networkAddress: IPv4Address { hostAddress.advanced(by: 1) }
     package var subnet: IPv4Subnet { IPv4Subnet(hostAddress, prefixLength: 31) }
+    /// In a unique-local /96 whose last 32 bits are the IPv4 address.
+    package var hostAddress6: IPv6Address { Self.ipv6Address(for: hostAddress) }
+    package var networkAddress6: IPv6Address { Self.ipv6Address(for: networkAddress) }
+    package static func ipv6Address(for address: IPv4Address) -> IPv6Address {
+        IPv6Address(high: 0xfd73_776d_6400_0000, low: UInt64(address.value))
+    }
     package func name(prefix: String) -> String { "\(prefix)u\(number)" }
 }
 

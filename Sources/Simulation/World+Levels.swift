@@ -24,8 +24,8 @@ extension World {
         plan.levels == .rollingUpgrade ? nodes[node].level : .newest
     }
 
-    /// Whether a request has used a feature of the newest level.
-    package var usesNewestLevel: Bool { checker.truth.featureLevelInUse == .newest }
+    /// Whether a request has used a feature that the old nodes lack.
+    package var usesNewestLevel: Bool { checker.truth.featureLevelInUse > .base }
 
     /// Upgrades a node or asks for a newer feature, and schedules the next such step.
     mutating func continueUpgrade() throws(Violation) {

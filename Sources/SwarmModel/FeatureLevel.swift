@@ -8,8 +8,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let base = FeatureLevel(rawValue: 1)
     /// Custom resources, and the labels `com.swarmd.container.*` and `com.swarmd.restart.max-delay`.
     package static let extensions = FeatureLevel(rawValue: 2)
+    /// Acknowledged drains, readiness, canaries, balancing policies, outside endpoints and dual-stack networks.
+    package static let balancing = FeatureLevel(rawValue: 3)
     /// The level of this build.
-    package static let newest = extensions
+    package static let newest = balancing
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

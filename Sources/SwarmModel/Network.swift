@@ -104,6 +104,8 @@ package struct Network: Sendable, Codable, Equatable, SwarmObject {
     package var subnet: IPv4Subnet?
     package var gateway: IPv4Address?
     package var vni: UInt32?
+    /// Nil unless the network is dual-stack.
+    package var ipv6Subnet: IPv6Subnet?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -125,8 +127,13 @@ package struct Network: Sendable, Codable, Equatable, SwarmObject {
     enum CodingKeys: String, CodingKey {
         case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
             spec = "Spec", driverState = "DriverState", ipam = "IPAM", subnet = "AllocatedSubnet",
-            gateway = "AllocatedGateway", vni = "VNI"
+            gateway = "AllocatedGateway", vni = "VNI", ipv6Subnet = "AllocatedIPv6Subnet"
     }
 
     package var uniqueName: String? { spec.name }
+
+    package var ipv6Mapping: IPv6Mapping? {
+        guard let subnet, let ipv6Subnet else { return nil }
+        return IPv6Mapping(ipv4: subnet, ipv6: ipv6Subnet)
+    }
 }

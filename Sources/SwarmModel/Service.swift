@@ -280,6 +280,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var registryAuth: String?
     /// The one that went with the previous spec; ours, hidden from clients.
     package var previousRegistryAuth: String?
+    /// When the faults of the `fault.*` labels end.
+    package var faultExpiry: Timestamp?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -309,7 +311,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             spec = "Spec", previousSpec = "PreviousSpec", endpoint = "Endpoint",
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
-            previousRegistryAuth = "PreviousRegistryAuth"
+            previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry"
     }
 
     package var uniqueName: String? { spec.name }

@@ -38,6 +38,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var err: String?
     package var containerStatus: ContainerStatus?
     package var portStatus: PortStatus
+    /// True while a running task's readiness probe fails.
+    package var isNotReady: Bool?
 
     package init(
         timestamp: Timestamp = .zero, state: TaskState = .new, message: String? = nil,
@@ -59,7 +61,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",
-            containerStatus = "ContainerStatus", portStatus = "PortStatus"
+            containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady"
     }
 }
 

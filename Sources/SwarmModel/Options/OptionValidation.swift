@@ -32,6 +32,10 @@ package enum OptionValidation {
                     .invalidArgument, "invalid value \(quoted(value)) for label \(label): \(error.message)")
             }
         }
+        let known: [String] = stored.first.map(OptionApplicability.problems) ?? []
+        if let problem = OptionApplicability.problems(of: spec).first(where: { !known.contains($0) }) {
+            throw SwarmError(.invalidArgument, problem)
+        }
     }
 
     /// The known key that is most similar to this one. Neither has the prefix.

@@ -1,8 +1,91 @@
+package import SwarmCore
+
 /// Every `com.swarmd.*` option of a service. Each property is one row.
 ///
 /// Validation, `swarmctl`'s flags and completion, `x-swarmd` and the reference page come from these rows. Code reads a
 /// value by its property's name: `spec.options.restartMaxDelay`.
 package struct ServiceOptionTable: Sendable {
+    package let drainTimeout = ServiceOption<Duration?>(
+        "drain.timeout", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil, since: .balancing,
+        help: "Longest wait for open connections before the stop signal (default: the stop grace period)")
+
+    package let drainMin = ServiceOption<Duration?>(
+        "drain.min", .optional(.duration(.zero ... .seconds(3600))), default: nil, since: .balancing,
+        help: "Shortest wait before the stop signal, for proxies that address tasks (default 0s; 5s with dnsrr)")
+
+    package let drainPreStop = ServiceOption<String?>(
+        "drain.pre-stop", .optional(.command), default: nil, since: .balancing,
+        help: "Command to run in a task before its stop signal")
+
+    package let readyHTTP = ServiceOption<HTTPProbeTarget?>(
+        "ready.http", .optional(.text("port/path", "PORT/PATH, such as 8080/ready")), default: nil, since: .balancing,
+        help: "Send traffic to a task only while a GET of PORT/PATH returns 2xx or 3xx")
+
+    package let readyTCP = ServiceOption<UInt16?>(
+        "ready.tcp", .optional(.number(1...65_535, name: "port")), default: nil, since: .balancing,
+        help: "Send traffic to a task only while this port accepts connections")
+
+    package let readyCommand = ServiceOption<String?>(
+        "ready.cmd", .optional(.command), default: nil, since: .balancing,
+        help: "Send traffic to a task only while this command succeeds in it")
+
+    package let readyInterval = ServiceOption<Duration>(
+        "ready.interval", .duration(.milliseconds(100) ... .seconds(3600)), default: .seconds(1), since: .balancing,
+        help: "Time between readiness probes")
+
+    package let readyTimeout = ServiceOption<Duration>(
+        "ready.timeout", .duration(.milliseconds(100) ... .seconds(600)), default: .seconds(2), since: .balancing,
+        help: "Longest time that one readiness probe may take")
+
+    package let readyFailures = ServiceOption<Int>(
+        "ready.failures", .number(1...100), default: 2, since: .balancing,
+        help: "Failed probes in a row that take a task out of traffic")
+
+    package let updateDeadline = ServiceOption<Duration?>(
+        "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
+        help: "An update without progress for this long takes its failure action")
+
+    package let canarySteps = ServiceOption<[CanaryStep]>(
+        "canary.steps", .canarySteps, default: [], since: .balancing,
+        help: "Give a new version rising shares of new connections, such as 5%:10m,25%:manual")
+
+    package let action = ServiceOption<ServiceAction?>(
+        "do", .optional(.choice()), default: nil, since: .balancing,
+        help: "promote: advance the canary by one step. This label is not stored")
+
+    package let lbPolicy = ServiceOption<BalancingAlgorithm>(
+        "lb.policy", .choice(), default: .roundRobin, since: .balancing,
+        help: "How a task is chosen: round-robin, source-hash or prefer-local")
+
+    package let lbRateLimit = ServiceOption<ConnectionRate?>(
+        "lb.rate-limit", .optional(.text("rate", "a rate such as 100/s, 100/m or 100/h, of 1 to 1000000")),
+        default: nil, since: .balancing,
+        help: "New connections allowed for each client address on each node, such as 100/s")
+
+    package let publishAddress = ServiceOption<[IPSubnet]>(
+        "publish.address", .list("addresses or subnets", maximum: 64), default: [], since: .balancing,
+        help: "Publish ports only on the nodes' addresses that are, or lie in, one of these")
+
+    package let publishFrom = ServiceOption<[IPSubnet]>(
+        "publish.from", .list("addresses or subnets", maximum: 1024), default: [], since: .balancing,
+        help: "Accept connections to published ports only from these addresses or subnets")
+
+    package let faultReset = ServiceOption<Share>(
+        "fault.reset", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing,
+        help: "Reset this share of new connections")
+
+    package let faultDrop = ServiceOption<Share>(
+        "fault.drop", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing,
+        help: "Leave this share of new connections without an answer")
+
+    package let faultFor = ServiceOption<Duration>(
+        "fault.for", .duration(.seconds(1) ... .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
+        help: "How long injected resets and drops last")
+
+    package let externalAddresses = ServiceOption<[IPv4Address]>(
+        "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing,
+        help: "Run no tasks, and use these addresses outside the swarm as the endpoints")
+
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
         help: "Double the restart delay after each short run, up to this limit")

@@ -30,6 +30,8 @@ package struct ServiceOptions: Sendable {
         }
     }
 
+    package var hasReadinessProbe: Bool { self.readyHTTP != nil || self.readyTCP != nil || self.readyCommand != nil }
+
     private static func isOption(_ label: String) -> Bool { ServiceOptionTable.row(label: label) != nil }
 }
 

@@ -194,12 +194,8 @@ extension AgentMachine {
     private func virtualServices(_ local: [ObjectID: [TaskEndpoint]]) -> [ObjectID: [VirtualService]] {
         var services: [ObjectID: [VirtualService]] = [:]
         for service in remoteServices {
-            let endpoints = (local[service.id] ?? []) + serving(service)
-            for (network, address) in service.virtualIPs {
-                let backends = endpoints.compactMap { $0.addresses[network] }
-                services[network, default: []].append(
-                    VirtualService(id: service.id, virtualIP: address, backends: backends.sorted()))
-            }
+            let balancing = ServiceBalancing(service, local: local[service.id] ?? [], remote: serving(service))
+            for (network, virtual) in balancing.virtualServices { services[network, default: []].append(virtual) }
         }
         return services
     }
@@ -254,22 +250,8 @@ extension AgentMachine {
         let ingress = assignment.networks.first { $0.spec.ingress == true }?.id
         var published: [PublishedPort] = []
         for service in assignment.services where !service.ports.isEmpty {
-            let endpoints = (local[service.id] ?? []) + serving(service)
-            let backends = endpoints.compactMap { endpoint in ingress.flatMap { endpoint.addresses[$0] } }.sorted()
-            for port in service.ports {
-                guard let target = port.targetPort.flatMap(UInt16.init(exactly:)),
-                    let proto = TransportProtocol(rawValue: port.proto ?? "tcp")
-                else { continue }
-                if (port.publishMode ?? "ingress") == "ingress" {
-                    guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)), number != 0 else {
-                        continue
-                    }
-                    published.append(
-                        PublishedPort(
-                            transport: proto, publishedPort: number, targetPort: target, mode: .ingress,
-                            backends: backends))
-                }
-            }
+            published += ServiceBalancing(service, local: local[service.id] ?? [], remote: serving(service))
+                .publishedPorts(ingress: ingress)
         }
         return published + hostModePorts()
     }
@@ -346,7 +328,8 @@ extension AgentMachine {
 extension ServiceEndpoints {
     func withoutEndpoints(on node: ObjectID) -> ServiceEndpoints {
         var service = self
-        service.endpoints = endpoints.filter { $0.nodeID != node }
+        // Only the assignment says which of the node's own tasks are canaries.
+        service.endpoints = endpoints.filter { $0.nodeID != node || $0.isCanary == true }
         return service
     }
 }

@@ -1,0 +1,36 @@
+import SwarmCore
+
+/// Finds options that are valid by themselves but that a service cannot have.
+enum OptionApplicability {
+    /// One reason for each problem, with its remedy.
+    static func problems(of spec: ServiceSpec) -> [String] {
+        let options: ServiceOptions = spec.options
+        var problems: [String] = []
+        if let obstacle = obstacleToBalancing(spec) {
+            for row in options.differingRows(from: ServiceOptions(labels: nil)) where needsBalancer(row) {
+                problems.append("\(row.label) cannot be used: \(obstacle.reason). Remove the label\(obstacle.remedy)")
+            }
+        }
+        if options.faultReset.hundredths + options.faultDrop.hundredths > Share.all.hundredths {
+            problems.append(
+                "\(ServiceOptionTable.prefix)fault.reset (\(options.faultReset)) and fault.drop (\(options.faultDrop)) "
+                    + "add up to more than 100%. Lower one of them")
+        }
+        return problems
+    }
+
+    private static func needsBalancer(_ row: OptionRow) -> Bool {
+        ["canary.", "lb.", "publish.", "fault.reset", "fault.drop"].contains { row.key.hasPrefix($0) }
+    }
+
+    private static func obstacleToBalancing(_ spec: ServiceSpec) -> (reason: String, remedy: String)? {
+        if spec.isJob { return ("a job's tasks run to completion and are not balanced", "") }
+        if spec.endpointSpec?.mode == "dnsrr" {
+            return ("with endpoint mode dnsrr, clients bypass the load balancer", ", or use endpoint mode vip")
+        }
+        if spec.endpointSpec?.ports?.contains(where: \.isHostMode) == true {
+            return ("a port in host mode bypasses the load balancer", ", or publish the port in ingress mode")
+        }
+        return nil
+    }
+}
