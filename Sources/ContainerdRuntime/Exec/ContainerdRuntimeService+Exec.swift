@@ -143,7 +143,9 @@ extension ContainerdRuntimeService {
         execs[info.id]?.session = nil
         execs[info.id]?.info.isRunning = false
         execs[info.id]?.info.exitCode = code
-        broadcast(.execEnded(containerID: info.containerID, execID: info.id, exitCode: code))
+        if execs[info.id]?.causesEvent != false {
+            broadcast(.execEnded(containerID: info.containerID, execID: info.id, exitCode: code))
+        }
         // Not waited for: containerd takes two seconds when a child of the process still holds a pipe.
         Task {
             await self.deleteProcess(info)

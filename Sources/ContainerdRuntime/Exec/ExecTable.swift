@@ -6,6 +6,8 @@ struct ExecTable: Sendable {
         var info: ExecInfo
         var session: ExecSession?
         var hasStarted = false
+        /// False for swarmd's own commands: a probe every second would push all other events out of the history.
+        var causesEvent = true
         var number: Int
     }
 
