@@ -52,11 +52,7 @@ struct AddressBook {
         var holders: [IPv4Address: FormerHolder] = [:]
         // An address that this plan frees stays in use: parts of a plan may be rejected.
         for store in [draft.store, draft.base] {
-            for service in store.services(onNetwork: network.id) {
-                for virtualIP in service.endpoint.virtualIPs ?? [] where virtualIP.networkID == network.id {
-                    if let address = virtualIP.addr?.address { take(address) }
-                }
-            }
+            for address in store.virtualIPs(onNetwork: network.id) { take(address) }
             store.forEachTask(onNetwork: network.id) { task in
                 guard let address = task.address(on: network.id) else { return }
                 highest = max(highest ?? address, address)

@@ -22,7 +22,7 @@ package enum Reconciler {
         var work = Workspace(draft: draft, now: now, generator: generator)
         work.giveUpLostTasks()
         work.findWhatNoLongerFits()
-        for id in work.store.services.ids {
+        for id in work.store.serviceIDsToCheck {
             guard !work.draft.isFull else {
                 work.revisit(at: now)
                 break

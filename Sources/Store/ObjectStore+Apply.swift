@@ -105,7 +105,9 @@ extension ObjectStore {
             if case .service(let service)? = after { new = service.referencedNetworkIDs }
             for network in old.subtracting(new) { servicesByNetwork.remove(service.id, under: network) }
             for network in new.subtracting(old) { servicesByNetwork.insert(service.id, under: network) }
-            changedAt[service.id] = after == nil ? nil : index
+            relinkVirtualIPs(before, after)
+            noteChange(of: service.id, at: after == nil ? nil : index)
+            noteRemoval(of: service.id, isRemoved: after == nil)
             if case .service(let former)? = before, after != nil, former.spec == service.spec,
                 former.registryAuth == service.registryAuth
             {
@@ -144,6 +146,9 @@ extension ObjectStore {
         if old?.serviceID != new?.serviceID {
             if let service = old?.serviceID { tasksByService.remove(id, under: service) }
             if let service = new?.serviceID { tasksByService.insert(id, under: service) }
+            for case let service? in [old?.serviceID, new?.serviceID] {
+                noteRemoval(of: service, isRemoved: !services.contains(service))
+            }
         }
         if old?.nodeID != new?.nodeID {
             if let node = old?.nodeID { tasksByNode.remove(id, under: node) }
@@ -160,7 +165,43 @@ extension ObjectStore {
         let removals = (old?.desiredState == .remove, new?.desiredState == .remove)
         if removals.0, !removals.1 { removableTasks.remove(id) }
         if removals.1, !removals.0 { removableTasks.insert(id) }
-        if let service = new?.serviceID ?? old?.serviceID, services.contains(service) { changedAt[service] = index }
+        if let service = new?.serviceID ?? old?.serviceID, services.contains(service) {
+            noteChange(of: service, at: index)
+        }
+    }
+
+    /// `index` is nil for a service that is removed.
+    private mutating func noteChange(of service: ObjectID, at index: UInt64?) {
+        let former = changedAt[service]
+        guard former != index else { return }
+        changedAt[service] = index
+        if let former { serviceChanges.remove(ServiceChange(service: service, index: former)) }
+        if let index { serviceChanges.insert(ServiceChange(service: service, index: index)) }
+    }
+
+    private mutating func noteRemoval(of service: ObjectID, isRemoved: Bool) {
+        if isRemoved, !tasksByService.unordered(service).isEmpty {
+            removedServices.insert(service)
+        } else if !removedServices.isEmpty {
+            removedServices.remove(service)
+        }
+    }
+
+    private mutating func relinkVirtualIPs(_ before: StoreObject?, _ after: StoreObject?) {
+        guard case .service(let service)? = after ?? before else { return }
+        var (old, new): ([EndpointVirtualIP], [EndpointVirtualIP]) = ([], [])
+        if case .service(let service)? = before { old = service.endpoint.virtualIPs ?? [] }
+        if case .service(let service)? = after { new = service.endpoint.virtualIPs ?? [] }
+        guard old != new else { return }
+        for virtualIP in old {
+            guard let network = virtualIP.networkID, let address = virtualIP.addr?.address else { continue }
+            virtualIPsByNetwork[network]?.remove(HeldVirtualIP(service: service.id, address: address))
+            if virtualIPsByNetwork[network]?.isEmpty == true { virtualIPsByNetwork[network] = nil }
+        }
+        for virtualIP in new {
+            guard let network = virtualIP.networkID, let address = virtualIP.addr?.address else { continue }
+            virtualIPsByNetwork[network, default: []].insert(HeldVirtualIP(service: service.id, address: address))
+        }
     }
 }
 

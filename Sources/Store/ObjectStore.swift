@@ -27,12 +27,17 @@ package struct ObjectStore: Sendable {
     package var settled = SettledServices()
     /// The index at which a service or one of its tasks last changed.
     var changedAt: TreeDictionary<ObjectID, UInt64> = [:]
+    /// The entries of `changedAt` as a set, which can be compared quickly with an earlier version of itself.
+    var serviceChanges: TreeSet<ServiceChange> = []
     /// The same of nodes, as far as they matter for tasks, of networks and of the cluster.
     var surroundingsChangedAt: UInt64 = 0
     var tasksByService = MultiIndex()
     var tasksByNode = MultiIndex()
     var tasksByNetwork = MultiIndex()
     var servicesByNetwork = MultiIndex()
+    var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> = [:]
+    /// Removed services that still have tasks.
+    var removedServices: TreeSet<ObjectID> = []
     var resourcesByKind = MultiIndex()
     package internal(set) var usage = SwarmUsage()
 
@@ -54,7 +59,7 @@ package struct ObjectStore: Sendable {
     /// Nodes that are gone while tasks that were given to them are not.
     package var lostNodes: [ObjectID] { tasksByNode.keys.filter { !nodes.contains($0) }.sorted() }
     /// Services that are gone while tasks of theirs are not.
-    package var lostServices: [ObjectID] { tasksByService.keys.filter { !services.contains($0) }.sorted() }
+    package var lostServices: [ObjectID] { removedServices.sorted() }
     /// The tasks that hold an attachment to a network, whatever their state.
     package func tasks(onNetwork id: ObjectID) -> [SwarmTask] { tasksByNetwork[id].compactMap { tasks[$0] } }
     /// Calls back with every task that holds an attachment to a network, in no order.
@@ -77,6 +82,8 @@ package struct ObjectStore: Sendable {
     package func services(onNetwork id: ObjectID) -> [Service] {
         servicesByNetwork[id].compactMap { services[$0] }
     }
+    /// The virtual IPs that services hold on a network, in no order.
+    package func virtualIPs(onNetwork id: ObjectID) -> [IPv4Address] { virtualIPsByNetwork[id]?.map(\.address) ?? [] }
     /// The custom resources of one kind, by identifier.
     package func resources(ofKind kind: String) -> [CustomResource] {
         resourcesByKind[kind].compactMap { resources[$0] }
@@ -100,6 +107,11 @@ extension ObjectStore {
         case .resource: resources[id].map { .resource($0) }
         }
     }
+}
+
+struct HeldVirtualIP: Sendable, Hashable {
+    var service: ObjectID
+    var address: IPv4Address
 }
 
 /// Which objects refer to another one; ids come out sorted, so that no hash order escapes.

@@ -13,7 +13,11 @@ package struct SettledServices: Sendable {
         /// When to look again although nothing changes.
         var revisitAt: Timestamp?
     }
-    private var findings: [ObjectID: Finding] = [:]
+    private var findings: TreeDictionary<ObjectID, Finding> = [:]
+    /// Services that need another look although nothing changes: they are not settled, or only until some time.
+    fileprivate var pending: TreeSet<ObjectID> = []
+    /// The changes that the last complete pass has seen.
+    fileprivate var seenChanges: TreeSet<ServiceChange> = []
     /// Of the store in which every node had what its tasks need.
     fileprivate var nodesIndex: UInt64?
 
@@ -21,8 +25,12 @@ package struct SettledServices: Sendable {
 
     mutating func add(_ service: ObjectID, index: UInt64, revisitAt: Timestamp?) {
         findings[service] = Finding(index: index, revisitAt: revisitAt)
+        if revisitAt == nil { pending.remove(service) } else { pending.insert(service) }
     }
-    mutating func remove(_ service: ObjectID) { findings[service] = nil }
+    mutating func remove(_ service: ObjectID) {
+        findings[service] = nil
+        pending.insert(service)
+    }
     /// - Returns: nil when the service must be looked at.
     fileprivate func finding(_ service: ObjectID, since changedAt: UInt64, at now: Timestamp) -> Timestamp?? {
         guard let finding = findings[service], finding.index >= changedAt else { return nil }
@@ -31,7 +39,22 @@ package struct SettledServices: Sendable {
     }
 }
 
+/// The last change of a service or of one of its tasks.
+struct ServiceChange: Sendable, Hashable {
+    var service: ObjectID
+    var index: UInt64
+}
+
 extension ObjectStore {
+    /// The services that a planning pass must check, in order. All others are settled without a time limit.
+    ///
+    /// Subtracting two versions of a tree set skips the nodes that they share, so this does not read every service.
+    package var serviceIDsToCheck: [ObjectID] {
+        guard areNodesSettled else { return services.ids }
+        let changed = serviceChanges.subtracting(settled.seenChanges).map(\.service)
+        return Set(changed).union(settled.pending.lazy.filter(services.contains)).sorted()
+    }
+
     /// Whether no node can have lost anything that its tasks need since they were last looked at.
     package var areNodesSettled: Bool { settled.nodesIndex.map { $0 >= surroundingsChangedAt } ?? false }
 
@@ -47,7 +70,11 @@ extension StoreDraft {
     package mutating func settle(_ service: ObjectID, until revisitAt: Timestamp?) {
         store.settled.add(service, index: base.index, revisitAt: revisitAt)
     }
-    /// Every node, as the snapshot has it, has what its tasks need.
-    package mutating func settleNodes() { store.settled.nodesIndex = base.index }
+    /// Every node, as the snapshot has it, has what its tasks need, and every service has been checked.
+    package mutating func settleNodes() {
+        store.settled.nodesIndex = base.index
+        store.settled.seenChanges = base.serviceChanges
+        store.settled.pending = store.settled.pending.filter(store.services.contains)
+    }
     package mutating func unsettle(_ service: ObjectID) { store.settled.remove(service) }
 }
