@@ -151,6 +151,12 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var isAbandoned: Bool?
     /// The restart delay that this task was given under `restart.max-delay`, in nanoseconds.
     package var restartBackoff: Int64?
+    /// True from when a replacement starts to run until every live node has confirmed that it routes to it.
+    package var awaitsRouting: Bool?
+    /// True once every live node has confirmed that it no longer routes to the task, or the leader has stopped waiting.
+    package var isUnrouted: Bool?
+    /// The task's node is being drained, and its replacement starts first. At this time the task stops in any case.
+    package var evictionDeadline: Timestamp?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -193,7 +199,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             jobIteration = "JobIteration", specVersion = "SpecVersion", serviceName = "ServiceName",
             serviceLabels = "ServiceLabels", endpoint = "Endpoint", startAfter = "StartAfter",
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
-            isAbandoned = "Abandoned", restartBackoff = "RestartBackoff"
+            isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
+            isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline"
     }
 
     package var uniqueName: String? { nil }
