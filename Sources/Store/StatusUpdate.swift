@@ -29,6 +29,7 @@ package enum StatusUpdate {
             }
             guard status.state >= current.state else { continue }
             if status.state == .running && task.runningSince == nil { task.runningSince = status.timestamp }
+            task.notReadySince = status.isNotReady == true ? task.notReadySince ?? now : nil
             task.status = status
             if current.err == SwarmTask.unfitError {
                 // However its container ends, this is why.

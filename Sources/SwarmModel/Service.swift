@@ -211,6 +211,8 @@ package struct UpdateStatus: Sendable, Hashable, Codable {
     package var startedAt: Timestamp?
     package var completedAt: Timestamp?
     package var message: String?
+    /// Why a missed deadline or a failed canary started this rollback. Clients see it only as part of the message.
+    package var cause: String?
 
     package init(
         state: String? = nil, startedAt: Timestamp? = nil, completedAt: Timestamp? = nil,
@@ -223,7 +225,8 @@ package struct UpdateStatus: Sendable, Hashable, Codable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case state = "State", startedAt = "StartedAt", completedAt = "CompletedAt", message = "Message"
+        case state = "State", startedAt = "StartedAt", completedAt = "CompletedAt", message = "Message",
+            cause = "Cause"
     }
 }
 
@@ -282,6 +285,9 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var previousRegistryAuth: String?
     /// When the faults of the `fault.*` labels end.
     package var faultExpiry: Timestamp?
+    package var canary: CanaryProgress?
+    /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
+    package var revisionLog: PackedValue?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -311,7 +317,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             spec = "Spec", previousSpec = "PreviousSpec", endpoint = "Endpoint",
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
-            previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry"
+            previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
+            revisionLog = "RevisionLog"
     }
 
     package var uniqueName: String? { spec.name }

@@ -157,6 +157,12 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var isUnrouted: Bool?
     /// The task's node is being drained, and its replacement starts first. At this time the task stops in any case.
     package var evictionDeadline: Timestamp?
+    /// True while the task runs a new version beside the stable task of its slot, and has not been promoted.
+    package var isCanary: Bool?
+    /// True if an update stopped waiting for this task.
+    package var missedDeadline: Bool?
+    /// When the leader learned that the running task is not ready; nil while it is ready.
+    package var notReadySince: Timestamp?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -200,7 +206,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             serviceLabels = "ServiceLabels", endpoint = "Endpoint", startAfter = "StartAfter",
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
-            isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline"
+            isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
+            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince"
     }
 
     package var uniqueName: String? { nil }

@@ -51,7 +51,7 @@ package struct ServiceOptionTable: Sendable {
 
     package let action = ServiceOption<ServiceAction?>(
         "do", .optional(.choice()), default: nil, since: .balancing,
-        help: "promote: advance the canary by one step. This label is not stored")
+        help: "Advance the canary by one step, or through all steps. This label is not stored")
 
     package let lbPolicy = ServiceOption<BalancingAlgorithm>(
         "lb.policy", .choice(), default: .roundRobin, since: .balancing,

@@ -64,4 +64,5 @@ package enum BalancingAlgorithm: String, Sendable, CaseIterable {
 /// The value of `do`, which the leader carries out and does not store.
 package enum ServiceAction: String, Sendable, CaseIterable {
     case promote
+    case promoteAll = "promote-all"
 }

@@ -1,0 +1,57 @@
+package import SwarmCore
+
+/// How far a service's canary has come. Until it is promoted, ``Service/previousSpec`` is the stable version.
+package struct CanaryProgress: Sendable, Equatable, Codable {
+    /// The index in `canary.steps`; the number of steps once the last one is over.
+    package var step: Int
+    /// When the step began to wait for its tasks.
+    package var enteredAt: Timestamp
+    /// When the step's share took effect; nil while its tasks start.
+    package var holdingSince: Timestamp?
+    /// The share of the last step that took effect.
+    package var share: Share?
+    /// True once the steps are over and the new version replaces the stable tasks.
+    package var isPromoted: Bool
+
+    package init(at time: Timestamp) { (step, enteredAt, isPromoted) = (0, time, false) }
+
+    package mutating func enter(step: Int, at time: Timestamp) {
+        (self.step, enteredAt, holdingSince) = (step, time, nil)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case step = "Step"
+        case enteredAt = "EnteredAt"
+        case holdingSince = "HoldingSince"
+        case share = "Share"
+        case isPromoted = "Promoted"
+    }
+}
+
+extension Service {
+    /// The version that serves beside a canary; nil without one, and after its promotion.
+    package var stableSpec: ServiceSpec? { canary?.isPromoted == false ? previousSpec : nil }
+}
+
+extension SwarmTask {
+    /// Whether the task runs the containers that `spec` describes, wherever it is placed.
+    package func runsVersion(of spec: ServiceSpec) -> Bool {
+        (self.spec == spec.taskTemplate || differsOnlyInPlacement(from: spec.taskTemplate))
+            && !options.needsNewTasks(for: spec.options)
+    }
+}
+
+extension UpdateStatus {
+    /// How the message begins while a canary's steps run. Clients recognize a canary by it.
+    package static let canaryPrefix: String = "canary "
+    /// Part of the message while a manual step holds.
+    package static let promotionNotice: String = "waiting for promotion"
+    /// How the message begins after a rollback that has a ``cause``.
+    package static let rollbackCausePrefix: String = "rollback completed: "
+
+    package var isInProgress: Bool { state == "updating" || state == "rollback_started" }
+    package var isPaused: Bool { state == "paused" || state == "rollback_paused" }
+    package var isRollback: Bool { state?.hasPrefix("rollback") == true }
+    package var describesCanary: Bool { state == "updating" && message?.hasPrefix(Self.canaryPrefix) == true }
+    package var awaitsPromotion: Bool { describesCanary && message?.contains(Self.promotionNotice) == true }
+}
