@@ -150,6 +150,7 @@ extension ServiceEndpoints {
         endpoints = store.tasks(ofService: service.id).compactMap { task in
             TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }
+        for endpoint in TaskEndpoint.external(of: service, in: store) { endpoints.place(endpoint, by: \.taskID) }
     }
 }
 

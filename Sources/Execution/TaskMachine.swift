@@ -67,6 +67,7 @@ package struct TaskMachine: Sendable, Equatable {
     private var isHealthyEarly = false
     /// The readiness probe has yet to pass for the first time.
     private var awaitsReadiness: Bool
+    private var hasReadinessProbe: Bool
 
     private enum Step: Sendable, Equatable {
         case idle, preparing, creating, created, starting, running, withdrawing, stopping, ended, removing, gone
@@ -81,13 +82,16 @@ package struct TaskMachine: Sendable, Equatable {
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
         desired = task.desiredState
-        awaitsReadiness = task.status.state < .running && task.options.hasReadinessProbe
+        hasReadinessProbe = task.options.hasReadinessProbe
+        awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }
 
     /// Whether names and balancers may send traffic to the task.
     package var isServing: Bool {
         step == .running && status.state == .running && desired <= .running && status.isNotReady != true
     }
+    /// Whether a readiness probe may run: the process has started, and the task is not draining.
+    package var isProbed: Bool { step == .running && desired <= .running }
     /// Whether the task's network namespace must exist.
     package var needsNetwork: Bool { isAttached }
     /// Whether the container is gone and the machine can be forgotten.
@@ -189,11 +193,20 @@ package struct TaskMachine: Sendable, Equatable {
         report(.running, "started", at: time)
     }
 
+    /// Follows the service's `ready.*` labels. Without a probe the task is ready; a running task keeps its verdict.
+    package mutating func setReadinessProbe(_ isSet: Bool, at time: Timestamp) -> [TaskOperation] {
+        if isSet, !hasReadinessProbe, status.state < .running { awaitsReadiness = true }
+        hasReadinessProbe = isSet
+        return !isSet && (awaitsReadiness || status.isNotReady == true) ? readiness(true, "", at: time) : []
+    }
+
     /// The status keeps its timestamp, which says since when the task runs.
     private mutating func readiness(_ isReady: Bool, _ reason: String, at time: Timestamp) -> [TaskOperation] {
         if isReady { awaitsReadiness = false }
         guard step == .running else { return [] }
         let message: String = reason.isEmpty ? "not ready" : "not ready: \(reason)"
+        // Clients list the error beside the state, and the message only on inspection.
+        status.err = isReady ? nil : message
         if status.state == .running {
             (status.isNotReady, status.message) = isReady ? (nil, "started") : (true, message)
         } else {

@@ -185,7 +185,7 @@ extension World {
                     node: node, boot: boot,
                     .agent(.networkApplied(version: version, failures: [:], ports: [:]))),
                 after: milliseconds(1...15))
-        case .report, .awaitWithdrawal: break
+        case .probe, .report, .awaitWithdrawal: break
         }
     }
 

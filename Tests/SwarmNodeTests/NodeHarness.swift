@@ -252,7 +252,7 @@ struct NodeHarness {
                 ports[key] = reason
             }
             queue.append(.agent(.networkApplied(version: version, failures: [:], ports: ports)))
-        case .report, .awaitWithdrawal: break
+        case .probe, .report, .awaitWithdrawal: break
         }
     }
 

@@ -53,7 +53,7 @@ final class TaskRunner {
                 if let info { events.publish("destroy", info) }
                 return .removed
             }
-        case .applyNetworking, .report, .awaitWithdrawal: break
+        case .applyNetworking, .probe, .report, .awaitWithdrawal: break
         }
     }
 

@@ -5,7 +5,12 @@ enum OptionApplicability {
     /// One reason for each problem, with its remedy.
     static func problems(of spec: ServiceSpec) -> [String] {
         let options: ServiceOptions = spec.options
-        var problems: [String] = []
+        var problems: [String] = ExternalService.problems(of: spec)
+        if spec.isJob, options.hasReadinessProbe {
+            problems.append(
+                "\(ServiceOptionTable.prefix)ready.* cannot be used: a job's tasks run to completion and get no "
+                    + "traffic. Remove the labels")
+        }
         if let obstacle = obstacleToBalancing(spec) {
             for row in options.differingRows(from: ServiceOptions(labels: nil)) where needsBalancer(row) {
                 problems.append("\(row.label) cannot be used: \(obstacle.reason). Remove the label\(obstacle.remedy)")

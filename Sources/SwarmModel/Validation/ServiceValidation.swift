@@ -6,7 +6,7 @@ extension ServiceSpec {
     package func validate() throws(SwarmError) {
         try validateEngineWords()
         do { try NameRule.checkService(name) } catch { throw error.at(.name) }
-        try taskTemplate.validate()
+        try taskTemplate.validate(needsImage: !isExternal)
         try Self.validate(updateConfig, as: .updateConfig)
         try Self.validate(rollbackConfig, as: .rollbackConfig)
         try Self.validate(endpointSpec)
@@ -105,7 +105,7 @@ extension TaskSpec {
     /// The least memory that may be reserved or allowed: 4 MiB, in bytes.
     static let minimumMemoryBytes: Int64 = 4 * 1024 * 1024
 
-    func validate() throws(SwarmError) {
+    func validate(needsImage: Bool) throws(SwarmError) {
         try validate(resources?.limits?.nanoCPUs, resources?.limits?.memoryBytes)
         try validate(resources?.reservations?.nanoCPUs, resources?.reservations?.memoryBytes)
         if (restartPolicy?.delay ?? 0) < 0 {
@@ -115,7 +115,7 @@ extension TaskSpec {
             throw Rejection.invalid("TaskSpec: restart-window cannot be negative").at(.restartPolicy)
         }
         for text in constraintTexts { _ = try PlacementConstraint(text) }
-        try containerSpec?.validate()
+        try containerSpec?.validate(needsImage: needsImage)
     }
 
     private func validate(_ nanoCPUs: Int64?, _ memory: Int64?) throws(SwarmError) {
@@ -143,11 +143,12 @@ extension ContainerSpec {
     /// The shortest time a health check may name, in nanoseconds.
     static let minimumHealthDuration: Int64 = 1_000_000
 
-    func validate() throws(SwarmError) {
-        guard let image, !image.isEmpty else {
+    func validate(needsImage: Bool) throws(SwarmError) {
+        let image = image ?? ""
+        guard !image.isEmpty || !needsImage else {
             throw Rejection.invalid("ContainerSpec: image reference must be provided")
         }
-        guard ImageReference(image) != nil else {
+        guard image.isEmpty || ImageReference(image) != nil else {
             throw Rejection.invalid("ContainerSpec: \"\(image)\" is not a valid repository/tag")
         }
         var targets: Set<String> = []

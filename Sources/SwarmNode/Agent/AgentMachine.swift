@@ -18,6 +18,8 @@ package enum AgentEffect: Sendable {
     /// Make the kernel and the resolvers match; answered by `.networkApplied` with the same version.
     case applyNetworking(DesiredNetworking, NameSpaceView, version: UInt64)
     case report([ObjectID: TaskStatus])
+    /// Verdicts come back as `TaskEvent.readiness` and `.externalReadiness`.
+    case probe(ProbeChange)
 }
 
 package enum AgentEvent: Sendable {
@@ -34,6 +36,7 @@ package enum AgentEvent: Sendable {
     /// after this was stored. Both wait for `.assigned`, which also stops what was replaced meanwhile.
     case restored(Assignment)
     case task(ObjectID, TaskEvent)
+    case externalReadiness(endpoint: ObjectID, isReady: Bool)
     case container(ContainerEvent)
     /// `failures`: by container id, in words; `ports`: published ports that this node could not open.
     case networkApplied(version: UInt64, failures: [String: String], ports: [PublishedPort.Key: String])
@@ -98,6 +101,8 @@ package struct AgentMachine: Sendable {
     private var touched: Set<ObjectID> = []
     /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
     private var hasUncheckedAddresses = false
+    private var probes = TaskProbes()
+    private(set) var external = ExternalEndpoints()
 
     package init(facts: AgentFacts, seed: UInt64) {
         (self.facts, peers) = (facts, facts.formerDataPaths)
@@ -134,6 +139,7 @@ package struct AgentMachine: Sendable {
             }
         case .restored(let assignment):
             guard self.assignment == nil, !isLeaving else { return [] }
+            external.restore(assignment.services, excluded: facts.formerlyExcluded)
             hold(assignment)
             isProvisional = true
             effects += resume(at: time)
@@ -143,6 +149,7 @@ package struct AgentMachine: Sendable {
             isProvisional = false
             if found != nil { effects += reconcile(at: time) }
         case .task(let id, let taskEvent): effects += step(id, at: time) { $0.receive(taskEvent, at: time) }
+        case .externalReadiness(let id, let isReady): if external.record(id, isReady: isReady) { isNetworkStale = true }
         case .container(let containerEvent): effects += observe(containerEvent, at: time)
         case .networkApplied(let version, let failures, let ports):
             effects += networkApplied(version, failures: failures, ports: ports, at: time)
@@ -170,6 +177,7 @@ package struct AgentMachine: Sendable {
 
     private mutating func hold(_ new: Assignment) {
         if assignment?.services != new.services {
+            external.update(new.services)
             let remote = new.services.map { $0.withoutEndpoints(on: new.nodeID) }
             if remote != remoteServices { (remoteServices, isNetworkStale) = (remote, true) }
         }
@@ -192,6 +200,7 @@ package struct AgentMachine: Sendable {
             }
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
+            effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
         }
         for id in removed where machines[id] != nil {
             unlisted.insert(id)
@@ -396,7 +405,7 @@ package struct AgentMachine: Sendable {
 
     /// After every event: forget what is gone, tell the manager what changed, and bring the network along.
     private mutating func settle() -> [AgentEffect] {
-        var effects: [AgentEffect] = []
+        var effects: [AgentEffect] = external.takeChanges().map { .probe($0) }
         var changed: [ObjectID: TaskStatus] = [:]
         for id in touched {
             guard let machine = machines[id] else { continue }
@@ -410,6 +419,7 @@ package struct AgentMachine: Sendable {
                 (changed[id], reported[id]) = (machine.status, machine.status)
             }
             if index.update(id, to: indexEntry(of: id)) { isNetworkStale = true }
+            if let change = probes.update(id, to: probe(of: id)) { effects.append(.probe(change)) }
         }
         touched = []
         if assignment != nil, found?.isEmpty == true {
@@ -462,6 +472,8 @@ package struct AgentFacts: Sendable {
     package var dataPathPort: UInt16
     /// Where tunnels to other nodes ended before the restart, for those of which gossip has yet to tell.
     package var formerDataPaths: [ObjectID: IPv4Address] = [:]
+    /// The outside endpoints whose probes failed before the restart.
+    package var formerlyExcluded: Set<ObjectID> = []
     /// The images' own health checks are known to the runtime; it reports them at start.
     package var imageHealthChecks: Set<String> = []
 

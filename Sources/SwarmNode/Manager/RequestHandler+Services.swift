@@ -94,9 +94,9 @@ extension RequestHandler {
         guard spec.taskTemplate != TaskSpec() else {
             throw SwarmError(.invalidArgument, "mismatched Runtime and *Spec fields")
         }
-        if spec.mode == ServiceMode() { spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: 1)) }
+        if spec.mode == ServiceMode() { spec.mode = ServiceMode(replicated: ReplicatedMode()) }
         if spec.mode.replicated != nil && spec.mode.replicated?.replicas == nil {
-            spec.mode.replicated = ReplicatedMode(replicas: 1)
+            spec.mode.replicated = ReplicatedMode(replicas: spec.isExternal ? 0 : 1)
         }
         if spec.mode.replicatedJob != nil {
             // Clients read both numbers without looking whether they are there.
@@ -150,6 +150,7 @@ extension RequestHandler {
 
     /// Refuses references to what does not exist and ports that another service holds.
     private func checkReferences(of spec: ServiceSpec, excluding id: ObjectID?) throws(SwarmError) {
+        try ExternalNetworkCheck.check(spec, in: store)
         let container = spec.taskTemplate.containerSpec
         let secrets = (container?.secrets ?? []).filter { store.secrets[$0.secretID] == nil }.map(
             \.secretName)

@@ -1,0 +1,83 @@
+package import SwarmCore
+package import SwarmModel
+
+/// One of the checks of a readiness probe.
+package enum ProbeCheck: Sendable, Equatable, CustomStringConvertible {
+    case tcp(port: UInt16)
+    case http(HTTPProbeTarget)
+    /// Runs in the container with `/bin/sh -c`.
+    case command(String)
+
+    /// The last part of the option's key.
+    package var kind: String {
+        switch self {
+        case .tcp: "tcp"
+        case .http: "http"
+        case .command: "cmd"
+        }
+    }
+
+    /// Leaves out a path and a command: they may be long, and may contain a credential.
+    package var description: String {
+        switch self {
+        case .tcp(let port): "tcp \(port)"
+        case .http(let target): "http \(target.port)"
+        case .command: "cmd"
+        }
+    }
+}
+
+/// The `ready.*` options of a service.
+package struct ProbeSettings: Sendable, Equatable {
+    /// All of them must pass. The cheapest comes first.
+    package let checks: [ProbeCheck]
+    package let interval: Duration
+    /// For each check.
+    package let timeout: Duration
+    /// The number of failures in a row after which a ready target is not ready.
+    package let failures: Int
+
+    /// Fails if the options have no probe.
+    package init?(_ options: ServiceOptions) {
+        guard options.hasReadinessProbe else { return nil }
+        let all: [ProbeCheck?] = [
+            options.readyTCP.map { .tcp(port: $0) }, options.readyHTTP.map { .http($0) },
+            options.readyCommand.map { .command($0) },
+        ]
+        checks = all.compactMap(\.self)
+        (interval, timeout, failures) = (options.readyInterval, options.readyTimeout, Int(options.readyFailures))
+    }
+}
+
+/// A task or an outside address that this node probes.
+package struct ProbeTarget: Sendable, Equatable {
+    package enum Location: Sendable, Equatable {
+        /// `namespace` is the path of the container's network namespace, or nil for the host's network.
+        case container(id: String, namespace: String?, addresses: [String])
+        case external(IPv4Address)
+    }
+
+    /// `web.1`, for the log.
+    package var name: String
+    package var serviceID: ObjectID
+    package var location: Location
+    package var settings: ProbeSettings
+
+    package init(name: String, serviceID: ObjectID, location: Location, settings: ProbeSettings) {
+        (self.name, self.serviceID, self.location, self.settings) = (name, serviceID, location, settings)
+    }
+}
+
+package enum Readiness: Sendable, Equatable {
+    /// The probe has yet to pass for the first time.
+    case starting
+    case ready
+    case notReady
+}
+
+/// A change of the targets that a node probes. `id` identifies the task or the outside endpoint.
+package enum ProbeChange: Sendable, Equatable {
+    /// Adds a target that is in the given state, or changes a known one, which keeps its own state.
+    case set(id: ObjectID, ProbeTarget, Readiness)
+    case remove(id: ObjectID)
+}

@@ -1,0 +1,83 @@
+import Dispatching
+import Execution
+import SwarmCore
+import SwarmModel
+
+/// The outside addresses that this node knows, and which of them its probes keep out of DNS and the balancers.
+///
+/// A new address with a probe gets no traffic until the probe passes. An address that already gets traffic keeps it
+/// when a probe is added and when swarmd restarts.
+struct ExternalEndpoints: Sendable {
+    /// The identifiers of the endpoints that get no traffic from this node.
+    private(set) var excluded: Set<ObjectID> = []
+    /// By service. An endpoint without a probe has no entry in `targets`.
+    private var endpoints: [ObjectID: Set<ObjectID>] = [:]
+    private var targets: [ObjectID: ProbeTarget] = [:]
+    private var changes: [ProbeChange] = []
+
+    /// Continues with the services that the node had before its restart, and with the endpoints that it excluded then.
+    mutating func restore(_ services: [ServiceEndpoints], excluded former: Set<ObjectID>) {
+        for service in services {
+            let ids = Set(service.endpoints.lazy.filter(\.isExternal).map(\.taskID))
+            guard !ids.isEmpty else { continue }
+            endpoints[service.id] = ids
+            excluded.formUnion(ids.intersection(former))
+        }
+    }
+
+    /// Replaces all services.
+    mutating func update(_ services: [ServiceEndpoints]) {
+        var gone = Set(endpoints.keys)
+        for service in services where service.optionLabels != nil {
+            gone.remove(service.id)
+            update(service.id, to: service)
+        }
+        for id in gone.sorted() { update(id, to: nil) }
+    }
+
+    /// Replaces one service, or removes it for nil.
+    mutating func update(_ id: ObjectID, to service: ServiceEndpoints?) {
+        let known: Set<ObjectID> = endpoints[id] ?? []
+        let current: [TaskEndpoint] = service?.endpoints.filter(\.isExternal) ?? []
+        guard !known.isEmpty || !current.isEmpty else { return }
+        let settings: ProbeSettings? = service.flatMap { ProbeSettings($0.options) }
+        endpoints[id] = current.isEmpty ? nil : Set(current.map(\.taskID))
+        for removed in known.subtracting(endpoints[id] ?? []).sorted() { stopProbing(removed) }
+        for endpoint in current {
+            guard let settings, let address = endpoint.addresses.values.first else {
+                stopProbing(endpoint.taskID)
+                continue
+            }
+            let target = ProbeTarget(
+                name: endpoint.taskName, serviceID: id, location: .external(address), settings: settings)
+            guard targets.updateValue(target, forKey: endpoint.taskID) != target else { continue }
+            var readiness: Readiness = excluded.contains(endpoint.taskID) ? .notReady : .ready
+            if !known.contains(endpoint.taskID) {
+                excluded.insert(endpoint.taskID)
+                readiness = .starting
+            }
+            changes.append(.set(id: endpoint.taskID, target, readiness))
+        }
+    }
+
+    /// Records a probe's verdict. Returns whether the endpoint entered or left traffic.
+    mutating func record(_ id: ObjectID, isReady: Bool) -> Bool {
+        guard targets[id] != nil else { return false }
+        return isReady ? excluded.remove(id) != nil : excluded.insert(id).inserted
+    }
+
+    mutating func takeChanges() -> [ProbeChange] {
+        defer { changes = [] }
+        return changes
+    }
+
+    private mutating func stopProbing(_ id: ObjectID) {
+        excluded.remove(id)
+        if targets.removeValue(forKey: id) != nil { changes.append(.remove(id: id)) }
+    }
+}
+
+extension NodeMachine {
+    /// For ``AgentFacts/formerlyExcluded`` after a restart.
+    package var excludedExternalEndpoints: [String] { agent.external.excluded.sorted() }
+}
