@@ -86,6 +86,8 @@ package struct StandaloneEndpoint: Sendable, Equatable, Codable {
     package var driverOptions: [String: String]?
     /// `--ip`: the address that it must have.
     package var wantedAddress: IPv4Address?
+    /// `--ip6`: the IPv6 address that it must have.
+    package var wantedIPv6Address: IPv6Address?
     /// `--link-local-ip` as asked for, to be shown. Nil in older records.
     package var linkLocalAddresses: [String]?
     /// `name:alias`, as asked for: names of others that only this container uses. Nil in older records.
@@ -94,6 +96,8 @@ package struct StandaloneEndpoint: Sendable, Equatable, Codable {
     package var wantedMAC: MACAddress?
     /// While it runs: its address, with the subnet's length.
     package var address: IPv4Subnet?
+    /// While it runs on a dual-stack network: its IPv6 address, with the prefix length.
+    package var ipv6Address: IPv6Subnet?
     /// While it runs.
     package var mac: MACAddress? { address.map { wantedMAC ?? MACAddress(derivedFrom: $0.address) } }
     /// While it runs on one of the swarm's networks: the managers' record of that.
@@ -157,6 +161,9 @@ package struct LocalNetwork: Sendable, Equatable, Codable {
     package var configuration: String?
     /// Whether this node chose its subnet: as in Docker, containers cannot ask for addresses there. Nil in old records.
     package var hasChosenSubnet: Bool?
+    /// Nil unless the network is dual-stack.
+    package var ipv6Subnet: IPv6Subnet?
+    package var ipv6Mapping: IPv6Mapping? { ipv6Subnet.map { IPv6Mapping(ipv4: subnet, ipv6: $0) } }
 
     package init(id: String, name: String, subnet: IPv4Subnet, gateway: IPv4Address, createdAt: Timestamp) {
         (self.id, self.name, self.subnet) = (id, name, subnet)

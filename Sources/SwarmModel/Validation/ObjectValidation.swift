@@ -42,7 +42,10 @@ extension NetworkSpec {
     /// Refuses bad names and address ranges that do not parse or do not hold their own gateway.
     package func validate() throws(SwarmError) {
         try NameRule.checkService(name)
-        for config in ipamOptions?.configs ?? [] {
+        if let subnet = try DualStack.subnet(in: ipamOptions?.configs ?? []), !isDualStack {
+            throw Rejection.invalid("invalid subnet \(subnet): only overlay and bridge networks can have IPv6")
+        }
+        for config in ipamOptions?.configs ?? [] where !config.isIPv6 {
             guard let text = config.subnet, !text.isEmpty else {
                 if config.gateway?.isEmpty == false || config.range?.isEmpty == false {
                     throw Rejection.invalid("ipam configuration: if there's a gateway or range, subnet must be given")
