@@ -11,7 +11,7 @@ package struct Assignment: Sendable, Equatable, Codable {
     package var secrets: [Secret] = []
     package var configs: [Config] = []
     /// Services with an address or a name on those networks, and what they have there.
-    package var services: [ServiceEndpoints] = []
+    package var services = KeyedList<ServiceEndpoints>()
 
     package init(nodeID: ObjectID) { self.nodeID = nodeID }
 }
@@ -26,7 +26,7 @@ package struct HeldAssignment: Sendable, Equatable, Codable {
 }
 
 /// One service as names and balancers see it.
-package struct ServiceEndpoints: Sendable, Equatable, Codable {
+package struct ServiceEndpoints: Sendable, Equatable, Codable, Identifiable {
     package var id: ObjectID
     package var name: String
     package var isRoundRobin: Bool
@@ -106,7 +106,7 @@ extension Assignment {
         networks = store.networks.sorted.filter { networkIDs.contains($0.id) || $0.spec.ingress == true }
         secrets = secretIDs.sorted().compactMap { store.secrets[$0] }
         configs = configIDs.sorted().compactMap { store.configs[$0] }
-        services = directory.services(on: networks.map(\.id), in: store)
+        services = KeyedList(directory.services(on: networks.map(\.id), in: store))
     }
 }
 

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// Names one item of an assignment.
@@ -114,7 +115,7 @@ extension Assignment {
             case .network(let id): networks.removeAll { $0.id == id }
             case .secret(let id): secrets.removeAll { $0.id == id }
             case .config(let id): configs.removeAll { $0.id == id }
-            case .endpoints(let id): services.removeAll { $0.id == id }
+            case .endpoints(let id): services.remove(id: id)
             }
         }
         for item in delta.changed {
@@ -123,7 +124,7 @@ extension Assignment {
             case .network(let network): networks.place(network, by: \.id)
             case .secret(let secret): secrets.place(secret, by: \.id)
             case .config(let config): configs.place(config, by: \.id)
-            case .endpoints(let service): services.place(service, by: \.id)
+            case .endpoints(let service): services.put(service)
             }
         }
     }

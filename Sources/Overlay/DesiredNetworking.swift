@@ -60,9 +60,9 @@ package struct DesiredNetwork: Sendable, Equatable {
     /// The node's own address on the ingress network, nil elsewhere. All nodes have the same one (anycast): replies go
     /// back by the bridge's hardware address, which is each node's own.
     package var nodeAddress: IPv4Address?
-    package var services: [VirtualService]
+    package var services: KeyedList<VirtualService>
     /// Tasks on other nodes: their address here, and their node's data-path address.
-    package var remotes: [IPv4Address: IPv4Address]
+    package var remotes: RemoteTasks
     /// Those of them that were lost with their node, so that nobody will close their connections.
     package var lost: Set<IPv4Address> = []
     /// With one, there is no namespace, bridge, balancer or way out: containers are on the parent's LAN by themselves.
@@ -75,15 +75,15 @@ package struct DesiredNetwork: Sendable, Equatable {
         isInternal: Bool, isIngress: Bool, nodeAddress: IPv4Address?, services: [VirtualService],
         remotes: [IPv4Address: IPv4Address] = [:]
     ) {
-        self.remotes = remotes
+        self.remotes = RemoteTasks(remotes)
         (self.id, self.name, self.subnet, self.gateway, self.mtu) = (id, name, subnet, gateway, mtu)
         (self.vni, self.isInternal, self.isIngress) = (vni, isInternal, isIngress)
-        (self.nodeAddress, self.services) = (nodeAddress, services)
+        (self.nodeAddress, self.services) = (nodeAddress, KeyedList(services))
     }
 }
 
 /// A virtual address and the running, healthy tasks behind it.
-package struct VirtualService: Sendable, Equatable {
+package struct VirtualService: Sendable, Equatable, Identifiable {
     package var id: String
     package var virtualIP: IPv4Address
     package var backends: [IPv4Address]

@@ -55,7 +55,7 @@ extension NetworkPlanner {
         _ network: DesiredNetwork, _ members: Set<IPv4Address>, _ tunnel: DesiredTunnel?
     ) -> ForwardingTable {
         guard network.vni != nil, let tunnel else { return ForwardingTable() }
-        let remotes = network.remotes.filter { !members.contains($0.key) && $0.value != tunnel.address }
+        let remotes = network.remotes.nodesByAddress.filter { !members.contains($0.key) && $0.value != tunnel.address }
         return ForwardingTable(
             remotes: remotes, doors: network.isIngress ? tunnel.peers.subtracting([tunnel.address]) : [])
     }

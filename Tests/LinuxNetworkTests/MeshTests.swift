@@ -438,11 +438,11 @@ import Testing
                 })
         }
         let clock = ContinuousClock()
-        desired.networks["app"]?.remotes = remotes(1000)
+        desired.networks["app"]?.remotes = RemoteTasks(remotes(1000))
         let network = cluster.networks[0]
         let whole = await clock.measure { #expect(await network.apply(desired) == NetworkReport()) }
         #expect(cluster.sandbox(1, "app", "ip neigh show dev vx0 | wc -l") == "1000")
-        desired.networks["app"]?.remotes = remotes(1001)
+        desired.networks["app"]?.remotes = RemoteTasks(remotes(1001))
         let one = await clock.measure { #expect(await network.apply(desired) == NetworkReport()) }
         let look = await clock.measure { _ = await network.repair() }
         let again = await clock.measure { #expect(await network.repair() == []) }

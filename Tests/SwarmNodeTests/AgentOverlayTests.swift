@@ -176,7 +176,7 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
                     taskID: "t\(network)-\(number)", nodeID: "n\(2 + number % 9)", taskName: "", containerID: "",
                     hostname: "", addresses: ["net\(network)": ip("10.\(network).1.\(number)")])
             }
-            assignment.services.append(service)
+            assignment.services.put(service)
         }
         send(.peers(Dictionary(uniqueKeysWithValues: (2..<12).map { ("n\($0)", ip("198.18.0.\($0)")) })))
         let clock = ContinuousClock()

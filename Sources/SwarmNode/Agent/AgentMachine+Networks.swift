@@ -95,7 +95,7 @@ extension AgentMachine {
         guard var assignment else {
             return DesiredNetworking(networks: [:], sandboxes: [:], publishedPorts: [])
         }
-        assignment.services = remoteServices
+        assignment.services = KeyedList(remoteServices)
         let local = localEndpoints()
         let virtualServices = virtualServices(local)
         let remotes = remotes(assignment)
