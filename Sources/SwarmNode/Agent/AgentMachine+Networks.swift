@@ -87,7 +87,7 @@ extension AgentMachine {
     private func serving(_ service: ServiceEndpoints) -> [TaskEndpoint] {
         service.endpoints.filter { endpoint in
             endpoint.isServing && endpoint.nodeID != assignment?.nodeID
-                && !unreachable.contains(endpoint.nodeID)
+                && !unreachable.contains(endpoint.nodeID) && !external.excluded.contains(endpoint.taskID)
         }
     }
 
