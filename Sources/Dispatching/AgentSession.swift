@@ -22,6 +22,13 @@ package struct AgentSession: Sendable {
         case removed
     }
 
+    /// The leader's request to confirm that a position of the stream has been applied.
+    package struct RouteRequest: Sendable, Equatable {
+        package var position: StreamPosition
+        /// The leader, or the manager that relayed the request. The answer takes the same path.
+        package var source: ObjectID
+    }
+
     package let nodeID: ObjectID
     let configuration: DispatchConfiguration
     package var mutations: DispatchMutations = []
@@ -70,6 +77,7 @@ package struct AgentSession: Sendable {
     private var sent: (number: UInt64, statuses: [ObjectID: TaskStatus], at: Instant)?
     private var nextNumber: UInt64 = 1
     private var unknownSince: Instant?
+    private var routeRequest: RouteRequest?
 
     package init(
         nodeID: ObjectID, epoch: UInt64, seed: UInt64, configuration: DispatchConfiguration = .init(),
@@ -120,6 +128,14 @@ package struct AgentSession: Sendable {
 
     /// The number of the last report; nil while a leader has not confirmed it.
     package var confirmedReport: UInt64? { sent == nil ? nextNumber - 1 : nil }
+
+    /// Whether the leader waits for a confirmation, and the assignment that it names has been passed to the agent.
+    package var isRouteRequestDue: Bool {
+        guard let position = routeRequest?.position else { return false }
+        return position.session == session && position.version <= version && incoming == nil
+    }
+
+    package mutating func takeRouteRequest() -> RouteRequest? { isRouteRequestDue ? routeRequest.take() : nil }
 
     private var isOwnLeader: Bool { session?.leader.nodeID == nodeID }
 
@@ -226,6 +242,9 @@ package struct AgentSession: Sendable {
         case .leader(let claim): return claim.nodeID == source ? follow(claim, at: now) : []
         case .notLeader(let claim): return claim.map { follow($0, at: now) } ?? []
         case .update(let update): return apply(update, from: source, at: now)
+        case .confirmRoutes(let position):
+            if position.session == session { routeRequest = RouteRequest(position: position, source: source) }
+            return []
         case .beatAnswered(let id):
             guard id == session else { return [] }
             heardAt = now

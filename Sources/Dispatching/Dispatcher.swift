@@ -68,6 +68,11 @@ package struct Dispatcher: Sendable {
     package func hasSession(_ node: ObjectID) -> Bool { sessions[node] != nil }
     package func lastHeard(_ node: ObjectID) -> Instant? { lastHeard[node] }
 
+    /// The position at which the node holds what the store says now; nil while that has not been sent in full.
+    func position(of node: ObjectID) -> StreamPosition? {
+        sessions[node].flatMap { $0.hasMore ? nil : StreamPosition(session: $0.id, version: $0.version) }
+    }
+
     /// Sends the node nothing more until it opens a new session.
     package mutating func endSession(of node: ObjectID) { sessions[node] = nil }
 
@@ -289,6 +294,7 @@ package struct Dispatcher: Sendable {
             } else if now >= session.arrivesBy {
                 outcome.messages += sendAll(node, store, managers: managers, at: now)
             }
+        case .routesConfirmed: break
         case .resynchronize(let id):
             guard known(id, node, &outcome) != nil else { break }
             lastHeard[node] = now

@@ -70,12 +70,15 @@ package enum AgentMessage: Sendable, Equatable {
     /// A step is missing or did not fit: everything once more.
     case resynchronize(SessionID)
     case statuses(SessionID, number: UInt64, [ObjectID: TaskStatus])
+    /// The node's kernel and resolver have applied the assignment at this position, or a later one.
+    case routesConfirmed(StreamPosition)
 
     /// For whom it is, whoever gets it.
     package var leader: LeaderClaim? {
         switch self {
         case .open(_, _, let unanswered, _): unanswered
         case .beat(let session, _, _), .resynchronize(let session), .statuses(let session, _, _): session.leader
+        case .routesConfirmed(let position): position.session.leader
         }
     }
 
@@ -83,7 +86,7 @@ package enum AgentMessage: Sendable, Equatable {
     package var featureLevel: FeatureLevel? {
         switch self {
         case .open(_, _, _, let level), .beat(_, _, let level): level
-        case .resynchronize, .statuses: nil
+        case .resynchronize, .statuses, .routesConfirmed: nil
         }
     }
 }
@@ -101,6 +104,8 @@ package enum DispatchMessage: Sendable, Equatable {
     case sessionUnknown(SessionID)
     /// The leader has no such node.
     case nodeUnknown(LeaderClaim)
+    /// Asks for ``AgentMessage/routesConfirmed(_:)``. It goes only to and through nodes of feature level 3 or higher.
+    case confirmRoutes(StreamPosition)
 }
 
 /// Wrong turns that a test can make both ends take, to prove that the checkers notice. Never set elsewhere.

@@ -7,7 +7,7 @@ package enum TaskOperation: Sendable, Equatable {
     case attachNetwork
     case createContainer
     case startContainer
-    /// Take the task out of names and balancers, then answer; only then is the process told to stop.
+    /// Take the task out of names and balancers and drain it, then answer; only then is the process told to stop.
     case withdraw
     case stopContainer
     case detachNetwork
@@ -22,6 +22,8 @@ package enum TaskEvent: Sendable, Equatable {
     case networkAttached
     case created
     case started(pid: Int)
+    /// What the drain waits for, as the status message.
+    case draining(String)
     case withdrawn
     case stopped
     case detached
@@ -92,6 +94,8 @@ package struct TaskMachine: Sendable, Equatable {
     }
     /// Whether a readiness probe may run: the process has started, and the task is not draining.
     package var isProbed: Bool { step == .running && desired <= .running }
+    /// Whether the task takes no new traffic and has yet to get its stop signal.
+    package var isDraining: Bool { step == .withdrawing }
     /// Whether the task's network namespace must exist.
     package var needsNetwork: Bool { isAttached }
     /// Whether the container is gone and the machine can be forgotten.
@@ -134,6 +138,9 @@ package struct TaskMachine: Sendable, Equatable {
             hasHealthCheck = true
             return []
         case .started(let pid): return started(pid, at: time)
+        case .draining(let message):
+            if isDraining { status.message = message }
+            return []
         case .withdrawn:
             guard step == .withdrawing else { return [] }
             step = .stopping

@@ -195,6 +195,8 @@ package struct ScaleBench {
             case .epochChanged, .removed: break
             }
         }
+        guard let request = agents[index].session.takeRouteRequest() else { return }
+        queue.append(.peer(.toManager(.routesConfirmed(request.position)), from: agents[index].session.nodeID))
     }
 
     private mutating func run(_ assignment: Assignment, on index: Int) {

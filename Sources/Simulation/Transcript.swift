@@ -21,6 +21,7 @@ extension World {
         case .planned(let plan): "has a plan of \(plan.actions.count)"
         case .snapshotSaved(let index, _): "has saved \(index)"
         case .agent(let event): "agent: \(describe(event))"
+        case .drain(let task, let event): "drain of \(task.prefix(5)): \(event)"
         case .peer(let message, let from): "hears \(from): \(describe(message))"
         case .gossip(let event): "gossip: \(describe(event))"
         case .hostAnswered(let id): "finds \(id)'s machine there"
@@ -50,7 +51,7 @@ extension World {
             case .failed(_, let reason): "\(id.prefix(5)) failed, \(reason)"
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
                 .detached,
-                .removed, .healthCheckFound, .exited, .health, .adopted:
+                .removed, .healthCheckFound, .exited, .health, .adopted, .draining:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
         case .container(.exited(let id, let code, _, _)): "container \(id.prefix(5)) exits \(code)"
@@ -77,6 +78,8 @@ extension World {
         case .toAgent(.update(let update)):
             "update \(update.session.leader.term)/\(update.session.number) v\(update.version): "
                 + "\(update.delta.changed.count) changed, \(update.delta.removed.count) removed"
+        case .toManager(.routesConfirmed(let position)): "routes confirmed at \(position.version)"
+        case .toAgent(.confirmRoutes(let position)): "confirm routes at \(position.version)"
         case .toAgent(.beatAnswered): "beat answered"
         case .toAgent(.acknowledged(_, let number)): "acknowledged #\(number)"
         case .toAgent(.sessionUnknown): "session unknown"

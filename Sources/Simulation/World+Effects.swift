@@ -31,7 +31,7 @@ extension World {
         case .readable(let ticket, let result):
             try checker.checkRead(clients.takeRead(ticket), result)
             if case .success(let store) = result { clients.readServed(at: store.index) }
-        case .committed: break
+        case .committed, .routesUnconfirmed: break
         case .agent(let effect): try perform(effect, of: node)
         case .send(let message, let route): send(message, from: node, to: route)
         case .gossip(let effect): gossip(effect, of: node)
@@ -178,6 +178,12 @@ extension World {
             try checker.checkStop(of: task, id, on: nodes[node], now)
             nodes[node].containers[id] = nil
             schedule(answer(task, .removed), after: milliseconds(2...20))
+        case .drain(let task, .countConnections):
+            let count = !isCalm && chance(300) ? 1 : 0
+            schedule(.event(node: node, boot: boot, .drain(task: task, .counted(count))), after: milliseconds(1...5))
+        case .drain(let task, .runPreStop):
+            schedule(.event(node: node, boot: boot, .drain(task: task, .preStopEnded)), after: milliseconds(5...200))
+        case .drain(_, .finished): break
         case .applyNetworking(let networking, _, let version):
             nodes[node].networking = networking
             schedule(

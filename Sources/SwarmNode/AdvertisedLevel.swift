@@ -4,7 +4,8 @@ package import SwarmModel
 /// Gossip carries each node's feature level inside its version string, which releases without levels pass on.
 ///
 /// A leader of such a release records no levels, so this is how other managers tell which nodes are upgraded already.
-/// Any member can forge gossip, so it serves only messages to the user and never raises the swarm's level.
+/// Any member can forge gossip, so it never raises the swarm's level. It serves messages to the user, and tells a
+/// draining node whether its leader collects confirmations.
 extension MemberMetadata {
     private static let levelPrefix = "level="
 

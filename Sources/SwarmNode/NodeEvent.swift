@@ -1,6 +1,7 @@
 package import Allocation
 package import Consensus
 package import Dispatching
+package import Execution
 package import Membership
 package import Store
 package import SwarmCore
@@ -32,6 +33,8 @@ package indirect enum NodeEvent: Sendable {
     /// has a newer one or the log was erased.
     case snapshotSaved(index: LogIndex, image: [UInt8] = [])
     case agent(AgentEvent)
+    /// Answers a ``DrainEffect``.
+    case drain(task: ObjectID, TaskDrain.Event)
     /// From a node whose certificate the transport has checked. Calls (`.request` and its answers) arrive once or
     /// never; everything else may be lost, doubled or reordered.
     case peer(PeerMessage, from: ObjectID)
@@ -63,6 +66,8 @@ package indirect enum NodeEffect: Sendable {
     case gossip(MembershipEffect)
     /// Is the machine there at which that node listened? A connection that is accepted or refused is an answer.
     case askHost(ObjectID, PeerAddress)
+    /// This leader has stopped waiting for these live nodes to confirm a change of their routes.
+    case routesUnconfirmed(by: [ObjectID])
     /// The cluster was made anew elsewhere: forget the log, keep this number with the node's identity. What was
     /// given to storage before must not be answered any more.
     case eraseLog(epoch: UInt64)
@@ -181,4 +186,6 @@ package struct NodeMutations: OptionSet, Sendable {
     package static let keepsLostWrites = NodeMutations(rawValue: 1 << 8)
     /// Requests are refused, or found done already, by writes that are not agreed on.
     package static let answersFromSpeculation = NodeMutations(rawValue: 1 << 9)
+    /// The leader takes a task's routes for removed after a fixed delay.
+    package static let waitsForNoConfirmation = NodeMutations(rawValue: 1 << 10)
 }

@@ -38,6 +38,7 @@ extension NodeMachine {
             return []
         }
         manager?.report(outcome)
+        if case .routesConfirmed(let position) = message { manager?.routes.confirm(position, by: node) }
         manager?.heard(node, through: source == node ? nil : source, store, at: now)
         if case .open = message {
             manager?.nodesToCheck.insert(node)

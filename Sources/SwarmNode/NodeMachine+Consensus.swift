@@ -209,6 +209,7 @@ extension NodeMachine {
         // With the cluster's settings the patience with its nodes may change.
         if commit.changes.contains(where: { $0.after?.kind == .cluster }) { manager?.nodesToCheck = .all }
         affected.add(commit, store)
+        manager?.routes.note(commit)
         var effects: [NodeEffect] = []
         if let write {
             manager?.pipeline.settle(on: store)

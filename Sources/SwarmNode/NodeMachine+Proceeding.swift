@@ -68,7 +68,7 @@ extension NodeMachine {
     }
 
     private mutating func lead(at now: Instant, time: Timestamp) -> [NodeEffect] {
-        var effects: [NodeEffect] = []
+        var effects: [NodeEffect] = trackRoutes(at: now)
         manager?.noticeClock(time, isPlanning: planning != nil)
         // Interpreting a write may end this leadership.
         while manager?.pipeline.hasRoom == true {
@@ -167,6 +167,12 @@ extension NodeMachine {
             if manager?.mustPlanLess(than: plan.count, payload.count) == false {
                 effects += append(write, payload, to: &batch)
             }
+        }
+        // After the plan, which these writes would make stale.
+        if !isHoldingStatuses, manager?.routes.hasResults == true, let ahead = manager?.pipeline.store,
+            let actions = manager?.routes.takeResults(for: ahead, limit: Planner.maximumActions), !actions.isEmpty
+        {
+            effects += append(Pipeline.Write(transaction: Transaction(actions: actions, time: time)), to: &batch)
         }
         if !batch.isEmpty { manager?.pipeline.endBatch() }
         return batch
@@ -292,6 +298,8 @@ extension StoreChange {
             return false
         }
         if new.status.state < .running { return true }
+        // Only the task's own node acts on the progress of a drain.
+        if new.desiredState >= .shutdown, old.status.state == new.status.state { return true }
         guard old.status.state < .running, new.status.state == .running, let service = new.serviceID else {
             return false
         }

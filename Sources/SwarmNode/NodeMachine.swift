@@ -29,9 +29,6 @@ package struct NodeMachine: Sendable {
     package static let readRetry: Duration = .milliseconds(50)
     /// After a change of leader an answer of the former one is waited for so long.
     package static let answerPatience: Duration = .milliseconds(200)
-    /// A task that other nodes may send to is told to stop so long after this node has withdrawn it: the change of its
-    /// endpoint reaches them in less.
-    package static let withdrawalPause: Duration = .milliseconds(250)
     /// So many leaders, one after the other, may refuse a request.
     package static let forwardsMax = 5
     /// Messages that wait for their batch to be on disk.
@@ -99,8 +96,8 @@ package struct NodeMachine: Sendable {
     package internal(set) var hasSaidFarewell = false
     var departure: Departure?
     private var mustStoreAssignment = false
-    /// Tasks that other nodes are hearing of that they take nothing more, the first one first.
-    private var withdrawals: [(endsAt: Instant, task: ObjectID)] = []
+    var drains = TaskDrains()
+    var confirmation: PendingConfirmation?
     /// What this node has to tell itself.
     var mailbox: [PeerMessage] = []
 
@@ -198,7 +195,8 @@ package struct NodeMachine: Sendable {
         consider(gossip?.nextDeadline)
         consider(nextHostDeadline)
         consider(session.nextDeadline)
-        consider(withdrawals.first?.endsAt)
+        consider(drains.nextDeadline)
+        consider(manager?.routes.nextDeadline)
         if manager == nil { consider(waiting.map(\.failsAt).min()) }
         if !waitingReads.isEmpty {
             consider(waitingReads.map(\.failsAt).min())
@@ -266,6 +264,7 @@ package struct NodeMachine: Sendable {
             effects += interpret(raft.receive(saved, at: now), at: now, time)
             bytesAtSnapshot = raft.log.bytes
         case .agent(let event): effects += absorb(agent.receive(event, at: time), at: now, time)
+        case .drain(let task, let event): drains.receive(event, of: task)
         case .peer(let message, let source): effects += receive(message, from: source, at: now, time: time)
         case .gossip(let event): effects += hear(event, at: now, time: time)
         case .hostAnswered(let id): hostAnswered(id, at: now)
@@ -298,9 +297,6 @@ package struct NodeMachine: Sendable {
         }
         if let due = nextHostDeadline, due <= now { effects += watchHosts(at: now, time: time) }
         if let due = session.nextDeadline, due <= now { effects += follow(.deadlineReached, at: now, time) }
-        let withdrawn = withdrawals.prefix { $0.endsAt <= now }.map(\.task)
-        withdrawals.removeFirst(withdrawn.count)
-        for task in withdrawn { effects += absorb(agent.receive(.task(task, .withdrawn), at: time), at: now, time) }
         departure?.check(at: now)
         return effects + searchForNodes(at: now) + failOverdue(at: now)
     }
@@ -328,8 +324,9 @@ package struct NodeMachine: Sendable {
             while !mailbox.isEmpty {
                 effects += receive(mailbox.removeFirst(), from: nodeID, at: now, time: time)
             }
+            effects += advanceDrains(at: now, time) + confirmRoutes()
             effects += proceed(at: now, time: time)
-        } while !mailbox.isEmpty
+        } while !mailbox.isEmpty || manager?.routes.isDue(at: now) == true
         return effects
     }
 
@@ -423,6 +420,7 @@ package struct NodeMachine: Sendable {
             case .send(let message, let node): effects += post(.toManager(message), to: node)
             case .assign(let assignment):
                 mustStoreAssignment = true
+                drains.assignmentChanged()
                 effects += absorb(agent.receive(.assigned(assignment), at: time), at: now, time)
                 noticeDismissal()
             case .epochChanged(let epoch):
@@ -449,7 +447,7 @@ package struct NodeMachine: Sendable {
     mutating func absorb(_ effects: [AgentEffect], at now: Instant, _ time: Timestamp) -> [NodeEffect] {
         effects.flatMap { effect -> [NodeEffect] in
             if case .awaitWithdrawal(let task) = effect {
-                withdrawals.append((now + Self.withdrawalPause, task))
+                drains.begin(task, at: now)
                 return []
             }
             guard case .report(let changed) = effect else { return [.agent(effect)] }

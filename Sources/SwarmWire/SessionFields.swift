@@ -42,6 +42,10 @@ extension WireWriter {
                 writer.text(item.key)
                 try writer.object(item.value)
             }
+        case .routesConfirmed(let position):
+            byte(5)
+            sessionID(position.session)
+            number(position.version)
         }
         if version > .v1, let level = message.featureLevel { number(UInt64(level.rawValue)) }
     }
@@ -70,6 +74,10 @@ extension WireWriter {
         case .nodeUnknown(let claim):
             byte(7)
             leaderClaim(claim)
+        case .confirmRoutes(let position):
+            byte(8)
+            sessionID(position.session)
+            number(position.version)
         }
     }
 
@@ -189,6 +197,7 @@ extension WireReader {
                 (try reader.text(), try reader.object(TaskStatus.self))
             }
             return .statuses(session, number: number, Dictionary(statuses) { _, last in last })
+        case 5: return .routesConfirmed(StreamPosition(session: try sessionID(), version: try number()))
         default: throw unknown("agent message \(kind)")
         }
     }
@@ -207,6 +216,7 @@ extension WireReader {
         case 5: return .acknowledged(try sessionID(), number: try number())
         case 6: return .sessionUnknown(try sessionID())
         case 7: return .nodeUnknown(try leaderClaim())
+        case 8: return .confirmRoutes(StreamPosition(session: try sessionID(), version: try number()))
         default: throw unknown("dispatch message \(kind)")
         }
     }

@@ -71,6 +71,9 @@ struct NodeHarness {
     var isNetworkStuck = false
     /// Containers go on after they were told to stop.
     var ignoresStopSignals = false
+    /// The busy connections of every task.
+    var connections = 0
+    var preStopCommands: [String] = []
     var names = NameSpaceView()
     /// What this node's own networks are made from.
     var configurations: [LocalNetwork] = []
@@ -211,7 +214,7 @@ struct NodeHarness {
         case .respond(let ticket, let result): responses[ticket] = result
         case .send(let message, let route): sent.append((message, route.nodeID))
         case .askHost(let id, _): queue.append(answeringHosts.contains(id) ? .hostAnswered(id) : .hostSilent(id))
-        case .committed, .readable, .gossip, .eraseLog, .removedFromCluster: break
+        case .committed, .readable, .gossip, .eraseLog, .removedFromCluster, .routesUnconfirmed: break
         case .fatal(let error): preconditionFailure("\(error)")
         case .agent(let effect): perform(effect)
         }
@@ -243,6 +246,11 @@ struct NodeHarness {
         case .removeContainer(let task, let id):
             containers[id] = nil
             answer(task, .removed)
+        case .drain(let task, .countConnections): queue.append(.drain(task: task, .counted(connections)))
+        case .drain(let task, .runPreStop(_, let command, _)):
+            preStopCommands.append(command)
+            queue.append(.drain(task: task, .preStopEnded))
+        case .drain(_, .finished): break
         case .applyNetworking(let networking, let names, let version):
             (self.networking, self.names) = (networking, names)
             if isNetworkStuck { return }

@@ -160,7 +160,7 @@ extension Generated {
         Dictionary(list { ($0.id(), $0.address()) }) { _, last in last }
     }
 
-    static let agentKinds = 4
+    static let agentKinds = 5
     mutating func agentMessage(_ kind: Int) -> AgentMessage {
         switch kind {
         case 0:
@@ -169,13 +169,14 @@ extension Generated {
                 unanswered: optional { $0.leader() })
         case 1: .beat(session(), version: number())
         case 2: .resynchronize(session())
+        case 4: .routesConfirmed(StreamPosition(session: session(), version: number()))
         default:
             .statuses(
                 session(), number: number(), Dictionary(list { ($0.id(), $0.status()) }) { _, last in last })
         }
     }
 
-    static let dispatchKinds = 11
+    static let dispatchKinds = 12
     mutating func dispatchMessage(_ kind: Int) -> DispatchMessage {
         switch kind {
         case 0: .leader(leader())
@@ -184,6 +185,7 @@ extension Generated {
         case 3: .acknowledged(session(), number: number())
         case 4: .sessionUnknown(session())
         case 5: .nodeUnknown(leader())
+        case 11: .confirmRoutes(StreamPosition(session: session(), version: number()))
         default: .update(update(item: kind - 6))
         }
     }

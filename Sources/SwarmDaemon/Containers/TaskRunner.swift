@@ -53,6 +53,7 @@ final class TaskRunner {
                 if let info { events.publish("destroy", info) }
                 return .removed
             }
+        case .drain(let task, let effect): DrainRunner(context: context, driver: driver).perform(effect, for: task)
         case .applyNetworking, .probe, .report, .awaitWithdrawal: break
         }
     }

@@ -204,6 +204,7 @@ final class NodeDriver {
                 guard let isUp = await peers.isHostUp(address, within: NodeMachine.hostAnswerMax) else { return }
                 step(isUp ? .hostAnswered(id) : .hostSilent(id), of: generation)
             }
+        case .routesUnconfirmed(let nodes): DrainMetrics.recordUnconfirmed(by: nodes, context.logger)
         case .eraseLog(let epoch): eraseLog(epoch)
         case .removedFromCluster: delegate?.wasRemoved()
         case .fatal(let error): terminate(error)

@@ -9,6 +9,7 @@ import SwarmNode
 struct KernelContainerNetwork: ContainerNetwork {
     let kernel: KernelNetwork
     let server: NameServer
+    let connections = ConnectionCounter()
 
     func apply(
         _ networking: DesiredNetworking, _ names: NameSpaceView
@@ -31,6 +32,14 @@ struct KernelContainerNetwork: ContainerNetwork {
     func makeParent(_ link: String) async throws(SwarmError) { try await kernel.makeParent(link) }
     func hostRoutes() -> [IPv4Subnet] { kernel.hostRoutes() }
     func hostResolver() -> ResolverConfiguration { server.host.read() }
+
+    func busyConnections(inNamespace path: String) async throws(SwarmError) -> Int {
+        try await connections.busyConnections(of: .namespace(path: path))
+    }
+
+    func busyConnections(ofProcesses pids: [Int]) async throws(SwarmError) -> Int {
+        try await connections.busyConnections(of: .processes(pids))
+    }
 
     func droppedQueries() -> (malformed: Int, refused: Int) {
         let counters = server.counters

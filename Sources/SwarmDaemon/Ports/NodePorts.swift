@@ -1,5 +1,6 @@
 import ClusterSecurity
 import Consensus
+import ContainerdRuntime
 import Membership
 import NameService
 import Overlay
@@ -111,6 +112,10 @@ protocol ContainerNetwork: Sendable {
     func subnet(ofNetwork id: String) async -> IPv4Subnet?
     /// Creates the VLAN link that a macvlan network names as its parent, if it is missing.
     func makeParent(_ link: String) async throws(SwarmError)
+    /// The inbound TCP connections on which a request or a response may be under way.
+    func busyConnections(inNamespace path: String) async throws(SwarmError) -> Int
+    /// The same for processes on the host's network.
+    func busyConnections(ofProcesses pids: [Int]) async throws(SwarmError) -> Int
     func hostRoutes() -> [IPv4Subnet]
     func hostResolver() -> ResolverConfiguration
     /// How many DNS queries so far were malformed, or refused because of load.
@@ -133,5 +138,7 @@ protocol NodeRuntime: TaskLogs {
     func containers() async throws(SwarmError) -> [ContainerInfo]
     func inspect(_ containerID: String) async throws(SwarmError) -> ContainerInfo
     func events() async -> AsyncStream<ContainerEvent>
+    func processes(_ containerID: String) async throws(SwarmError) -> [ProcessInfo]
+    func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult
     func volumePlugins() async -> [String]
 }

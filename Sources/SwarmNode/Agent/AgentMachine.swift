@@ -13,8 +13,9 @@ package enum AgentEffect: Sendable {
     case startContainer(task: ObjectID, containerID: String)
     case stopContainer(task: ObjectID, containerID: String, gracePeriod: Duration)
     case removeContainer(task: ObjectID, containerID: String)
-    /// This node sends the task nothing more: answer `.withdrawn` when the other nodes must have heard so, too.
+    /// This node sends the task nothing more: answer `.withdrawn` when it has drained.
     case awaitWithdrawal(task: ObjectID)
+    case drain(task: ObjectID, DrainEffect)
     /// Make the kernel and the resolvers match; answered by `.networkApplied` with the same version.
     case applyNetworking(DesiredNetworking, NameSpaceView, version: UInt64)
     case report([ObjectID: TaskStatus])
@@ -68,6 +69,7 @@ package struct AgentMachine: Sendable {
     /// By task and network: what this node has given from its configurations.
     var givenAddresses: [ObjectID: [ObjectID: IPv4Subnet]] = [:]
     var networkVersion: UInt64 = 0
+    private(set) var appliedNetworkVersion: UInt64 = 0
     /// Tasks that wait for a network version, and for what.
     var waiting: [(version: UInt64, task: ObjectID, event: TaskEvent)] = []
     private(set) var found: [String: ContainerInfo]?
@@ -366,6 +368,7 @@ package struct AgentMachine: Sendable {
     private mutating func networkApplied(
         _ version: UInt64, failures: [String: String], ports: [PublishedPort.Key: String], at time: Timestamp
     ) -> [AgentEffect] {
+        appliedNetworkVersion = max(appliedNetworkVersion, version)
         let ready = waiting.filter { $0.version <= version }
         waiting.removeAll { $0.version <= version }
         var effects: [AgentEffect] = []
@@ -377,7 +380,7 @@ package struct AgentMachine: Sendable {
             {
                 event = .failed(.attachNetwork, reason)
             }
-            if event == .withdrawn, isKnownElsewhere(item.task) {
+            if event == .withdrawn {
                 effects.append(.awaitWithdrawal(task: item.task))
                 continue
             }

@@ -21,6 +21,7 @@ struct ManagerMachine: Sendable {
     /// When each node was last heard without one.
     private var heardDirectly: [ObjectID: Instant] = [:]
     var levels = NodeLevels()
+    var routes = RouteTracker()
     var pipeline: Pipeline
     var statuses: [ObjectID: TaskStatus] = [:]
     var receipts: [Dispatcher.Receipt] = []
@@ -113,6 +114,7 @@ struct ManagerMachine: Sendable {
         let (reported, owed) = (statuses, receipts)
         (statuses, receipts) = ([:], [])
         let actions = StatusUpdate.statusActions(pipeline.store, updates: updates, at: time)
+            .map { RouteTracker.marking($0, in: pipeline.store) }
         guard !actions.isEmpty else { return (nil, owed) }
         let write = Pipeline.Write(
             transaction: Transaction(actions: actions, time: time), statuses: reported, receipts: owed)
@@ -176,6 +178,7 @@ struct ManagerMachine: Sendable {
         statuses.merge(write.statuses) { newer, _ in newer }
         receipts = write.receipts + receipts
         (needsPlan, revisitAt) = (false, latestTime + Self.planRetry)
+        routes.writeRefused(write.transaction)
         nodesToCheck = .all
     }
 

@@ -1,3 +1,4 @@
+import ContainerdRuntime
 import NameService
 import Overlay
 import Ports
@@ -21,6 +22,8 @@ final class MemoryNetwork: ContainerNetwork {
 
     func subnet(ofNetwork id: String) -> IPv4Subnet? { nil }
     func makeParent(_ link: String) {}
+    func busyConnections(inNamespace path: String) -> Int { 0 }
+    func busyConnections(ofProcesses pids: [Int]) -> Int { 0 }
     func hostRoutes() -> [IPv4Subnet] { [] }
     func hostResolver() -> ResolverConfiguration { ResolverConfiguration(parsing: "") }
     func droppedQueries() -> (malformed: Int, refused: Int) { (0, 0) }
@@ -83,8 +86,13 @@ final class MemoryRuntime: NodeRuntime {
     func ensureImage(_ reference: String, registryAuth: String?) {}
     func unpause(_ id: String) {}
     func setHosts(_ id: String, _ hosts: [String]) {}
+    func processes(_ id: String) -> [ProcessInfo] { [] }
     func volumePlugins() -> [String] { [] }
     func waitForLog(_ id: String, beyond position: LogPosition) {}
+
+    func runCommand(_ command: [String], in id: String) throws(SwarmError) -> CommandResult {
+        throw SwarmError(.unimplemented, "containers in memory run no commands")
+    }
 
     func readLog(
         _ id: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int

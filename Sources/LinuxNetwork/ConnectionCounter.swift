@@ -1,0 +1,80 @@
+import CNetlink
+import Glibc
+package import SwarmCore
+import Threading
+
+/// Counts a task's busy inbound TCP connections through `sock_diag`.
+///
+/// It has a thread of its own, because the kernel walks the whole machine's socket table for each count.
+package actor ConnectionCounter {
+    /// Where a task's sockets are.
+    package enum Owner: Sendable {
+        /// All sockets of a network namespace. Connections within it, such as those of health checks, do not count.
+        case namespace(path: String)
+        /// The sockets on which these processes listen in the daemon's namespace.
+        case processes([Int])
+    }
+
+    /// `SOCK_DIAG_BY_FAMILY`.
+    private static let requestType: Int = 20
+
+    private nonisolated let thread: BlockingThread = BlockingThread()
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe thread.asUnownedSerialExecutor() }
+
+    package init() {}
+
+    package func busyConnections(of owner: Owner) throws(SwarmError) -> Int {
+        let path: String? = if case .namespace(let path) = owner { path } else { nil }
+        let netlink: NetlinkSocket = try openInNetworkNamespace(path) { () throws(SwarmError) in
+            try NetlinkSocket(NETLINK_SOCK_DIAG)
+        }
+        var listeners: [TCPSocket] = try Self.sockets(netlink, in: [.listen]) { path == nil || !$0.isLocal }
+        if case .processes(let pids) = owner {
+            let inodes: Set<UInt32> = Set(pids.flatMap(Self.socketInodes))
+            listeners.removeAll { !inodes.contains($0.inode) }
+        }
+        guard !listeners.isEmpty else { return 0 }
+        let states: [TCPSocket.State] = TCPSocket.State.allCases.filter { $0 != .listen }
+        return try Self.sockets(netlink, in: states) { [listeners] socket in
+            socket.isBusy && (path == nil || !socket.isLocal) && listeners.contains { $0.accepts(socket) }
+        }.count
+    }
+
+    private static func sockets(
+        _ netlink: NetlinkSocket, in states: [TCPSocket.State], where isWanted: @escaping (TCPSocket) -> Bool
+    ) throws(SwarmError) -> [TCPSocket] {
+        var found: [TCPSocket] = []
+        for family in [AF_INET, AF_INET6] {
+            // `struct inet_diag_req_v2`, with an empty socket identifier of 48 bytes.
+            var request: NetlinkPayload = NetlinkPayload()
+            for byte in [Int(family), Int(IPPROTO_TCP), 1 << (TCPSocket.infoAttribute - 1), 0] {
+                request.append(UInt8(byte))
+            }
+            request.append(states.reduce(UInt32(0)) { $0 | 1 << UInt32($1.rawValue) })
+            for _ in 0..<6 { request.append(UInt64(0)) }
+            found += try netlink.dump(requestType, request, "list TCP sockets") {
+                TCPSocket(message: $0).map(isWanted) == true
+            }.compactMap { TCPSocket(message: $0) }
+        }
+        return found
+    }
+
+    /// Empty if the process has exited.
+    private static func socketInodes(ofProcess pid: Int) -> [UInt32] {
+        guard let directory = unsafe opendir("/proc/\(pid)/fd") else { return [] }
+        defer { unsafe closedir(directory) }
+        var inodes: [UInt32] = []
+        var target: [CChar] = [CChar](repeating: 0, count: 32)
+        while let entry = unsafe readdir(directory) {
+            // The link is read, not followed: it may lead to a file system that does not respond.
+            let length: Int = unsafe withUnsafeBytes(of: &entry.pointee.d_name) { name in
+                guard let start = unsafe name.assumingMemoryBound(to: CChar.self).baseAddress else { return 0 }
+                return unsafe readlinkat(dirfd(directory), start, &target, 32)
+            }
+            let text: String = String(
+                decoding: target.prefix(max(0, length)).map(UInt8.init(bitPattern:)), as: UTF8.self)
+            if text.hasPrefix("socket:["), let inode = UInt32(text.dropFirst(8).dropLast()) { inodes.append(inode) }
+        }
+        return inodes
+    }
+}

@@ -1,0 +1,104 @@
+package import Execution
+import SwarmCore
+import SwarmModel
+
+/// The work that a drain needs from the daemon. Answers come back as ``NodeEvent/drain(task:_:)``.
+package enum DrainEffect: Sendable, Equatable {
+    /// `namespace` is the path of the task's network namespace; nil for a task on the host's network.
+    case countConnections(containerID: String, namespace: String?)
+    case runPreStop(containerID: String, command: String, timeout: Duration)
+    /// For logs and metrics; it needs no answer.
+    case finished(TaskDrain.Summary)
+}
+
+/// The drains in progress on this node.
+struct TaskDrains: Sendable {
+    /// The work for the daemon, and the events for the tasks' machines.
+    struct Outcome {
+        var effects: [AgentEffect] = []
+        var events: [AgentEvent] = []
+    }
+
+    /// What the drains depend on besides the agent.
+    struct Surroundings {
+        /// False if the leader is known to be too old to collect confirmations.
+        var isLeaderConfirming: Bool
+        /// The node is leaving the swarm, which does not wait for connections.
+        var isLeaving: Bool
+    }
+
+    private var drains: [ObjectID: TaskDrain] = [:]
+    /// Drains that must advance before their deadline.
+    private var touched: Set<ObjectID> = []
+    /// No drain has an earlier deadline.
+    private(set) var nextDeadline: Instant?
+
+    func isDue(at now: Instant) -> Bool { !touched.isEmpty || nextDeadline.map { $0 <= now } == true }
+
+    mutating func begin(_ task: ObjectID, at now: Instant) {
+        drains[task] = TaskDrain(at: now)
+        touched.insert(task)
+    }
+
+    mutating func receive(_ event: TaskDrain.Event, of task: ObjectID) {
+        drains[task]?.receive(event)
+        touched.insert(task)
+    }
+
+    /// The new assignment may hold the leader's result.
+    mutating func assignmentChanged() {
+        for (id, drain) in drains where drain.isWaitingForRoutes { touched.insert(id) }
+    }
+
+    mutating func advance(_ agent: AgentMachine, _ surroundings: Surroundings, at now: Instant) -> Outcome {
+        if let deadline = nextDeadline, deadline <= now {
+            for (id, drain) in drains where drain.deadline <= now { touched.insert(id) }
+            nextDeadline = drains.values.lazy.map(\.deadline).filter { $0 > now }.min()
+        }
+        var outcome: Outcome = Outcome()
+        for id in touched.sorted() { advance(id, agent, surroundings, at: now, &outcome) }
+        touched = []
+        if drains.isEmpty { nextDeadline = nil }
+        return outcome
+    }
+
+    private mutating func advance(
+        _ id: ObjectID, _ agent: AgentMachine, _ surroundings: Surroundings, at now: Instant, _ outcome: inout Outcome
+    ) {
+        guard var drain = drains.removeValue(forKey: id), let machine = agent.machines[id], machine.isDraining,
+            let task = agent.tasks[id]
+        else { return }
+        // The replacement of an abandoned task runs already.
+        guard task.isAbandoned != true, machine.status.message != TaskDrain.stoppingMessage else {
+            return outcome.events.append(.task(id, .withdrawn))
+        }
+        let hasServed: Bool = max(machine.status.state, task.status.state) == .running
+        let mode: String? = agent.networkMode(task)
+        var settings: DrainSettings = DrainSettings(task)
+        if !hasServed || surroundings.isLeaving { settings.minimum = .zero }
+        if mode == "none" || surroundings.isLeaving { settings.timeout = .zero }
+        if surroundings.isLeaving { (settings.preStop, settings.preStopTimeout) = (nil, .zero) }
+        var routes: TaskDrain.Routes = .removed
+        if hasServed, task.isUnrouted != true, !task.sharedNetworks.isEmpty, agent.isKnownElsewhere(id) {
+            routes = surroundings.isLeaderConfirming && !surroundings.isLeaving ? .pending : .unconfirmable
+        }
+        let containerID: String = machine.containerID
+        for operation in drain.advance(settings, routes: routes, at: now) {
+            switch operation {
+            case .countConnections:
+                let namespace: String? = mode == "host" ? nil : agent.facts.namespaceDirectory + "/" + containerID
+                outcome.effects.append(
+                    .drain(task: id, .countConnections(containerID: containerID, namespace: namespace)))
+            case .runPreStop(let command, let timeout):
+                outcome.effects.append(
+                    .drain(task: id, .runPreStop(containerID: containerID, command: command, timeout: timeout)))
+            case .report(let message): outcome.events.append(.task(id, .draining(message)))
+            case .finish(let summary):
+                outcome.effects.append(.drain(task: id, .finished(summary)))
+                return outcome.events.append(.task(id, .withdrawn))
+            }
+        }
+        drains[id] = drain
+        nextDeadline = min(nextDeadline ?? drain.deadline, drain.deadline)
+    }
+}
