@@ -16,7 +16,7 @@ struct ExternalEndpoints: Sendable {
     private var changes: [ProbeChange] = []
 
     /// Continues with the services that the node had before its restart, and with the endpoints that it excluded then.
-    mutating func restore(_ services: [ServiceEndpoints], excluded former: Set<ObjectID>) {
+    mutating func restore(_ services: some Collection<ServiceEndpoints>, excluded former: Set<ObjectID>) {
         for service in services {
             let ids = Set(service.endpoints.lazy.filter(\.isExternal).map(\.taskID))
             guard !ids.isEmpty else { continue }
@@ -26,7 +26,7 @@ struct ExternalEndpoints: Sendable {
     }
 
     /// Replaces all services.
-    mutating func update(_ services: [ServiceEndpoints]) {
+    mutating func update(_ services: some Collection<ServiceEndpoints>) {
         var gone = Set(endpoints.keys)
         for service in services where service.optionLabels != nil {
             gone.remove(service.id)
