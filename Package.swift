@@ -64,6 +64,7 @@ let modules: [Module] = [
     Module("Overlay", .pure, ["SwarmCore"]),
     Module("NameService", .pure, ["SwarmCore"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
+    Module("ClusterDiagnosis", .pure, ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
@@ -137,7 +138,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup",
+            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -224,6 +225,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
+                "Execution",
             ],
             nio + [logging]
         ),

@@ -2,6 +2,8 @@
 package struct Finding: Sendable, Equatable, Codable {
     package enum Check: String, Sendable, Codable, CaseIterable {
         case daemon, kernel, modules, cgroups, runtime, descriptors, firewall, ports, routes, clock, disk
+        // Of `swarmctl doctor --cluster`.
+        case nodes, hosts, paths, mtu, store, assignments, dns, balancers, forwarding
     }
     package enum Status: String, Sendable, Codable {
         case ok
@@ -15,16 +17,18 @@ package struct Finding: Sendable, Equatable, Codable {
     package var message: String
     /// Nil only for the status `ok`.
     package var remedy: String?
+    /// The names of the nodes that a finding of the cluster check is about.
+    package var nodes: [String]?
 
-    static func ok(_ check: Check, _ message: String) -> Finding {
+    package static func ok(_ check: Check, _ message: String) -> Finding {
         Finding(check: check, status: .ok, message: message)
     }
 
-    static func note(_ check: Check, _ message: String, remedy: String) -> Finding {
+    package static func note(_ check: Check, _ message: String, remedy: String) -> Finding {
         Finding(check: check, status: .note, message: message, remedy: remedy)
     }
 
-    static func problem(_ check: Check, _ message: String, remedy: String) -> Finding {
+    package static func problem(_ check: Check, _ message: String, remedy: String) -> Finding {
         Finding(check: check, status: .problem, message: message, remedy: remedy)
     }
 
@@ -33,13 +37,20 @@ package struct Finding: Sendable, Equatable, Codable {
         case status = "Status"
         case message = "Message"
         case remedy = "Remedy"
+        case nodes = "Nodes"
     }
 }
 
-/// The response of `GET /swarmd/doctor`.
+/// The response of `GET /swarmd/doctor` and `GET /swarmd/doctor/cluster`.
 package struct DoctorReport: Sendable, Equatable, Codable {
     package var hostname: String
+    /// The size of the swarm, if all of it was checked.
+    package var nodeCount: Int?
     package var findings: [Finding]
+
+    package init(hostname: String, nodeCount: Int, findings: [Finding]) {
+        (self.hostname, self.nodeCount, self.findings) = (hostname, nodeCount, findings)
+    }
 
     /// Runs every check. Without a daemon, the checks that need one are left out.
     package init(_ host: HostFacts, _ daemon: DaemonState) {
@@ -63,11 +74,13 @@ package struct DoctorReport: Sendable, Equatable, Codable {
         }
         let count = problems.count
         let summary = count == 0 ? "No problems" : count == 1 ? "1 problem" : "\(count) problems"
-        return lines.joined(separator: "\n") + "\n\n\(summary) found on \(hostname).\n"
+        let place = nodeCount.map { "in a swarm of \($0) node\($0 == 1 ? "" : "s")" } ?? "on \(hostname)"
+        return lines.joined(separator: "\n") + "\n\n\(summary) found \(place).\n"
     }
 
     enum CodingKeys: String, CodingKey {
         case hostname = "Hostname"
+        case nodeCount = "NodeCount"
         case findings = "Findings"
     }
 }

@@ -1,0 +1,102 @@
+import Diagnosis
+package import SwarmCore
+package import SwarmModel
+
+/// The way from one node to another.
+package struct NodePath: Sendable, Hashable {
+    /// How many nodes each node probes, besides the managers.
+    static let maximumTargets = 8
+
+    package var source: ObjectID
+    package var target: ObjectID
+
+    package init(from source: ObjectID, to target: ObjectID) { (self.source, self.target) = (source, target) }
+
+    /// All pairs of a small swarm. In a large one, every node probes the managers and a few others, and is probed by
+    /// as many.
+    package static func sample(of nodes: [ObjectID], managers: [ObjectID]) -> [NodePath] {
+        guard nodes.count > 1 else { return [] }
+        let count = min(maximumTargets, nodes.count - 1)
+        return nodes.enumerated().flatMap { index, source in
+            let others = (0..<count).map { nodes[(index + 1 + $0 * (nodes.count - 1) / count) % nodes.count] }
+            return Set(others + managers).subtracting([source]).sorted().map { NodePath(from: source, to: $0) }
+        }
+    }
+}
+
+/// Where a node expects probes, as it reports itself.
+package struct ProbeAddresses: Sendable, Equatable, Codable {
+    /// The node's end of the ingress network, which every node has.
+    package struct Tunnel: Sendable, Equatable, Codable {
+        package var address: IPv4Address
+        package var port: UInt16
+        package var vni: UInt32
+        package var bridge: MACAddress
+
+        package init(address: IPv4Address, port: UInt16, vni: UInt32, bridge: MACAddress) {
+            (self.address, self.port, self.vni, self.bridge) = (address, port, vni, bridge)
+        }
+    }
+
+    package var node: ObjectID
+    package var host: String
+    package var controlPort: UInt16
+    package var gossipPort: UInt16
+    package var tunnel: Tunnel?
+
+    package init(node: ObjectID, host: String, controlPort: UInt16, gossipPort: UInt16, tunnel: Tunnel?) {
+        (self.node, self.host, self.controlPort, self.gossipPort) = (node, host, controlPort, gossipPort)
+        self.tunnel = tunnel
+    }
+}
+
+/// What a node found when it probed another one.
+package struct ProbeResult: Sendable, Equatable, Codable {
+    package var reachesControlPort = false
+    package var reachesGossipOverUDP = false
+    package var reachesGossipOverTCP = false
+    /// The largest MTU of the node's overlays; nil if it sent no frames.
+    package var overlayMTU: Int?
+
+    package init() {}
+
+    /// `largestFrame` is the size of the largest packet that the target received through VXLAN.
+    package func observation(to target: ProbeAddresses, _ node: Node, largestFrame: Int?) -> Observation {
+        var observation = Observation(checks: [.paths])
+        let name = node.description.hostname ?? node.id
+        func blocked(_ traffic: String, _ host: String, _ port: String) -> Difference {
+            Difference(
+                .paths, id: traffic, "\(traffic) does not reach \(name) (\(host), \(port))",
+                remedy: "allow \(port) between the nodes, in their own firewalls and in any between them")
+        }
+        // Workers open their connections themselves.
+        if !reachesControlPort, node.spec.role == "manager" {
+            observation.add(blocked("control traffic", target.host, "\(target.controlPort)/tcp"))
+        }
+        if !reachesGossipOverUDP {
+            // The acknowledgement has to come back, so the fault may be in either direction.
+            var difference = blocked("gossip over UDP", target.host, "\(target.gossipPort)/udp")
+            difference.message = "gossip over UDP gets no reply from \(name) (\(target.host), \(target.gossipPort)/udp)"
+            observation.add(difference)
+        }
+        if !reachesGossipOverTCP {
+            observation.add(blocked("gossip over TCP", target.host, "\(target.gossipPort)/tcp"))
+        }
+        guard let mtu = overlayMTU, let tunnel = target.tunnel else { return observation }
+        var lost = blocked("VXLAN traffic", tunnel.address.description, "\(tunnel.port)/udp")
+        if let largestFrame {
+            observation.checks.insert(.mtu)
+            guard largestFrame < mtu else { return observation }
+            // It keeps the identifier: a round in which all frames were lost must not clear this fault.
+            lost.check = .mtu
+            lost.message =
+                "overlay packets of \(mtu) bytes do not reach \(name); the largest that arrived had \(largestFrame)"
+            let (needed, carried) = (mtu + ProbeFrame.overhead, largestFrame + ProbeFrame.overhead)
+            lost.remedy =
+                "make the path carry \(needed) bytes, or set the MTU of the data-path interface to \(carried) on "
+                + "every node"
+        }
+        observation.add(lost)
+        return observation
+    }
+}
