@@ -111,7 +111,7 @@ package enum SwarmCommand {
             return
         }
         let help = CommandHelp(command: command, path: path, columns: console.columns)
-        if let complaint = command.arguments.complaint(parsed.arguments.count) {
+        if !command.arguments.isWaived(parsed), let complaint = command.arguments.complaint(parsed.arguments.count) {
             throw CommandFailure(help.refusal(complaint: complaint))
         }
         let client = try EngineClient(host: try host(for: command, global, environment, console))

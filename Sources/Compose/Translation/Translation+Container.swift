@@ -2,10 +2,11 @@ import SwarmModel
 
 /// The container half of a service's tasks.
 extension Translation {
-    mutating func container(_ entry: Value.Entry, image: String) -> ContainerSpec {
+    /// `image` is nil for a service that needs none.
+    mutating func container(_ entry: Value.Entry, image: String?) -> ContainerSpec {
         let (key, value) = (entry.key, entry.value)
         var spec = ContainerSpec()
-        spec.image = self.image(image, entry)
+        if let image { spec.image = self.image(image, entry) }
         spec.labels = labels(value["labels"])
         spec.command = words(value["entrypoint"])
         spec.args = words(value["command"])

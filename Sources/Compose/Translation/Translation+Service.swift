@@ -9,10 +9,12 @@ extension Translation {
         var spec = ServiceSpec(name: scoped(key), labels: labels(deploy?["labels"]))
         spec.labels?[StackSpecs.imageLabel] = image
         spec.mode = mode(key, value)
+        // The engine stores this default, and a plan must find no difference.
+        if spec.isExternal, spec.mode.replicated == ReplicatedMode() { spec.mode.replicated?.replicas = 0 }
         spec.updateConfig = update(key, deploy?["update_config"], "update_config")
         spec.rollbackConfig = update(key, deploy?["rollback_config"], "rollback_config")
         spec.endpointSpec = endpoint(value)
-        spec.taskTemplate = task(entry, image: image)
+        spec.taskTemplate = task(entry, image: image.isEmpty && spec.isExternal && !isDocker ? nil : image)
         return StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
     }
 
@@ -34,7 +36,7 @@ extension Translation {
         return found.sorted { $0.service < $1.service }
     }
 
-    private mutating func task(_ entry: Value.Entry, image: String) -> TaskSpec {
+    private mutating func task(_ entry: Value.Entry, image: String?) -> TaskSpec {
         let (key, value) = (entry.key, entry.value)
         let deploy = value["deploy"]
         var task = TaskSpec()

@@ -4,6 +4,8 @@ import SwarmCore
 /// How many arguments a verb takes.
 package struct ArgumentCount: Sendable {
     var range: ClosedRange<Int>
+    /// Whether these flags make the arguments unnecessary.
+    var isWaived: @Sendable (ParsedFlags) -> Bool = { _ in false }
 
     package static let none = ArgumentCount(range: 0...0)
     package static let any = ArgumentCount(range: 0...Int.max)

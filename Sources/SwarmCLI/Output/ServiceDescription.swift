@@ -22,6 +22,11 @@ package struct ServiceDescription: Sendable {
             lines.append("Labels:")
             lines += labels.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }
         }
+        guard !spec.isExternal else {
+            let addresses = spec.options.externalAddresses.map(\.description).joined(separator: " ")
+            lines += ["Service Mode:\tExternal", " Addresses:\t\(addresses)"] + networks + endpoint
+            return lines.joined(separator: "\n") + "\n\n"
+        }
         lines += mode + updateStatus + placement
         if let config = spec.updateConfig { lines += rollout("UpdateConfig", "On update failure", config) }
         if let config = spec.rollbackConfig {

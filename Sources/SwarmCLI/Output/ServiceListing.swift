@@ -15,7 +15,8 @@ package enum ServiceListing {
         listing.rows = sorted.map { service in
             [
                 "ID": .string(service.id.shortID), "Name": .string(service.spec.name),
-                "Mode": .string(mode(service.spec.mode)), "Replicas": .string(replicas(service)),
+                "Mode": .string(service.spec.isExternal ? "external" : mode(service.spec.mode)),
+                "Replicas": .string(replicas(service)),
                 "Image": .string(image(service.spec.taskTemplate.containerSpec?.image ?? "")),
                 "Ports": .string(ports(service.endpoint.ports ?? [])),
             ]
@@ -41,6 +42,8 @@ package enum ServiceListing {
             let completed = status?.completedTasks ?? 0
             return "\(running)/\(desired) (\(completed)/\(desired + completed) completed)"
         }
+        let outside = service.spec.options.externalAddresses.count
+        if outside > 0 { return "\(running)/\(desired) (\(outside) address\(outside == 1 ? "" : "es"))" }
         let limit = service.spec.taskTemplate.maxReplicasPerNode
         return "\(running)/\(desired)" + (limit > 0 ? " (max \(limit) per node)" : "")
     }

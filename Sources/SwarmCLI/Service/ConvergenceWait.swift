@@ -34,6 +34,7 @@ enum ConvergenceWait {
         console.flush()
         while true {
             let service = try await client.service(serviceID)
+            guard !service.spec.isExternal else { return }
             let tasks = try await client.tasks(filters: [
                 (key: "service", value: serviceID), (key: "_up-to-date", value: "true"),
             ])

@@ -5,8 +5,8 @@ import SwarmModel
 /// `swarmctl service create` and `update`.
 extension ServiceVerbs {
     static let create = Command(
-        "create", "Create a new service", usage: "[OPTIONS] IMAGE [COMMAND] [ARG...]", arguments: .atLeast(1),
-        flags: ServiceFlags.create
+        "create", "Create a new service", usage: "[OPTIONS] IMAGE [COMMAND] [ARG...]",
+        arguments: ArgumentCount(range: 1...Int.max, isWaived: namesOutsideAddresses), flags: ServiceFlags.create
     ) { invocation in
         let (client, flags) = (invocation.client, invocation.flags)
         var creation = ServiceCreation(
@@ -17,9 +17,10 @@ extension ServiceVerbs {
         _ = try creation.spec()
         creation.references = try await ReferenceLookup.resolve(flags, suffix: "", client)
         var spec = try creation.spec()
-        let auth = flags.isOn("with-registry-auth") ? RegistryLogin.header(for: invocation.arguments[0]) : nil
+        let image = invocation.arguments.first
+        let auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
         var doubt: String?
-        if !flags.isOn("no-resolve-image") {
+        if !flags.isOn("no-resolve-image"), !spec.isExternal {
             doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation)
         } else {
             ImagePinning.complete(&spec.taskTemplate)
@@ -31,6 +32,12 @@ extension ServiceVerbs {
         guard !flags.isOn("detach") else { return }
         try await ConvergenceWait.run(created.id, name: created.id, invocation, quiet: flags.isOn("quiet"))
     }.endingFlagsAtArguments()
+
+    /// A service with outside addresses needs no image.
+    @Sendable private static func namesOutsideAddresses(_ flags: ParsedFlags) -> Bool {
+        let labels = try? OptionFlags.apply(flags, to: ServiceCreation.pairs(flags.list("label")), labelFlag: "label")
+        return ServiceSpec(name: "", labels: labels).isExternal
+    }
 
     static let update = Command(
         "update", "Update a service", usage: "[OPTIONS] SERVICE", arguments: .exactly(1),

@@ -166,6 +166,8 @@ enum ServiceVerbs {
             let tasks = try await client.tasks(
                 filters: invocation.filters + found.map { (key: "service", value: $0) })
             try await TaskVerbs.show(tasks, invocation)
+            let services = found.compactMap { id in (byID + byName).first { $0.id == id } }
+            try await ExternalEndpointReport.show(for: services, invocation)
         }
         guard complaints.isEmpty else { throw CommandFailure(complaints.joined(separator: "\n")) }
     }
