@@ -17,6 +17,8 @@ package enum ProbeCheck: Sendable, Equatable, CustomStringConvertible {
         }
     }
 
+    var isCommand: Bool { if case .command = self { true } else { false } }
+
     /// Leaves out a path and a command: they may be long, and may contain a credential.
     package var description: String {
         switch self {
@@ -45,7 +47,7 @@ package struct ProbeSettings: Sendable, Equatable {
             options.readyCommand.map { .command($0) },
         ]
         checks = all.compactMap(\.self)
-        (interval, timeout, failures) = (options.readyInterval, options.readyTimeout, Int(options.readyFailures))
+        (interval, timeout, failures) = (options.readyInterval, options.readyTimeout, options.readyFailures)
     }
 }
 
@@ -62,6 +64,8 @@ package struct ProbeTarget: Sendable, Equatable {
     package var serviceID: ObjectID
     package var location: Location
     package var settings: ProbeSettings
+
+    var isExternal: Bool { if case .external = location { true } else { false } }
 
     package init(name: String, serviceID: ObjectID, location: Location, settings: ProbeSettings) {
         (self.name, self.serviceID, self.location, self.settings) = (name, serviceID, location, settings)

@@ -71,11 +71,11 @@ package enum Daemon {
         let names = try NameServer(
             host: HostResolverFile(),
             namespacePath: { network.namespacePath(of: $0) }, logger: logger)
+        let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
         let ports = NodePorts(
-            clock: LoopClock(), storage: DiskLogStorage(),
-            peers: SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger),
+            clock: LoopClock(), storage: DiskLogStorage(), peers: peers,
             network: KernelContainerNetwork(kernel: network, server: names), runtime: service,
-            terminate: { DaemonProcess.exit(code: 1) })
+            prober: SystemProber(runtime: service, peers: peers), terminate: { DaemonProcess.exit(code: 1) })
         let node = await LocalNode(
             NodeContext(
                 configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger))

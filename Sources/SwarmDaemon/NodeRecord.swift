@@ -47,6 +47,8 @@ struct NodeRecord: Codable, Sendable, Equatable {
     var askedListen: AskedAddress?
     var askedAdvertise: AskedAddress?
     var askedDataPath: AskedAddress?
+    /// The outside endpoints whose probes fail, so that a restart does not send them traffic.
+    var excludedEndpoints: [String]?
 
     static func load(from path: String) throws(SwarmError) -> NodeRecord? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }

@@ -21,6 +21,7 @@ struct APIServer: Service {
         var router = EngineRoutes.router(api)
         DoctorRoute.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
+        ExternalEndpointsRoute.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         let configured = APIListeners(api.node.context.configuration)
         let metrics = try configured.metrics(MetricsRoutes.router(api), logger)

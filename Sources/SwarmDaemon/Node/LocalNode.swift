@@ -31,6 +31,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     private let repair: SessionRepair
     private let networkUpdater: NetworkUpdater
     private let tasks: TaskRunner
+    private let readiness: ReadinessMonitor
     private let containerEvents: ContainerEvents
     private var refusals = RefusalReporter()
 
@@ -43,6 +44,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         containers = Containers(context, standalone, containerEvents)
         networks = LocalNetworks(context, driver, standalone)
         tasks = TaskRunner(context, driver, containerEvents)
+        readiness = ReadinessMonitor(context, driver)
         logs = Logs(context, driver)
         nodeCalls = NodeCalls(context, driver)
         announcer = NodeAnnouncer(context, driver)
@@ -61,6 +63,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
         opener.calls.certificates = certificates
         opener.calls.nodeCalls = nodeCalls
+        ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
         lifecycle.observer = self
@@ -117,6 +120,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     var isLocked: Bool { lifecycle.state == .locked }
 
     func perform(_ effect: AgentEffect) {
+        if case .probe(let change) = effect { return readiness.apply(change) }
         guard case .applyNetworking(let networking, let names, let version) = effect else {
             return tasks.perform(effect)
         }
@@ -163,6 +167,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
 
     func sessionClosed() {
         tasks.cancelQueued()
+        readiness.removeAll()
         networkUpdater.forgetTaskVersion()
     }
 

@@ -17,6 +17,7 @@ struct NodePorts: Sendable {
     var peers: any PeerNetwork
     var network: any ContainerNetwork
     var runtime: any NodeRuntime
+    var prober: any Prober
     /// Ends the daemon with a failure.
     var terminate: @Sendable () -> Void
 }

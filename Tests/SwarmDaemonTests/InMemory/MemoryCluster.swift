@@ -18,6 +18,7 @@ final class MemoryCluster {
         let storage = MemoryLogStorage()
         let network = MemoryNetwork()
         let runtime: MemoryRuntime
+        let prober = MemoryProber()
         private(set) var node: LocalNode
         private let makeNode: @NodeLoop () -> LocalNode
         private var jobs: [Task<Void, Never>] = []
@@ -33,7 +34,8 @@ final class MemoryCluster {
             let ports = NodePorts(
                 clock: cluster.clock, storage: storage,
                 peers: MemoryPeerNetwork(host: address, network: cluster.network),
-                network: network, runtime: runtime, terminate: { Issue.record("node \(number) exited") })
+                network: network, runtime: runtime, prober: prober,
+                terminate: { Issue.record("node \(number) exited") })
             var logger = Logger(label: facts.hostname)
             logger.logLevel = .critical
             let context = NodeContext(configuration: configuration, facts: facts, ports: ports, logger: logger)

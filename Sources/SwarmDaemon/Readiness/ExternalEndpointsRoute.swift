@@ -1,0 +1,70 @@
+import EngineHTTP
+import FoundationEssentials
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+
+/// `GET /swarmd/services/{id}/external`: the state of a service's outside addresses on each node that probes them.
+///
+/// Each node decides for itself, so the verdicts are not in the store and the manager queries the nodes.
+enum ExternalEndpointsRoute {
+    /// One node's verdict on one address.
+    struct Verdict: Codable, Sendable, Equatable {
+        var address: String
+        /// The node's host name; the manager fills it in.
+        var node: String = ""
+        var isReady: Bool
+        var reason: String?
+
+        enum CodingKeys: String, CodingKey {
+            case address = "Address", node = "Node", isReady = "Ready", reason = "Reason"
+        }
+    }
+
+    private struct Query: Codable, Sendable { var serviceID: ObjectID }
+
+    private struct Report: Encodable {
+        var verdicts: [Verdict] = []
+        /// The host names of nodes that are up but did not respond.
+        var silentNodes: [String] = []
+
+        enum CodingKeys: String, CodingKey { case verdicts = "Verdicts", silentNodes = "SilentNodes" }
+    }
+
+    private static let call = NodeCall<Query, [Verdict]>("external.verdicts")
+
+    @NodeLoop static func answer(_ calls: NodeCalls, from monitor: ReadinessMonitor) {
+        calls.register(call) { query throws(SwarmError) in await monitor.externalVerdicts(of: query.serviceID) }
+    }
+
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        router.on(.GET, "/swarmd/services/{id}/external", access: .viewer) { request in
+            let (store, name) = (try await api.read(), request.capture("id"))
+            guard let service = store.services[name] ?? store.services.named(name) else {
+                throw SwarmError(.notFound, "service \(name) not found")
+            }
+            let isProbed: Bool = service.spec.isExternal && service.spec.options.hasReadinessProbe
+            let nodes: [Node] = isProbed ? store.nodes.sorted.filter { $0.status.state != "down" } : []
+            let query = Query(serviceID: service.id)
+            let results = await api.node.nodeCalls.callAll(
+                call, on: nodes.map(\.id), timeout: .seconds(2), totalTimeout: .seconds(5)
+            ) { _ in query }
+            var report = Report()
+            for node in nodes {
+                let name: String = node.description.hostname ?? node.id
+                guard case .success(let verdicts)? = results[node.id] else {
+                    report.silentNodes.append(name)
+                    continue
+                }
+                for var verdict in verdicts {
+                    verdict.node = name
+                    report.verdicts.append(verdict)
+                }
+            }
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = .sortedKeys
+            return .json(bytes: Array(try encoder.encode(report)))
+        }
+    }
+}

@@ -1,0 +1,121 @@
+import CoreMetrics
+import Execution
+import Logging
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Telemetry
+
+/// Runs one check of a readiness probe. A cancelled check ends soon, and its outcome is ignored.
+protocol Prober: Sendable {
+    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) async -> ProbeOutcome
+}
+
+/// Performs the effects of ``ProbeMachine``, and passes its verdicts to the agent, the log and the metrics.
+@NodeLoop
+final class ReadinessMonitor {
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private var machine = ProbeMachine()
+    private var runs: [UInt64: Task<Void, Never>] = [:]
+    private var timer: (at: Instant, cancel: CancelTimer)?
+    private var counters: [String: Counter] = [:]
+
+    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+
+    func apply(_ change: ProbeChange) {
+        step(.changed(change))
+        updateGauges()
+    }
+
+    /// The next session's agent lists its targets again.
+    func removeAll() {
+        for id in machine.targetIDs { apply(.remove(id: id)) }
+    }
+
+    func externalVerdicts(of service: ObjectID) -> [ExternalEndpointsRoute.Verdict] {
+        machine.externalVerdicts(of: service).map {
+            .init(address: $0.address.description, isReady: $0.isReady, reason: $0.reason)
+        }
+    }
+
+    private func step(_ event: ProbeMachine.Event) {
+        let effects: [ProbeMachine.Effect] = machine.receive(event, at: context.clock.now())
+        for effect in effects {
+            switch effect {
+            case .run(let run, let check, let location): start(run, check, location)
+            case .cancel(let run): runs[run]?.cancel()
+            case .report: break
+            }
+        }
+        setTimer()
+        // Last, because the agent may answer with a change, which steps the machine again.
+        for case .report(let id, let target, let isReady, let reason) in effects {
+            report(id, target, isReady: isReady, reason)
+        }
+    }
+
+    private func start(_ run: UInt64, _ check: ProbeCheck, _ location: ProbeTarget.Location) {
+        runs[run] = Task {
+            let outcome: ProbeOutcome = await context.ports.prober.run(check, at: location)
+            runs[run] = nil
+            count(check, result: outcome == .passed ? "passed" : "failed")
+            step(.finished(run: run, outcome))
+        }
+    }
+
+    /// Keeps a timer that fires early: nearly every result moves the deadline.
+    private func setTimer() {
+        guard let deadline = machine.deadline, timer.map({ deadline < $0.at }) ?? true else { return }
+        timer?.cancel()
+        let cancel: CancelTimer = context.clock.schedule(after: max(deadline - context.clock.now(), .milliseconds(1))) {
+            self.timer = nil
+            self.step(.deadlineReached)
+        }
+        timer = (deadline, cancel)
+    }
+
+    private func report(_ id: ObjectID, _ target: ProbeTarget, isReady: Bool, _ reason: String) {
+        var metadata: Logger.Metadata = ["service.id": "\(target.serviceID)"]
+        if !isReady { metadata["reason"] = "\(reason)" }
+        let subject: String
+        if case .external(let address) = target.location {
+            subject = "outside address"
+            (metadata["endpoint"], metadata["address"]) = ("\(target.name)", "\(address)")
+            driver.step(.agent(.externalReadiness(endpoint: id, isReady: isReady)))
+        } else {
+            subject = "task"
+            (metadata["task.name"], metadata["task.id"]) = ("\(target.name)", "\(id)")
+            driver.step(.agent(.task(id, .readiness(isReady: isReady, reason: reason))))
+        }
+        if isReady {
+            context.logger.info("\(subject) is ready", metadata: metadata)
+        } else {
+            context.logger.warning("\(subject) is not ready and gets no traffic", metadata: metadata)
+        }
+        updateGauges()
+    }
+
+    private func count(_ check: ProbeCheck, result: String) {
+        let key: String = check.kind + result
+        let counter: Counter =
+            counters[key]
+            ?? Counter(
+                "swarmd_readiness_checks_total", help: "Readiness checks that this node has run.",
+                labels: [("type", check.kind), ("result", result)])
+        counters[key] = counter
+        counter.increment()
+    }
+
+    private func updateGauges() {
+        let states: [(Readiness, String)] = [(.starting, "starting"), (.ready, "ready"), (.notReady, "not_ready")]
+        for (readiness, state) in states {
+            for isExternal in [false, true] {
+                Meter(
+                    "swarmd_readiness_targets", help: "Tasks and outside addresses that this node probes.",
+                    labels: [("kind", isExternal ? "external" : "task"), ("state", state)]
+                ).set(machine.count(readiness, isExternal: isExternal))
+            }
+        }
+    }
+}
