@@ -10,8 +10,8 @@ struct AnswerMemo {
     private static let initialSlots = 8
     /// Longer queries are rare and are answered the slow way.
     static let queryBytesMax = 320
-    /// One address record whose owner is a pointer to the question: 2 + 2 + 2 + 4 + 2 + 4 bytes.
-    private static let recordBytes = 16
+    /// A record without its data, when its owner is a pointer to the question: 2 + 2 + 2 + 4 + 2 bytes.
+    private static let recordHeaderBytes = 12
 
     private struct Entry {
         var query: [UInt8] = []
@@ -19,6 +19,7 @@ struct AnswerMemo {
         /// Where equal-length records begin that are to be handed out in turn, and how many there are.
         var recordsOffset = 0
         var recordCount = 0
+        var recordBytes = 0
         var turn = 0
     }
     private var entries: [Entry] = []
@@ -59,8 +60,8 @@ struct AnswerMemo {
     private mutating func rotate(_ slot: Int, _ reply: UnsafeMutableRawBufferPointer) {
         let count = entries[slot].recordCount
         entries[slot].turn = (entries[slot].turn + 1) % count
-        let (start, cut) = (entries[slot].recordsOffset, entries[slot].turn * Self.recordBytes)
-        let total = count * Self.recordBytes
+        let (start, cut) = (entries[slot].recordsOffset, entries[slot].turn * entries[slot].recordBytes)
+        let total = count * entries[slot].recordBytes
         unsafe entries[slot].reply.withUnsafeBytes { kept in
             let records = unsafe UnsafeRawBufferPointer(rebasing: kept[start..<(start + total)])
             unsafe UnsafeMutableRawBufferPointer(rebasing: reply[start..<(start + total - cut)])
@@ -78,10 +79,12 @@ struct AnswerMemo {
         if entries.isEmpty || entries.count < Self.slots && !entries[slot(of: query)].query.isEmpty { grow() }
         var entry = Entry(query: query, reply: reply)
         var reader = MessageReader(reply)
-        if let (_, records) = try? reader.message() {
-            let addresses = records.filter { $0.type == Question.a && $0.dataLength == 4 }
-            entry.recordCount = addresses.count
-            entry.recordsOffset = (addresses.first?.dataOffset ?? 0) - 12
+        if let (message, records) = try? reader.message(), let first = records.first,
+            first.type == message.question.type, first.type == Question.a || first.type == Question.aaaa
+        {
+            entry.recordCount = records.count { $0.type == first.type }
+            entry.recordBytes = Self.recordHeaderBytes + first.dataLength
+            entry.recordsOffset = first.dataOffset - Self.recordHeaderBytes
         }
         entries[slot(of: query)] = entry
     }

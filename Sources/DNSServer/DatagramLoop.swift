@@ -76,9 +76,8 @@ final class DatagramLoop: @unchecked Sendable {
     private func serve(_ socket: ResolverSocket, _ batch: OpaquePointer) {
         let count = unsafe clinux_batch_receive(batch, socket.descriptor)
         guard count > 0 else { return }
-        let (directory, version) = shared.current
         let view = socket.view.current
-        socket.memo.use(version: version &<< 20 ^ view.version)
+        socket.memo.use(version: shared.version &<< 20 ^ view.version)
         var answered = 0
         for index in 0..<count {
             var length = 0
@@ -94,7 +93,7 @@ final class DatagramLoop: @unchecked Sendable {
             }
             let asked = unsafe Array(query)
             let peer = unsafe clinux_batch_peer(batch, index)
-            guard let made = socket.resolve(asked, directory, view, shared, peer) else { continue }
+            guard let made = socket.resolve(asked, view, shared, peer) else { continue }
             unsafe made.withUnsafeBytes { unsafe reply.copyMemory(from: $0) }
             unsafe clinux_batch_set_reply(batch, index, made.count)
             answered += 1
@@ -122,13 +121,9 @@ final class ResolverSocket: @unchecked Sendable {
 
     /// The answer to a query that was not asked before; nil when it comes later or never.
     fileprivate func resolve(
-        _ bytes: [UInt8], _ directory: DirectoryIndex, _ view: ScopeBox.View, _ shared: SharedNames,
-        _ peer: clinux_peer
+        _ bytes: [UInt8], _ view: ScopeBox.View, _ shared: SharedNames, _ peer: clinux_peer
     ) -> [UInt8]? {
-        var generator = shared.random()
-        let resolution = ServiceResolver.resolve(
-            bytes, isStream: false, in: directory, scope: view.scope, using: &generator)
-        switch resolution {
+        switch shared.resolve(bytes, isStream: false, scope: view.scope) {
         case .answer(let reply):
             memo.store(bytes, reply)
             return reply

@@ -143,10 +143,8 @@ final class StreamHandler: ChannelInboundHandler {
     }
 
     private func answer(_ bytes: [UInt8], _ context: ChannelHandlerContext) {
-        var generator = shared.random()
         let view = self.view.current
-        let resolution = ServiceResolver.resolve(
-            bytes, isStream: true, in: shared.current.directory, scope: view.scope, using: &generator)
+        let resolution = shared.resolve(bytes, isStream: true, scope: view.scope)
         let channel = context.channel
         switch resolution {
         case .answer(let reply):

@@ -4,20 +4,30 @@ import Synchronization
 
 /// What all resolvers of this node share; read by many threads, swapped whole by the agent.
 final class SharedNames: Sendable {
-    private let state = Mutex<(directory: DirectoryIndex, version: UInt64)>((DirectoryIndex(), 0))
-    private let seed = Mutex(SystemRandomNumberGenerator())
+    private struct State {
+        var directory = DirectoryIndex()
+        var version: UInt64 = 0
+        var generator = SeededGenerator(seed: .random(in: 0 ... .max))
+    }
+    private let state = Mutex(State())
     let counters = NameCounters()
 
-    /// The names, and a number that changes when they do.
-    var current: (directory: DirectoryIndex, version: UInt64) { state.withLock { $0 } }
+    /// Changes when the names do.
+    var version: UInt64 { state.withLock { $0.version } }
+
+    /// Resolves under the lock: an update would have to copy the whole index if a query held on to it.
+    func resolve(_ bytes: [UInt8], isStream: Bool, scope: ResolverScope) -> Resolution {
+        state.withLock { state in
+            ServiceResolver.resolve(
+                bytes, isStream: isStream, in: state.directory, scope: scope, using: &state.generator)
+        }
+    }
 
     func replace(_ new: ServiceDirectory) {
         state.withLock { state in
             if state.directory.update(to: new) { state.version += 1 }
         }
     }
-
-    func random() -> SeededGenerator { SeededGenerator(seed: seed.withLock { $0.next() }) }
 }
 
 /// One container's scope, changed by the agent while its resolver runs.

@@ -30,31 +30,32 @@ package struct DirectoryIndex: Sendable {
 
 /// The lookup tables of one network.
 struct ZoneIndex: Sendable {
-    /// One record's addresses for a name. A lower rank hides a higher one; equal ranks are merged.
-    private struct Entry: Sendable, Equatable {
-        var rank: Int
+    /// A lower rank hides a higher one; equal ranks are merged.
+    enum Rank: Comparable { case serviceName, serviceAlias, containerName, containerAlias }
+
+    /// One record's addresses for a name.
+    struct Entry: Sendable, Equatable {
+        var rank: Rank
         var addresses: [IPv4Address]
+        var stack: String?
+        /// Nil for the names of a single task or container.
+        var serviceID: String?
+        var listsTasks = false
+        var isIPv4Only = false
     }
 
     private enum Edit { case add, remove }
 
     let suffix: Name
     private let networkName: Name?
-    private var entries: [Name: [Entry]] = [:]
+    private(set) var ipv6: IPv6Mapping?
+    private(set) var services = KeyedList<ServiceRecord>()
+    private(set) var entries: [Name: [Entry]] = [:]
     private var pointers: [IPv4Address: [String]] = [:]
 
     init(networkName: String) {
         self.networkName = Name(networkName)
         suffix = self.networkName?.lowercased ?? Name(uncheckedWire: [])
-    }
-
-    /// - Returns: nil for an unknown name, and no addresses for a service without tasks.
-    func addresses(of name: Name) -> [IPv4Address]? {
-        guard let found = entries[name] else { return nil }
-        guard found.count > 1 else { return found.first?.addresses }
-        let rank = found.lazy.map(\.rank).min()
-        var seen: Set<IPv4Address> = []
-        return found.filter { $0.rank == rank }.flatMap(\.addresses).filter { seen.insert($0).inserted }
     }
 
     /// The target of the address's PTR record.
@@ -63,16 +64,33 @@ struct ZoneIndex: Sendable {
         return Name(text)?.appending(networkName)
     }
 
+    /// The name, followed by the network's if that is a domain name too.
+    func qualified(_ text: String) -> Name? {
+        guard let name = Name(text), !name.wire.isEmpty else { return nil }
+        return networkName.flatMap(name.appending) ?? name
+    }
+
+    /// Nil on an IPv4-only network, and for an endpoint outside the swarm.
+    func ipv6Address(for address: IPv4Address) -> IPv6Address? {
+        guard let ipv6, ipv6.ipv4.contains(address) else { return nil }
+        return ipv6.address(for: address)
+    }
+
     mutating func update(from old: NetworkZone?, to new: NetworkZone) {
-        let services = Self.difference(old?.services ?? [], new.services)
-        let endpoints = Self.difference(services.removed.flatMap(\.endpoints), services.added.flatMap(\.endpoints))
+        for change in new.services.changes(since: services) { replace(change.old, with: change.new) }
+        (services, ipv6) = (new.services, new.ipv6)
         let containers = Self.difference(old?.containers ?? [], new.containers)
-        for service in services.removed { edit(.remove, service) }
-        for endpoint in endpoints.removed { edit(.remove, endpoint) }
         for container in containers.removed { edit(.remove, container) }
-        for service in services.added { edit(.add, service) }
-        for endpoint in endpoints.added { edit(.add, endpoint) }
         for container in containers.added { edit(.add, container) }
+    }
+
+    private mutating func replace(_ old: ServiceRecord?, with new: ServiceRecord?) {
+        var endpoints = (removed: old?.endpoints ?? [], added: new?.endpoints ?? [])
+        if old?.stack == new?.stack { endpoints = Self.difference(endpoints.removed, endpoints.added) }
+        if let old { edit(.remove, old) }
+        for endpoint in endpoints.removed { edit(.remove, endpoint, stack: old?.stack) }
+        if let new { edit(.add, new) }
+        for endpoint in endpoints.added { edit(.add, endpoint, stack: new?.stack) }
     }
 
     /// The difference of two lists, ignoring order. Equal beginnings and ends are skipped without hashing.
@@ -92,26 +110,33 @@ struct ZoneIndex: Sendable {
 
     private mutating func edit(_ change: Edit, _ service: ServiceRecord) {
         let all = service.endpoints.map(\.address)
-        let own = service.virtualIP.map { [$0] } ?? all
-        for (rank, name) in [(0, service.name)] + service.aliases.map({ (1, $0) }) {
-            edit(change, name, Entry(rank: rank, addresses: own))
-            edit(change, "tasks." + name, Entry(rank: rank, addresses: all))
+        var own = Entry(
+            rank: .serviceName, addresses: service.virtualIP.map { [$0] } ?? all, stack: service.stack,
+            serviceID: service.id, isIPv4Only: service.isIPv4Only && service.virtualIP != nil)
+        var tasks = Entry(
+            rank: .serviceName, addresses: all, stack: service.stack, serviceID: service.id, listsTasks: true)
+        for name in [service.name] + service.aliases {
+            edit(change, name, own)
+            edit(change, "tasks." + name, tasks)
+            (own.rank, tasks.rank) = (.serviceAlias, .serviceAlias)
         }
         if let address = service.virtualIP { Self.edit(change, service.name, in: &pointers[address]) }
     }
 
-    private mutating func edit(_ change: Edit, _ endpoint: EndpointRecord) {
+    private mutating func edit(_ change: Edit, _ endpoint: EndpointRecord, stack: String?) {
         let swapped = endpoint.taskName.split(separator: ".").reversed().joined(separator: ".")
         let addresses = [endpoint.address]
         for name in [endpoint.containerName, String(endpoint.containerID.prefix(12)), endpoint.taskName, swapped] {
-            edit(change, name, Entry(rank: 2, addresses: addresses))
+            edit(change, name, Entry(rank: .containerName, addresses: addresses, stack: stack))
         }
-        for name in endpoint.aliases { edit(change, name, Entry(rank: 3, addresses: addresses)) }
+        for name in endpoint.aliases {
+            edit(change, name, Entry(rank: .containerAlias, addresses: addresses, stack: stack))
+        }
         Self.edit(change, endpoint.containerName, in: &pointers[endpoint.address])
     }
 
     private mutating func edit(_ change: Edit, _ container: ContainerRecord) {
-        for name in container.names { edit(change, name, Entry(rank: 2, addresses: [container.address])) }
+        for name in container.names { edit(change, name, Entry(rank: .containerName, addresses: [container.address])) }
         if let name = container.names.first { Self.edit(change, name, in: &pointers[container.address]) }
     }
 

@@ -12,31 +12,53 @@ package struct NetworkZone: Sendable, Equatable {
     package let id: String
     package let name: String
     package let isInternal: Bool
-    package let services: [ServiceRecord]
+    /// Nil on an IPv4-only network.
+    package let ipv6: IPv6Mapping?
+    package var services: KeyedList<ServiceRecord>
     package let containers: [ContainerRecord]
 
     package init(
-        id: String, name: String, isInternal: Bool = false, services: [ServiceRecord] = [],
+        id: String, name: String, isInternal: Bool = false, ipv6: IPv6Mapping? = nil, services: [ServiceRecord] = [],
         containers: [ContainerRecord] = []
     ) {
-        (self.id, self.name, self.isInternal) = (id, name, isInternal)
-        (self.services, self.containers) = (services, containers)
+        (self.id, self.name, self.isInternal, self.ipv6) = (id, name, isInternal, ipv6)
+        (self.services, self.containers) = (KeyedList(services), containers)
     }
 }
 
 /// A service on one network.
-package struct ServiceRecord: Sendable, Hashable {
+package struct ServiceRecord: Sendable, Hashable, Identifiable {
+    package let id: String
     package var name: String
     package var aliases: [String]
     /// Nil in DNS round robin mode.
     package var virtualIP: IPv4Address?
     /// Running and healthy tasks only.
     package var endpoints: [EndpointRecord]
+    package var stack: String?
+    package var ports: [PortRecord] = []
+    /// The virtual IP has no IPv6 form, also on a dual-stack network.
+    package var isIPv4Only = false
 
+    /// `id` defaults to the name.
     package init(
-        name: String, aliases: [String] = [], virtualIP: IPv4Address? = nil, endpoints: [EndpointRecord] = []
+        id: String? = nil, name: String, aliases: [String] = [], virtualIP: IPv4Address? = nil,
+        endpoints: [EndpointRecord] = []
     ) {
+        self.id = id ?? name
         (self.name, self.aliases, self.virtualIP, self.endpoints) = (name, aliases, virtualIP, endpoints)
+    }
+}
+
+/// A port on which a service's tasks listen.
+package struct PortRecord: Sendable, Hashable {
+    package var name: String?
+    /// `tcp`, `udp` or `sctp`.
+    package var transport: String
+    package var number: UInt16
+
+    package init(name: String? = nil, transport: String, number: UInt16) {
+        (self.name, self.transport, self.number) = (name, transport, number)
     }
 }
 

@@ -10,6 +10,8 @@ package struct ResolverScope: Sendable, Equatable {
     package var ndots: Int
     /// The container's own `--dns-option` values. If there are none, the host's options apply.
     package var options: [String]
+    /// The stack of the container's service. Its names hide equal names of other stacks.
+    package var stack: String?
     /// Names that only this container uses, with those that they stand for.
     private(set) var links: [Name: Name] = [:]
 
@@ -63,24 +65,26 @@ package enum ServiceResolver {
         guard query.opcode == 0 else { return .answer(respond(query, .notImplemented)) }
         guard query.question.recordClass == Question.internet else { return forward(query, scope) }
         let name = query.question.name.lowercased
-        if query.question.type == Question.ptr, let octets = name.reverseAddress {
-            let address = IPv4Address(octets.reduce(0) { $0 << 8 | UInt32($1) })
-            for network in scope.networks {
-                guard let target = directory.networks[network]?.name(of: address) else { continue }
-                var writer = MessageWriter(responseTo: query, code: .noError, limit: limit)
-                _ = writer.answer(type: Question.ptr, timeToLive: timeToLive, data: target.wire + [0])
-                writer.finish()
-                return .answer(writer.bytes)
-            }
-            return forward(query, scope)
+        let (type, lookup) = (query.question.type, NameLookup(directory: directory, scope: scope))
+        if type == Question.srv {
+            let response = SRVResponder(lookup: lookup).response(to: query, limit: limit, using: &generator)
+            return response.map { .answer($0) } ?? forward(query, scope)
         }
-        guard var addresses = lookUp(name, in: directory, scope: scope) else { return forward(query, scope) }
-        var writer = MessageWriter(responseTo: query, code: .noError, limit: limit)
-        if query.question.type == Question.a || query.question.type == Question.any {
-            if addresses.count > 1 { addresses.shuffle(using: &generator) }
-            for address in addresses {
-                guard writer.answer(type: Question.a, timeToLive: timeToLive, data: address.bytes) else { break }
+        var records: [(type: UInt16, data: [UInt8])] = []
+        if type == Question.ptr, let target = lookup.pointer(for: name) {
+            records = [(type, target.wire + [0])]
+        } else {
+            guard let match = lookup.find(name) else { return forward(query, scope) }
+            if type == Question.a || type == Question.any {
+                records += match.addresses.shuffled(using: &generator).map { (Question.a, $0.bytes) }
             }
+            if type == Question.aaaa || type == Question.any {
+                records += match.ipv6Addresses.shuffled(using: &generator).map { (Question.aaaa, $0.bytes) }
+            }
+        }
+        var writer = MessageWriter(responseTo: query, code: .noError, limit: limit)
+        for record in records {
+            guard writer.answer(type: record.type, timeToLive: timeToLive, data: record.data) else { break }
         }
         writer.finish()
         return .answer(writer.bytes)
@@ -97,24 +101,5 @@ package enum ServiceResolver {
     private static func forward(_ query: Message, _ scope: ResolverScope) -> Resolution {
         let staysHere = scope.ndots > 0 && query.question.name.isSingleLabel
         return scope.forwardsUpstream && !staysHere ? .forward(query) : .answer(respond(query, .noSuchName))
-    }
-
-    /// A link first, which hides who bears that name once there is somebody behind it.
-    static func lookUp(_ name: Name, in directory: DirectoryIndex, scope: ResolverScope) -> [IPv4Address]? {
-        if let target = scope.links[name], let found = find(target, in: directory, scope: scope) { return found }
-        return find(name, in: directory, scope: scope)
-    }
-
-    /// The whole name in each network, then name and network name; nil when unknown.
-    private static func find(_ name: Name, in directory: DirectoryIndex, scope: ResolverScope) -> [IPv4Address]? {
-        for network in scope.networks {
-            if let addresses = directory.networks[network]?.addresses(of: name) { return addresses }
-        }
-        for network in scope.networks {
-            guard let zone = directory.networks[network], let rest = name.dropping(suffix: zone.suffix)
-            else { continue }
-            if let addresses = zone.addresses(of: rest) { return addresses }
-        }
-        return nil
     }
 }

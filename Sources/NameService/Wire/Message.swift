@@ -24,6 +24,8 @@ package struct Question: Sendable, Hashable {
     package static let a: UInt16 = 1
     package static let soa: UInt16 = 6
     package static let ptr: UInt16 = 12
+    package static let aaaa: UInt16 = 28
+    package static let srv: UInt16 = 33
     package static let opt: UInt16 = 41
     package static let any: UInt16 = 255
     package static let internet: UInt16 = 1

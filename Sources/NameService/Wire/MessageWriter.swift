@@ -4,6 +4,7 @@ import SwarmCore
 package struct MessageWriter: Sendable {
     package private(set) var bytes: [UInt8] = []
     private var answers: UInt16 = 0
+    private var additionals: UInt16 = 0
     private let limit: Int
     private let edns: Bool
 
@@ -49,20 +50,38 @@ package struct MessageWriter: Sendable {
 
     /// Adds an answer for the question's name; false, with TC set, when it does not fit.
     package mutating func answer(type: UInt16, timeToLive: UInt32, data: [UInt8]) -> Bool {
-        guard bytes.count + 12 + data.count + (edns ? MessageWriter.ednsLength : 0) <= limit else {
+        guard record(ownerAt: Message.headerLength, type: type, timeToLive: timeToLive, data: data) else {
             bytes[2] |= 2
             return false
         }
-        word(0xC00C)
+        answers += 1
+        (bytes[6], bytes[7]) = (UInt8(answers >> 8), UInt8(answers & 255))
+        return true
+    }
+
+    /// Adds an additional record for the name at `offset`, if it fits. Must follow all answers.
+    mutating func additional(ownerAt offset: Int, type: UInt16, timeToLive: UInt32, data: [UInt8]) {
+        if record(ownerAt: offset, type: type, timeToLive: timeToLive, data: data) { countAdditional() }
+    }
+
+    /// Returns false if the record does not fit, or if a compression pointer cannot reach its name.
+    private mutating func record(ownerAt offset: Int, type: UInt16, timeToLive: UInt32, data: [UInt8]) -> Bool {
+        guard offset < 0x4000, bytes.count + 12 + data.count + (edns ? MessageWriter.ednsLength : 0) <= limit else {
+            return false
+        }
+        word(0xC000 | UInt16(offset))
         word(type)
         word(Question.internet)
         word(UInt16(timeToLive >> 16))
         word(UInt16(timeToLive & 0xFFFF))
         word(UInt16(data.count))
         bytes.append(contentsOf: data)
-        answers += 1
-        (bytes[6], bytes[7]) = (UInt8(answers >> 8), UInt8(answers & 255))
         return true
+    }
+
+    private mutating func countAdditional() {
+        additionals += 1
+        (bytes[10], bytes[11]) = (UInt8(additionals >> 8), UInt8(additionals & 255))
     }
 
     /// Adds the EDNS record, if the query had one.
@@ -74,7 +93,7 @@ package struct MessageWriter: Sendable {
         word(0)
         word(signatures ? 0x8000 : 0)
         word(0)
-        bytes[11] = 1
+        countAdditional()
     }
 
     /// The twelve bytes that answer a query whose rest cannot be read.

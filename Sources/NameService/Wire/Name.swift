@@ -71,4 +71,16 @@ package struct Name: Sendable, Hashable, CustomStringConvertible {
         }
         return octets
     }
+
+    /// The 16 bytes of the address of an `ip6.arpa` name (RFC 3596 §2.5).
+    var reverseIPv6Address: [UInt8]? {
+        let labels = self.labels
+        guard labels.count == 34, labels[32].elementsEqual("ip6".utf8), labels[33].elementsEqual("arpa".utf8)
+        else { return nil }
+        let digits = labels[..<32].reversed().compactMap { label in
+            label.count == 1 ? UInt8(String(decoding: label, as: UTF8.self), radix: 16) : nil
+        }
+        guard digits.count == 32 else { return nil }
+        return (0..<16).map { digits[2 * $0] << 4 | digits[2 * $0 + 1] }
+    }
 }

@@ -1,0 +1,78 @@
+import SwarmCore
+
+/// Finds what a name means to one container.
+struct NameLookup {
+    /// The records of one name on one network. A service without tasks has a record without addresses.
+    struct Match {
+        let zone: ZoneIndex
+        let entries: [ZoneIndex.Entry]
+
+        var addresses: [IPv4Address] { Self.merged(entries) }
+
+        var ipv6Addresses: [IPv6Address] {
+            Self.merged(entries.filter { !$0.isIPv4Only }).compactMap(zone.ipv6Address)
+        }
+
+        /// The services that have the name, and whether it is their `tasks.` name.
+        var services: [(service: ServiceRecord, listsTasks: Bool)] {
+            var seen: Set<String> = []
+            return entries.compactMap { entry in
+                guard let id = entry.serviceID, seen.insert(id).inserted else { return nil }
+                return zone.services[id: id].map { ($0, entry.listsTasks) }
+            }
+        }
+
+        private static func merged(_ entries: [ZoneIndex.Entry]) -> [IPv4Address] {
+            guard entries.count > 1 else { return entries.first?.addresses ?? [] }
+            var seen: Set<IPv4Address> = []
+            return entries.flatMap(\.addresses).filter { seen.insert($0).inserted }
+        }
+    }
+
+    let directory: DirectoryIndex
+    let scope: ResolverScope
+
+    /// Takes a lower-case name. A link hides a record of the same name while its target exists.
+    func find(_ name: Name) -> Match? { scope.links[name].flatMap(findRecord) ?? findRecord(name) }
+
+    /// The target of the PTR record for a lower-case name under `in-addr.arpa` or `ip6.arpa`.
+    func pointer(for name: Name) -> Name? {
+        if let octets = name.reverseAddress {
+            let address = IPv4Address(octets.reduce(0) { $0 << 8 | UInt32($1) })
+            return zones.lazy.compactMap { $0.name(of: address) }.first
+        }
+        guard let address = name.reverseIPv6Address.flatMap(IPv6Address.init(bytes:)) else { return nil }
+        return zones.lazy.compactMap { zone in zone.ipv6?.ipv4Address(for: address).flatMap(zone.name) }.first
+    }
+
+    private var zones: [ZoneIndex] { scope.networks.compactMap { directory.networks[$0] } }
+
+    /// In order: the container's stack on any of its networks, the first network that has the name, `NAME.NETWORK`.
+    private func findRecord(_ name: Name) -> Match? {
+        let zones = self.zones
+        if let stack = scope.stack {
+            for zone in zones {
+                if let match = best(of: name, in: zone, where: { $0.stack == stack }) { return match }
+            }
+        }
+        for zone in zones {
+            if let match = best(of: name, in: zone, where: { _ in true }) { return match }
+        }
+        for zone in zones {
+            guard let rest = name.dropping(suffix: zone.suffix) else { continue }
+            // A service's own name comes first here, so that no alias can hide the target of a PTR or SRV record.
+            let match =
+                best(of: rest, in: zone) { $0.rank == .serviceName }
+                ?? best(of: rest, in: zone) { $0.stack != nil && $0.stack == scope.stack }
+                ?? best(of: rest, in: zone) { _ in true }
+            if let match { return match }
+        }
+        return nil
+    }
+
+    private func best(of name: Name, in zone: ZoneIndex, where isEligible: (ZoneIndex.Entry) -> Bool) -> Match? {
+        let entries = zone.entries[name]?.filter(isEligible) ?? []
+        guard let rank = entries.map(\.rank).min() else { return nil }
+        return Match(zone: zone, entries: entries.filter { $0.rank == rank })
+    }
+}
