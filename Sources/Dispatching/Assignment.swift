@@ -71,6 +71,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var nodeAddress: IPv4Address?
     /// True if the task gets only the service's ``ServiceEndpoints/canaryShare``.
     package var isCanary: Bool?
+    /// True if the task is on a dual-stack network.
+    package var isDualStack: Bool?
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -120,6 +122,7 @@ extension TaskEndpoint {
         self.init(
             taskID: task.id, nodeID: task.nodeID ?? "", taskName: task.displayName, containerID: containerID,
             hostname: TaskTemplate.hostname(of: task, on: node), addresses: addresses)
+        if task.networksAttachments?.contains(where: \.network.isDualStack) == true { isDualStack = true }
     }
 
     /// The task as other nodes must know it; nil before it has a node and after it has ended.

@@ -51,17 +51,24 @@ extension AgentMachine {
 
     func overlayAttachments(_ task: SwarmTask) -> [NetworkAttachment] { task.networksAttachments ?? [] }
 
-    /// Tasks of this node that may take traffic, by service.
-    private func localEndpoints() -> [ObjectID: [TaskEndpoint]] {
-        var endpoints = index.endpoints
+    var serviceIndexInput: ServiceNetworkIndex.Input {
+        var input = ServiceNetworkIndex.Input(
+            surroundings: NetworkSurroundings(
+                nodeID: assignment?.nodeID ?? "", networks: assignment?.networks ?? [], peers: peers,
+                unreachable: unreachable),
+            services: assignment?.services ?? [], localEndpoints: index.endpoints, localRecords: index.records,
+            excluded: external.excluded)
         // Standalone containers of this node, each under its own attachment's identifier.
-        for id in attached.sorted() {
+        for id in attached {
             guard let task = attachments[id] else { continue }
-            endpoints[id] = [
-                TaskEndpoint(task, containerID: task.attachedContainerID ?? "", node: facts.hostname)
-            ]
+            let endpoint = TaskEndpoint(task, containerID: task.attachedContainerID ?? "", node: facts.hostname)
+            input.localEndpoints[id] = [endpoint]
+            for network in endpoint.addresses.keys {
+                guard let record = endpoint.record(on: network, isAttachment: true) else { continue }
+                input.localRecords[id, default: [:]][network] = [record]
+            }
         }
-        return endpoints
+        return input
     }
 
     /// The addresses that managers have given standalone containers of this node; nil while no manager has told.
@@ -83,23 +90,11 @@ extension AgentMachine {
         }
     }
 
-    /// The endpoints on other nodes that take traffic: a node that gossip holds for dead gets none.
-    private func serving(_ service: ServiceEndpoints) -> [TaskEndpoint] {
-        service.endpoints.filter { endpoint in
-            endpoint.isServing && endpoint.nodeID != assignment?.nodeID
-                && !unreachable.contains(endpoint.nodeID) && !external.excluded.contains(endpoint.taskID)
-        }
-    }
-
-    func desiredNetworking() -> DesiredNetworking {
-        guard var assignment else {
+    /// `services` must have been updated to ``serviceIndexInput``.
+    func desiredNetworking(_ services: ServiceNetworkIndex) -> DesiredNetworking {
+        guard let assignment else {
             return DesiredNetworking(networks: [:], sandboxes: [:], publishedPorts: [])
         }
-        assignment.services = KeyedList(remoteServices)
-        let local = localEndpoints()
-        let virtualServices = virtualServices(local)
-        let remotes = remotes(assignment)
-        let lost = lostEndpoints(assignment)
         var networks: [String: DesiredNetwork] = [:]
         for network in assignment.networks {
             guard network.spec.isOverlay else {
@@ -108,14 +103,21 @@ extension AgentMachine {
             }
             guard let subnet = network.subnet, let gateway = network.gateway else { continue }
             let isIngress = network.spec.ingress == true
-            networks[network.id] = DesiredNetwork(
+            var desired = DesiredNetwork(
                 id: network.id, name: network.spec.name, subnet: subnet, gateway: gateway,
                 mtu: mtu(of: network),
                 vni: network.vni, isInternal: network.spec.isInternal == true, isIngress: isIngress,
-                nodeAddress: isIngress ? subnet.broadcast.advanced(by: -1) : nil,
-                services: isIngress ? [] : virtualServices[network.id] ?? [],
-                remotes: remotes[network.id] ?? [:])
-            networks[network.id]?.lost = Set(lost.compactMap { $0.addresses[network.id] })
+                nodeAddress: isIngress ? subnet.broadcast.advanced(by: -1) : nil, services: [])
+            if !isIngress { desired.services = services.virtualServices[network.id] ?? [] }
+            if facts.dataPathAddress != nil { desired.remotes = services.remotes[network.id] ?? [:] }
+            desired.lost = services.lost(on: network.id)
+            desired.ipv6 = network.ipv6Mapping
+            if isIngress, desired.ipv6 == nil,
+                services.publishesDualStackTask || assignment.networks.contains(where: { $0.ipv6Subnet != nil })
+            {
+                desired.ipv6 = IPv6Mapping(ingress: subnet)
+            }
+            networks[network.id] = desired
         }
         let sandboxes = index.sandboxes
         if sandboxes.values.contains(where: { $0.defaultNetwork == Self.localNetworkID }) {
@@ -125,8 +127,8 @@ extension AgentMachine {
                 isIngress: false, nodeAddress: nil, services: [])
         }
         var desired = DesiredNetworking(
-            networks: networks, sandboxes: sandboxes, publishedPorts: publishedPorts(assignment, local),
-            tunnel: tunnel(assignment))
+            networks: networks, sandboxes: sandboxes, publishedPorts: services.publishedPorts + hostModePorts(),
+            tunnel: tunnel(services))
         desired.untouched = Set((found ?? [:]).values.filter { $0.state != .exited }.map(\.id))
         return desired
     }
@@ -139,46 +141,9 @@ extension AgentMachine {
         return peers.keys.contains { !unreachable.contains($0) }
     }
 
-    /// Where tunnels to a task's node end: gossip knows first and best. The store knows only where the node is reached
-    /// otherwise, mostly at the same address.
-    private func dataPathAddress(_ endpoint: TaskEndpoint) -> IPv4Address? {
-        peers[endpoint.nodeID] ?? endpoint.nodeAddress
-    }
-
-    /// By network: every task on another node that may send or take a packet, serving or not, and its node's address.
-    ///
-    /// Nodes that are held for dead stay: nothing is lost by it, and those that only seemed dead go on at once.
-    private func remotes(_ assignment: Assignment) -> [ObjectID: [IPv4Address: IPv4Address]] {
-        guard facts.dataPathAddress != nil else { return [:] }
-        var remotes: [ObjectID: [IPv4Address: IPv4Address]] = [:]
-        for service in assignment.services {
-            for endpoint in service.endpoints where endpoint.nodeID != assignment.nodeID {
-                guard let node = dataPathAddress(endpoint) else { continue }
-                for (network, address) in endpoint.addresses {
-                    remotes[network, default: [:]][address] = node
-                }
-            }
-        }
-        return remotes
-    }
-
-    /// Tasks that do not serve by the leader's word, on nodes that gossip holds for dead. Either alone is too little: a
-    /// task that drains has its connections to finish, and one whose node only seemed dead goes on with them.
-    private func lostEndpoints(_ assignment: Assignment) -> [TaskEndpoint] {
-        // A node that has said farewell is no peer any more, and lets its tasks finish.
-        let dead = unreachable.filter { peers[$0] != nil }
-        guard !dead.isEmpty else { return [] }
-        return assignment.services.flatMap { $0.endpoints.filter { !$0.isServing && dead.contains($0.nodeID) } }
-    }
-
-    private func tunnel(_ assignment: Assignment) -> DesiredTunnel? {
+    private func tunnel(_ services: ServiceNetworkIndex) -> DesiredTunnel? {
         guard let own = facts.dataPathAddress else { return nil }
-        var nodes = Set(peers.values)
-        for service in assignment.services {
-            for endpoint in service.endpoints where endpoint.nodeID != assignment.nodeID {
-                if let node = dataPathAddress(endpoint) { nodes.insert(node) }
-            }
-        }
+        var nodes = Set(peers.values).union(services.nodes)
         nodes.remove(own)
         return DesiredTunnel(address: own, port: facts.dataPathPort, peers: nodes)
     }
@@ -188,16 +153,6 @@ extension AgentMachine {
         let asked = network.spec.askedPacketSize.map { $0 - DesiredTunnel.overhead }
         guard facts.dataPathAddress != nil else { return min(asked ?? facts.mtu, facts.mtu) }
         return asked ?? 65_535 - DesiredTunnel.overhead
-    }
-
-    /// By network.
-    private func virtualServices(_ local: [ObjectID: [TaskEndpoint]]) -> [ObjectID: [VirtualService]] {
-        var services: [ObjectID: [VirtualService]] = [:]
-        for service in remoteServices {
-            let balancing = ServiceBalancing(service, local: local[service.id] ?? [], remote: serving(service))
-            for (network, virtual) in balancing.virtualServices { services[network, default: []].append(virtual) }
-        }
-        return services
     }
 
     /// The task's part of the node's networking; nil when it has none.
@@ -215,6 +170,7 @@ extension AgentMachine {
         entry.scope = ResolverScope(
             networks: attached.map(\.id), forwardsUpstream: hasWayOut,
             options: task.spec.containerSpec?.dnsConfig?.options ?? [])
+        entry.scope?.stack = task.serviceID.flatMap { assignment?.services[id: $0]?.stack }
         if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
             entry.upstreams = servers
         }
@@ -242,18 +198,6 @@ extension AgentMachine {
             defaultNetwork = Self.localNetworkID
         }
         return DesiredSandbox(id: containerID, interfaces: interfaces, defaultNetwork: defaultNetwork)
-    }
-
-    private func publishedPorts(
-        _ assignment: Assignment, _ local: [ObjectID: [TaskEndpoint]]
-    ) -> [PublishedPort] {
-        let ingress = assignment.networks.first { $0.spec.ingress == true }?.id
-        var published: [PublishedPort] = []
-        for service in assignment.services where !service.ports.isEmpty {
-            published += ServiceBalancing(service, local: local[service.id] ?? [], remote: serving(service))
-                .publishedPorts(ingress: ingress)
-        }
-        return published + hostModePorts()
     }
 
     /// One entry for each port: while a task replaces another one, both ask for it, and it is the serving one's.
@@ -296,41 +240,18 @@ extension AgentMachine {
 
     // MARK: Names
 
-    func nameSpaceView() -> NameSpaceView {
+    /// `services` must have been updated to ``serviceIndexInput``.
+    func nameSpaceView(_ services: ServiceNetworkIndex) -> NameSpaceView {
         guard let assignment else { return NameSpaceView() }
-        let local = localEndpoints()
-        var members: [ObjectID: [ServiceEndpoints]] = [:]
-        for service in remoteServices {
-            for network in Set(service.networks) { members[network, default: []].append(service) }
-        }
         var zones: [String: NetworkZone] = [:]
         for network in assignment.networks where network.spec.ingress != true {
-            let services = (members[network.id] ?? []).map { service in
-                let attachment = attached.contains(service.id) ? local[service.id] ?? [] : []
-                let others = (attachment + (network.spec.leadsToOtherNodes ? serving(service) : [])).compactMap {
-                    $0.record(on: network.id, isAttachment: $0.taskID == service.id)
-                }
-                let own = index.records[service.id]?[network.id] ?? []
-                return ServiceRecord(
-                    name: service.name, aliases: service.aliases[network.id] ?? [],
-                    virtualIP: service.isRoundRobin ? nil : service.virtualIPs[network.id],
-                    endpoints: others.isEmpty ? own : own + others)
-            }
             zones[network.id] = NetworkZone(
                 id: network.id, name: network.spec.name, isInternal: network.spec.isInternal == true,
-                services: services, containers: [])
+                ipv6: network.ipv6Mapping)
+            zones[network.id]?.services = services.records[network.id] ?? []
         }
         return NameSpaceView(
             directory: ServiceDirectory(networks: zones), scopes: index.scopes, upstreams: index.upstreams)
-    }
-}
-
-extension ServiceEndpoints {
-    func withoutEndpoints(on node: ObjectID) -> ServiceEndpoints {
-        var service = self
-        // Only the assignment says which of the node's own tasks are canaries.
-        service.endpoints = endpoints.filter { $0.nodeID != node || $0.isCanary == true }
-        return service
     }
 }
 

@@ -93,8 +93,7 @@ package struct AgentMachine: Sendable {
     private var lastNetworking: DesiredNetworking?
     private var lastView: NameSpaceView?
     private(set) var index = TaskNetworkIndex()
-    /// The assignment's services without the endpoints on this node, which `index` has in a newer state.
-    private(set) var remoteServices: [ServiceEndpoints] = []
+    private var serviceIndex = ServiceNetworkIndex()
     /// The tasks as they were last reconciled; nil when the next assignment must be reconciled in full.
     private var reconciled: TaskList?
     /// Tasks that are being removed because the assignment no longer lists them.
@@ -178,11 +177,14 @@ package struct AgentMachine: Sendable {
     // MARK: Steps
 
     private mutating func hold(_ new: Assignment) {
-        if assignment?.services != new.services {
-            external.update(new.services)
-            let remote = new.services.map { $0.withoutEndpoints(on: new.nodeID) }
-            if remote != remoteServices { (remoteServices, isNetworkStale) = (remote, true) }
+        var restacked: Set<ObjectID> = []
+        for change in new.services.changes(since: assignment?.services ?? []) {
+            external.update(change.id, to: change.new)
+            if change.old?.stack != change.new?.stack { restacked.insert(change.id) }
+            isNetworkStale = true
         }
+        // A task's resolver scope holds the stack of its service.
+        if !restacked.isEmpty { touched.formUnion(index.tasks(of: restacked)) }
         if assignment?.networks != new.networks { isNetworkStale = true }
         assignment = new
         noteAttachments(new)
@@ -448,53 +450,13 @@ package struct AgentMachine: Sendable {
         let mustApply = waiting.contains { $0.version > networkVersion }
         guard isNetworkStale || mustApply else { return effects }
         isNetworkStale = false
-        let networking = desiredNetworking()
-        let view = nameSpaceView()
+        serviceIndex.update(to: serviceIndexInput)
+        let (networking, view) = (desiredNetworking(serviceIndex), nameSpaceView(serviceIndex))
         if mustApply || networking != lastNetworking || view != lastView {
             networkVersion += 1
             (lastNetworking, lastView) = (networking, view)
             effects.append(.applyNetworking(networking, view, version: networkVersion))
         }
         return effects
-    }
-}
-
-/// Facts of this node that tasks depend on.
-package struct AgentFacts: Sendable {
-    /// Docker's own for `bridge`: 172.17.0.0/16.
-    package static let defaultLocalSubnet = IPv4Subnet(IPv4Address(0xAC11_0000), prefixLength: 16)
-    package var hostname: String
-    package var ingressAddress: IPv4Address?
-    package var localSubnet: IPv4Subnet
-    package var namespaceDirectory: String
-    /// Of networks that end on this node; others take what the underlay carries.
-    package var mtu: Int
-    /// Where tunnels to this node end; nil leaves its overlay networks without any.
-    package var dataPathAddress: IPv4Address?
-    /// The cluster's UDP port for tunnels.
-    package var dataPathPort: UInt16
-    /// Where tunnels to other nodes ended before the restart, for those of which gossip has yet to tell.
-    package var formerDataPaths: [ObjectID: IPv4Address] = [:]
-    /// The outside endpoints whose probes failed before the restart.
-    package var formerlyExcluded: Set<ObjectID> = []
-    /// The images' own health checks are known to the runtime; it reports them at start.
-    package var imageHealthChecks: Set<String> = []
-
-    package init(
-        hostname: String, ingressAddress: IPv4Address? = nil,
-        localSubnet: IPv4Subnet = AgentFacts.defaultLocalSubnet,
-        namespaceDirectory: String, mtu: Int = 1450, dataPathAddress: IPv4Address? = nil,
-        dataPathPort: UInt16 = 4789
-    ) {
-        (self.dataPathAddress, self.dataPathPort) = (dataPathAddress, dataPathPort)
-        (self.hostname, self.ingressAddress, self.localSubnet) = (hostname, ingressAddress, localSubnet)
-        (self.namespaceDirectory, self.mtu) = (namespaceDirectory, mtu)
-    }
-
-    func hasHealthCheck(_ task: SwarmTask) -> Bool {
-        guard let test = task.spec.containerSpec?.healthcheck?.test, let kind = test.first else {
-            return false
-        }
-        return kind != "NONE"
     }
 }

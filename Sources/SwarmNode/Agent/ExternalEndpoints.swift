@@ -25,16 +25,6 @@ struct ExternalEndpoints: Sendable {
         }
     }
 
-    /// Replaces all services.
-    mutating func update(_ services: some Collection<ServiceEndpoints>) {
-        var gone = Set(endpoints.keys)
-        for service in services where service.optionLabels != nil {
-            gone.remove(service.id)
-            update(service.id, to: service)
-        }
-        for id in gone.sorted() { update(id, to: nil) }
-    }
-
     /// Replaces one service, or removes it for nil.
     mutating func update(_ id: ObjectID, to service: ServiceEndpoints?) {
         let known: Set<ObjectID> = endpoints[id] ?? []

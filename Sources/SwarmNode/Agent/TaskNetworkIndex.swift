@@ -33,6 +33,10 @@ struct TaskNetworkIndex: Sendable {
     private(set) var records: [ObjectID: [ObjectID: [EndpointRecord]]] = [:]
     private(set) var tasksWithHostModePorts: Set<ObjectID> = []
 
+    func tasks(of services: Set<ObjectID>) -> [ObjectID] {
+        entries.compactMap { id, entry in entry.serviceID.map(services.contains) == true ? id : nil }
+    }
+
     /// Replaces the entry of a task, or removes it for nil. Returns whether the index changed.
     mutating func update(_ task: ObjectID, to new: Entry?) -> Bool {
         let old = entries[task]
