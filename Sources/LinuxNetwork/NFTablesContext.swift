@@ -23,6 +23,7 @@ package final class NFTablesContext: Sendable {
         /// Nil ends the thread.
         let commands = Mutex<String?>(nil)
         let failure = Mutex<SwarmError?>(nil)
+        let output = Mutex("")
         let (requested, answered) = (WakeUp(), WakeUp())
 
         func answer(_ error: SwarmError?) {
@@ -51,11 +52,13 @@ package final class NFTablesContext: Sendable {
     /// Does not wait: closing the socket after a deletion takes the kernel 12 to 20 ms.
     deinit { channel.requested.post() }
 
-    /// Runs commands as one transaction: all or nothing. One caller at a time.
-    package func run(_ commands: String) throws(SwarmError) {
+    /// Runs commands as one transaction: all or nothing. One caller at a time. Returns what they print.
+    @discardableResult
+    package func run(_ commands: String) throws(SwarmError) -> String {
         channel.commands.withLock { $0 = commands }
         channel.requested.post()
         try channel.awaitAnswer()
+        return channel.output.withLock { $0 }
     }
 
     private static func serve(_ channel: Channel, in namespace: String?) {
@@ -77,7 +80,8 @@ package final class NFTablesContext: Sendable {
             guard let commands = channel.commands.withLock({ $0.take() }) else { return }
             let status = unsafe nft_run_cmd_from_buffer(context, commands)
             // Reading a buffer empties it.
-            _ = unsafe nft_ctx_get_output_buffer(context)
+            let output = unsafe nft_ctx_get_output_buffer(context).map { unsafe String(cString: $0) } ?? ""
+            channel.output.withLock { $0 = output }
             let errors = unsafe nft_ctx_get_error_buffer(context).map { unsafe String(cString: $0) } ?? ""
             channel.answer(
                 status == 0

@@ -80,6 +80,8 @@ package enum Daemon {
             NodeContext(
                 configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger))
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
+        await NodeInspector.register(api, network)
+        await PathProber.register(node, network)
         let events = try await node.start()
         let server = try APIServer(api, group: sockets.group, containerSocket: containerSocket) {
             sockets.linkDockerSocket(logger: logger)

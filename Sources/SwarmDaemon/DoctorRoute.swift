@@ -20,15 +20,20 @@ enum DoctorRoute {
 
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
-            let daemon = await state(of: api)
-            let configuration = api.node.context.configuration
-            let host = try await NIOThreadPool.singleton.runIfActive {
-                HostInspector.inspect(
-                    dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
-                    ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
-            }
-            return .json(bytes: Array(try JSONEncoder().encode(DoctorReport(host, daemon))))
+            .json(bytes: Array(try JSONEncoder().encode(await report(api))))
         }
+        ClusterDoctor.add(to: &router, api)
+    }
+
+    static func report(_ api: NodeAPI) async throws -> DoctorReport {
+        let daemon = await state(of: api)
+        let configuration = api.node.context.configuration
+        let host = try await NIOThreadPool.singleton.runIfActive {
+            HostInspector.inspect(
+                dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
+                ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
+        }
+        return DoctorReport(host, daemon)
     }
 
     @NodeLoop private static func state(of api: NodeAPI) async -> DaemonState {

@@ -99,17 +99,27 @@ final class NodeCalls {
         _ call: NodeCall<Request, Response>, on nodes: [ObjectID], timeout: Duration, totalTimeout: Duration,
         request: @escaping @Sendable (ObjectID) -> Request
     ) async -> [ObjectID: Result<Response, SwarmError>] {
+        await forEach(nodes, timeout: timeout, totalTimeout: totalTimeout) { node, remaining in
+            await self.call(call, on: node, request(node), timeout: remaining)
+        }
+    }
+
+    /// Runs `body` for a bounded number of nodes at a time, and gives it the time that it may take.
+    nonisolated func forEach<Value: Sendable>(
+        _ nodes: [ObjectID], timeout: Duration, totalTimeout: Duration,
+        _ body: @escaping @Sendable (ObjectID, Duration) async -> Value
+    ) async -> [ObjectID: Value] {
         let (clock, store) = (context.clock, await driver.store)
         let deadline = clock.now() + totalTimeout
         let ordered = nodes.filter { !Self.isDown($0, in: store) } + nodes.filter { Self.isDown($0, in: store) }
-        return await withTaskGroup(of: (ObjectID, Result<Response, SwarmError>).self) { group in
-            var results: [ObjectID: Result<Response, SwarmError>] = [:]
+        return await withTaskGroup(of: (ObjectID, Value).self) { group in
+            var results: [ObjectID: Value] = [:]
             for (index, node) in ordered.enumerated() {
                 if index >= Self.maximumConcurrentCalls, let (done, result) = await group.next() {
                     results[done] = result
                 }
                 let remaining = min(timeout, deadline - clock.now())
-                group.addTask { (node, await self.call(call, on: node, request(node), timeout: remaining)) }
+                group.addTask { (node, await body(node, remaining)) }
             }
             for await (node, result) in group { results[node] = result }
             return results
@@ -167,13 +177,11 @@ final class NodeCalls {
             throw SwarmError(.unavailable, SwarmText.notMember)
         }
         if node == machine.nodeID { return try await answerLocally(call, timeout: timeout).get() }
+        // Workers of older releases would refuse an unknown call as one that needs a manager.
+        let level = machine.store.nodes[node]?.description.featureLevel ?? .newest
+        guard level >= .balancing || Self.isDown(node, in: machine.store) else { throw Self.unimplemented(call) }
         let route = session.complete(machine.route(to: node))
-        do throws(SwarmError) {
-            return try await session.links.call(call, to: route, needsManager: false, timeout: timeout)
-        } catch {
-            // Workers of older releases take every unknown call for one that needs a manager.
-            throw error.message == SwarmText.worker ? Self.unimplemented(call) : error
-        }
+        return try await session.links.call(call, to: route, needsManager: false, timeout: timeout)
     }
 
     /// Returns after the timeout even if the handler does not.

@@ -34,6 +34,8 @@ final class NodeDriver {
     }
 
     weak var delegate: (any NodeDriverDelegate)?
+    /// Sees gossip from other nodes before the machine does.
+    var observeGossip: (@NodeLoop (MembershipEvent) -> Void)?
     private(set) var machine: NodeMachine?
     private(set) var session: SwarmSession?
     /// Cached after each step. Every request asks, and even a comparison with nil would copy the machine.
@@ -92,6 +94,7 @@ final class NodeDriver {
 
     private func accept(_ event: NodeEvent, of generation: Int) {
         guard generation == self.generation else { return }
+        if case .gossip(let gossip) = event { observeGossip?(gossip) }
         if case .peer(.raft, _) = event, let session {
             // With a damaged log, the node may have forgotten its votes. Its answers could undo committed entries.
             guard session.damage == nil else { return }

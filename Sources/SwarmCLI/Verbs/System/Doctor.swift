@@ -9,9 +9,16 @@ enum Doctor {
     private static let timeout: Duration = .seconds(30)
 
     static let command = Command(
-        "doctor", "Check this node and print a remedy for each problem", flags: [Inspection.formatFlag]
+        "doctor", "Check this node, or the whole swarm, and print a remedy for each problem",
+        flags: [
+            Flag("cluster", .bool, "Check all nodes and the paths between them; needs a manager"),
+            Inspection.formatFlag,
+            Flag(
+                "wait", .positiveDuration, "With --cluster, report only differences that last this long",
+                default: "10s"),
+        ]
     ) { invocation in
-        let report = try await report(invocation)
+        let report = invocation.isOn("cluster") ? try await clusterReport(invocation) : try await report(invocation)
         switch invocation.flag("format")?.trimmed ?? "" {
         case "": invocation.console.write(report.text)
         case "json": invocation.console.print(try JSONValue(encoding: report).compact)
@@ -20,7 +27,19 @@ enum Doctor {
         guard report.problems.isEmpty else { throw CommandFailure("") }
     }
 
+    private static func clusterReport(_ invocation: Invocation) async throws -> DoctorReport {
+        let client = invocation.client
+        var query = Query()
+        if let wait = invocation.flag("wait") { query.append("wait", wait) }
+        do throws(SwarmError) { return try await client.get("/swarmd/doctor/cluster", query) } catch {
+            guard error.code == .notFound else { throw error }
+            throw CommandFailure(
+                "the daemon at \(client.host) cannot check its swarm: upgrade it to this version of swarmd")
+        }
+    }
+
     private static func report(_ invocation: Invocation) async throws -> DoctorReport {
+        guard invocation.flag("wait") == nil else { throw CommandFailure("--wait can only be used with --cluster") }
         let client = invocation.client
         var failure = "swarmd did not answer at \(client.host) within \(timeout.components.seconds) s"
         do {

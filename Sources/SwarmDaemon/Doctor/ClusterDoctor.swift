@@ -1,0 +1,136 @@
+import ClusterDiagnosis
+import Diagnosis
+import DockerAPI
+import EngineHTTP
+import FoundationEssentials
+import Membership
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Synchronization
+
+/// `GET /swarmd/doctor/cluster`: compares every node with this manager's store, and probes the paths between nodes.
+final class ClusterDoctor: Sendable {
+    private static let defaultWait: Duration = .seconds(10)
+    private static let maximumWait: Duration = .seconds(300)
+    private static let maximumRuns = 4
+    private static let callTimeout: Duration = .seconds(15)
+    private static let roundTimeout: Duration = .seconds(120)
+
+    private let api: NodeAPI
+    private let runs = Atomic(0)
+    private var clock: any NodeClock { api.node.context.clock }
+
+    private init(_ api: NodeAPI) { self.api = api }
+
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        let doctor = ClusterDoctor(api)
+        router.on(.GET, "/swarmd/doctor/cluster", access: .operator) { request in
+            let report = try await doctor.run(wait: wait(request.value("wait")))
+            return .json(bytes: Array(try JSONEncoder().encode(report)))
+        }
+    }
+
+    private static func wait(_ text: String?) throws(SwarmError) -> Duration {
+        guard let text else { return defaultWait }
+        guard let wait = (try? GoDuration.parse(text)).map(Duration.nanoseconds), wait >= .zero, wait <= maximumWait
+        else { throw SwarmError(.invalidArgument, "invalid wait \"\(text)\": use a duration from 0s to 5m") }
+        return wait
+    }
+
+    private func run(wait: Duration) async throws -> DoctorReport {
+        try await api.node.driver.requireManager()
+        defer { runs.subtract(1, ordering: .relaxed) }
+        guard runs.add(1, ordering: .relaxed).newValue <= Self.maximumRuns else {
+            throw SwarmError(
+                .resourceExhausted, "this manager already runs \(Self.maximumRuns) cluster checks; try again later")
+        }
+        // Without a leader the check is needed most. The rounds report that.
+        var store = await api.snapshot()
+        if let current = try? await api.read() { store = current }
+        async let paths = checkPaths(of: store, wait: wait)
+        let nodes = try await checkNodes(store.nodes.ids, wait: wait)
+        return try await ClusterReport(api.snapshot(), nodes: nodes, paths: paths).report(hostname: api.facts.hostname)
+    }
+
+    private func checkNodes(_ nodes: [ObjectID], wait: Duration) async throws -> DifferenceTracker<ObjectID> {
+        try await repeatRounds(nodes, wait: wait) { pending in
+            var store: ObjectStore
+            var readError: SwarmError?
+            do throws(SwarmError) { store = try await api.read() } catch {
+                (store, readError) = (await api.snapshot(), error)
+            }
+            let (manager, dataPaths) = await addresses(in: store)
+            let expectation = SwarmExpectation(store, manager: manager, dataPaths: dataPaths)
+            var results = await api.node.nodeCalls.forEach(
+                pending.filter(store.nodes.contains), timeout: Self.callTimeout, totalTimeout: Self.roundTimeout
+            ) { node, timeout in await self.inspect(node, expectation, timeout: timeout) }
+            if let readError, case .success(var observation) = results[manager] {
+                observation.add(
+                    Difference(
+                        .store, id: "read", "this manager's store may be out of date: \(readError)",
+                        remedy: "bring a majority of the managers back online"))
+                results[manager] = .success(observation)
+            }
+            return results
+        }
+    }
+
+    private func inspect(
+        _ node: ObjectID, _ expectation: SwarmExpectation, timeout: Duration
+    ) async -> Result<Observation, SwarmError> {
+        let request = expectation.request(for: node)
+        let start = clock.timestamp()
+        let result = await api.node.nodeCalls.call(NodeInspector.call, on: node, request, timeout: timeout)
+        let end = clock.timestamp()
+        return result.map { expectation.compare($0, of: node, roundTrip: (start, end)) }
+    }
+
+    private func checkPaths(of store: ObjectStore, wait: Duration) async throws -> DifferenceTracker<NodePath> {
+        let nodes = store.nodes.sorted.filter { $0.status.state != "down" && $0.description.featureLevel >= .balancing }
+        let managers = nodes.filter { $0.spec.role == "manager" }
+        let check = PathCheck(calls: api.node.nodeCalls, store: store)
+        return try await repeatRounds(NodePath.sample(of: nodes.map(\.id), managers: managers.map(\.id)), wait: wait) {
+            await check.run($0)
+        }
+    }
+
+    /// Checks the subjects until each one's result is final. One for which `round` has no result no longer exists.
+    private func repeatRounds<Subject>(
+        _ subjects: [Subject], wait: Duration, _ round: ([Subject]) async -> [Subject: Result<Observation, SwarmError>]
+    ) async throws -> DifferenceTracker<Subject> {
+        var tracker = DifferenceTracker(subjects, wait: wait)
+        var pause: Duration = .milliseconds(100)
+        while true {
+            let (start, pending) = (clock.now(), tracker.pending)
+            let results = await round(pending)
+            let end = clock.now()
+            for subject in pending {
+                guard let result = results[subject] else {
+                    tracker.remove(subject)
+                    continue
+                }
+                tracker.record(result, of: subject, round: (start, end))
+            }
+            guard !tracker.pending.isEmpty else { return tracker }
+            guard await clock.sleep(for: pause) else { throw CancellationError() }
+            pause = min(pause * 2, .seconds(1))
+        }
+    }
+
+    /// This node's identifier, and the address at which each node receives VXLAN.
+    @NodeLoop private func addresses(in store: ObjectStore) -> (ObjectID, [ObjectID: IPv4Address]) {
+        guard let machine = api.node.driver.machine, let record = api.node.driver.session?.record else {
+            return ("", [:])
+        }
+        var dataPaths: [ObjectID: IPv4Address] = [:]
+        for node in store.nodes.sorted {
+            let gossiped = machine.gossip?.member(node.id)?.contact.metadata.dataPathAddress
+            let candidates = [node.id == record.nodeID ? record.dataPathAddress : gossiped, node.status.addr]
+            dataPaths[node.id] = candidates.lazy.compactMap { $0.flatMap(IPv4Address.init) }.first
+        }
+        return (record.nodeID, dataPaths)
+    }
+}

@@ -1,0 +1,149 @@
+import ClusterDiagnosis
+import Dispatching
+import LinuxNetwork
+import Membership
+import NIOPosix
+import NodeLifecycle
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// This node's part in probing the paths between nodes.
+///
+/// A round has three calls: the targets listen, the sources probe them, and the targets report the frames that came.
+@NodeLoop
+final class PathProber {
+    struct Probe: Codable, Sendable {
+        var token: UInt64
+        /// This node's number in the round.
+        var sender: UInt32
+        var targets: [ProbeAddresses]
+    }
+
+    nonisolated static let listen = NodeCall<UInt64, ProbeAddresses>("doctor.listen")
+    nonisolated static let probe = NodeCall<Probe, [ObjectID: ProbeResult]>("doctor.probe")
+    /// Returns the size of the largest frame from each sender.
+    nonisolated static let collect = NodeCall<UInt64, [UInt32: Int]>("doctor.collect")
+
+    private nonisolated static let timeout: Duration = .milliseconds(1500)
+    private static let maximumTargets = 32
+    private static let maximumReceivers = 16
+    /// Longer than a round can take.
+    private static let receiverLifetime: Duration = .seconds(180)
+
+    private let clock: any NodeClock
+    private let driver: NodeDriver
+    private let kernel: KernelNetwork
+    private let pinger: GossipPinger
+    private let gossipPort: UInt16
+    /// The oldest is first.
+    private var receivers: [(token: UInt64, receiver: FrameReceiver)] = []
+
+    private init(_ node: LocalNode, _ kernel: KernelNetwork) {
+        (clock, driver, self.kernel) = (node.context.clock, node.driver, kernel)
+        gossipPort = node.context.configuration.gossipPort
+        pinger = GossipPinger(clock, driver)
+    }
+
+    static func register(_ node: LocalNode, _ kernel: KernelNetwork) {
+        let prober = PathProber(node, kernel)
+        node.nodeCalls.register(listen) { token throws(SwarmError) in try await prober.startReceiving(token) }
+        node.nodeCalls.register(probe) { request throws(SwarmError) in try await prober.run(request) }
+        node.nodeCalls.register(collect) { token throws(SwarmError) in try await prober.stopReceiving(token) }
+    }
+
+    // MARK: As a target
+
+    private func startReceiving(_ token: UInt64) async throws(SwarmError) -> ProbeAddresses {
+        guard let record = driver.session?.record else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        var addresses = ProbeAddresses(
+            node: record.nodeID, host: HostAndPort.host(of: record.advertiseAddress),
+            controlPort: try HostAndPort.port(of: record.advertiseAddress), gossipPort: gossipPort, tunnel: nil)
+        guard let ingress = overlays.first(where: { $0.spec.ingress == true }), let vni = ingress.vni,
+            let address = IPv4Address(record.dataPathAddress)
+        else { return addresses }
+        let reader = NetworkReader(ingress.id, of: kernel)
+        let (bridge, receiver) = try await Self.offLoop {
+            (try reader.bridge().mac, try reader.frameReceiver(etherType: ProbeFrame.etherType))
+        }
+        addresses.tunnel = ProbeAddresses.Tunnel(address: address, port: record.dataPathPort, vni: vni, bridge: bridge)
+        if receivers.count >= Self.maximumReceivers { discard(receivers[0].token) }
+        receivers.append((token, receiver))
+        _ = clock.schedule(after: Self.receiverLifetime) { self.discard(token) }
+        return addresses
+    }
+
+    private func stopReceiving(_ token: UInt64) async throws(SwarmError) -> [UInt32: Int] {
+        guard let receiver = receivers.first(where: { $0.token == token })?.receiver else {
+            throw SwarmError(.notFound, "the node no longer listens for this round of probes")
+        }
+        defer { discard(token) }
+        return try await Self.offLoop {
+            var largest: [UInt32: Int] = [:]
+            receiver.drain { payload in
+                guard let frame = ProbeFrame(payload: payload), frame.token == token else { return }
+                largest[frame.sender] = max(frame.size, largest[frame.sender] ?? 0)
+            }
+            return largest
+        }
+    }
+
+    private func discard(_ token: UInt64) { receivers.removeAll { $0.token == token } }
+
+    // MARK: As a source
+
+    private var overlays: [Network] { (driver.machine?.agent.assignment?.networks ?? []).filter(\.spec.isOverlay) }
+
+    private func run(_ request: Probe) async throws(SwarmError) -> [ObjectID: ProbeResult] {
+        guard request.targets.count <= Self.maximumTargets else {
+            throw SwarmError(.invalidArgument, "a node probes at most \(Self.maximumTargets) others at a time")
+        }
+        // First, so that the frames have arrived when the other probes are done.
+        let mtu = try await sendFrames(request)
+        return await withTaskGroup(of: (ObjectID, ProbeResult).self) { group in
+            for target in request.targets { group.addTask { (target.node, await self.probePorts(of: target, mtu)) } }
+            var results: [ObjectID: ProbeResult] = [:]
+            for await (node, result) in group { results[node] = result }
+            return results
+        }
+    }
+
+    /// Returns the largest MTU of this node's overlays; nil if it has none.
+    private func sendFrames(_ request: Probe) async throws(SwarmError) -> Int? {
+        guard let own = driver.session.flatMap({ IPv4Address($0.record.dataPathAddress) }) else { return nil }
+        let readers = overlays.map { NetworkReader($0.id, of: kernel) }
+        return try await Self.offLoop {
+            guard let mtu = readers.compactMap({ try? $0.bridge().mtu }).max() else { return nil }
+            let sender = try TunnelSender(from: own)
+            for size in ProbeFrame.sizes(upTo: mtu) {
+                let frame = ProbeFrame(token: request.token, sender: request.sender, size: size)
+                for tunnel in request.targets.compactMap(\.tunnel) {
+                    sender.send(frame.datagram(to: tunnel), to: tunnel.address, port: tunnel.port)
+                }
+            }
+            return mtu
+        }
+    }
+
+    private func probePorts(of target: ProbeAddresses, _ mtu: Int?) async -> ProbeResult {
+        let gossip = PeerAddress(host: target.host, port: target.gossipPort)
+        async let control = PortProbe.accepts(target.host, port: target.controlPort, within: Self.timeout)
+        async let udp = pinger.ping(target.node, at: gossip, overTCP: false, timeout: Self.timeout)
+        async let tcp = pinger.ping(target.node, at: gossip, overTCP: true, timeout: Self.timeout)
+        var result = ProbeResult()
+        (result.reachesControlPort, result.reachesGossipOverUDP, result.reachesGossipOverTCP) = await (
+            control, udp, tcp
+        )
+        result.overlayMTU = mtu
+        return result
+    }
+
+    private nonisolated static func offLoop<Value: Sendable>(
+        _ body: @escaping @Sendable () throws -> Value
+    ) async throws(SwarmError) -> Value {
+        do { return try await NIOThreadPool.singleton.runIfActive(body) } catch {
+            throw error as? SwarmError ?? SwarmError(.unavailable, "the node is shutting down", cause: "\(error)")
+        }
+    }
+}
