@@ -65,7 +65,7 @@ final class MemoryCluster {
 
     let clock = ManualClock()
     private(set) var hosts: [Host] = []
-    private let network: MemorySwitch
+    let network: MemorySwitch
     private let directory = FileManager.default.temporaryDirectory.path + "/swarmd-test-\(UUID())"
 
     private init() { network = MemorySwitch(clock) }

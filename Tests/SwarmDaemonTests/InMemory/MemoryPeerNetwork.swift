@@ -12,6 +12,8 @@ import Transport
 final class MemorySwitch {
     /// By host.
     var listeners: [String: PeerListener] = [:]
+    /// This host cannot call this node, as if the node were behind NAT.
+    var blockedCall: (host: String, node: String) = ("", "")
     let clock: ManualClock
     /// Who asked for each open gossip exchange, and under which ticket.
     private var exchanges: [UInt64: (host: String, ticket: UInt64)] = [:]
@@ -111,7 +113,8 @@ struct MemoryPeerNetwork: PeerNetwork {
         @NodeLoop func call(
             _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
         ) async throws(SwarmError) -> [UInt8] {
-            guard let (from, to) = network.connect(host, to: route.nodeID) else {
+            guard network.blockedCall != (host, route.nodeID), let (from, to) = network.connect(host, to: route.nodeID)
+            else {
                 throw SwarmError(.unavailable, "\(route.nodeID) cannot be reached")
             }
             if needsManager { try to.identity.principal.require(.manager) }
