@@ -48,9 +48,10 @@ struct EndpointDirectory: Sendable {
         guard let entry = entries[id] else { return }
         var service = entry.whole.service
         var keepsNetworks = true
+        let stored = store.services[id]
         for taskID in tasks {
             let endpoint = store.tasks[taskID].flatMap { task in
-                TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
+                TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: stored)
             }
             if let endpoint {
                 service.endpoints.place(endpoint, by: \.taskID)
@@ -60,6 +61,7 @@ struct EndpointDirectory: Sendable {
                 service.endpoints.removeAll { $0.taskID == taskID }
             }
         }
+        service.updateCanaryShare(stored?.canary)
         entries[id] = Entry(
             whole: View(service, after: entry.whole), networks: keepsNetworks ? entry.networks : service.allNetworks,
             formerParts: entry.parts)
@@ -148,9 +150,10 @@ extension ServiceEndpoints {
         optionLabels = service.spec.options.labels
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
         endpoints = store.tasks(ofService: service.id).compactMap { task in
-            TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
+            TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: service)
         }
         for endpoint in TaskEndpoint.external(of: service, in: store) { endpoints.place(endpoint, by: \.taskID) }
+        updateCanaryShare(service.canary)
     }
 }
 

@@ -29,6 +29,7 @@ package struct EngineRoutes: Sendable {
         routes.addSystem(&router)
         routes.addSwarm(&router)
         routes.addServices(&router)
+        RolloutRoutes(node: node).add(to: &router)
         routes.addTasks(&router)
         routes.addNetworks(&router)
         routes.addFiles(&router)

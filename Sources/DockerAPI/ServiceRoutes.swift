@@ -106,7 +106,9 @@ extension EngineRoutes {
         try await refuseLocalNetworks(of: spec)
         _ = try await node.submit(
             .updateService(id: service.id, version: version, spec, options), as: request.principal)
-        return try Self.json(["Warnings": nil] as JSONDocument)
+        let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]
+        let warnings = updated.flatMap(CanaryNotice.warning).map { JSONDocument.strings([$0]) }
+        return try Self.json(["Warnings": warnings ?? .null] as JSONDocument)
     }
 
     /// Every task's lines on one stream, wherever it runs; those of one task in order.

@@ -29,17 +29,25 @@ extension EngineRoutes {
         let store = try await managed()
         let ownID = filters["node"]?.contains("self") == true ? await node.localState().nodeID : ""
         let filter = try TaskFilter(filters, store, ownID: ownID)
-        return try ListAnswer.response(filter.matches(in: store), ListedTasks(store: store))
+        let listed = ListedTasks(store: store, isForProgress: filters["_up-to-date"]?.contains("true") == true)
+        return try ListAnswer.response(filter.matches(in: store), listed)
     }
 }
 
 private struct ListedTasks: ListedObjects {
     let store: ObjectStore
+    let isForProgress: Bool
     var writer = TaskWriter()
 
     mutating func write(_ id: ObjectID, to json: OrderedJSON) throws {
         var outcome = Result<Void, any Error>.success(())
-        store.tasks.visit(id) { task in outcome = Result { try writer.write(task, to: &json.text) } }
+        store.tasks.visit(id) { [store] task in
+            if isForProgress, task.isCanary == true {
+                outcome = Result { try writer.write(CanaryNotice.progressForm(of: task, in: store), to: &json.text) }
+            } else {
+                outcome = Result { try writer.write(task, to: &json.text) }
+            }
+        }
         try outcome.get()
     }
 }

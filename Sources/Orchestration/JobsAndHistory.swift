@@ -113,6 +113,8 @@ extension Workspace {
         // Restarts are counted by the tasks that are kept.
         let attempts = service.spec.taskTemplate.restartMaxAttempts
         if attempts > 0 { limit = Int64(clamping: min(attempts, Reconciler.restartsRememberedMax)) + 1 }
+        // An update counts its attempts, and finds the version that it replaces, in the slot's history.
+        if service.updateStatus?.isInProgress == true { limit = max(limit, Int64(UpdatedSlot.maximumAttempts) + 2) }
         for (_, slot) in slots(of: service) where Int64(slot.tasks.count) > limit {
             // Where nothing more is to run, the last task is what says so; of a job it is still current.
             let last = slot.current.isEmpty && !service.spec.isJob ? slot.newest?.id : nil

@@ -59,11 +59,12 @@ extension Workspace {
         }
     }
 
-    mutating func reconcileService(_ service: Service) {
+    mutating func reconcileService(_ stored: Service) {
+        let service = advanceCanary(stored)
         evict(service)
         restart(service)
         updateProgress(service)
-        guard let service = store.services[service.id] else { return }
+        guard let service = store.services[service.id]?.forSlots else { return }
         if service.spec.isGlobal { fillNodes(service) } else { scale(service) }
         promote(service, to: .running)
     }

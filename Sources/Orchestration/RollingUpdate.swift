@@ -9,68 +9,111 @@ import SwarmModel
 /// leader goes on with the very next slot.
 extension Workspace {
     mutating func updateProgress(_ service: Service) {
+        guard service.stableSpec == nil else { return }
         var service = service
-        let all = slots(of: service).sorted { $0.key < $1.key }.map(\.value)
-        // Also of a paused update: what it has begun in a slot would leave two tasks there.
-        finishReplacements(all, of: service)
-        // What a global service has on a paused node stays as it is: a successor would wait there.
-        let movable = all.filter { isOpen($0.key) }
-        let outdated = movable.filter { slot in
-            let standing = slot.current.isEmpty ? retired(in: slot, of: service) : slot.current
-            return !standing.isEmpty && !standing.contains { isCurrentVersion($0, of: service) }
-        }
-        let isRollback = service.updateStatus?.state?.hasPrefix("rollback") == true
-        let states = ["paused", "rollback_paused"]
-        if let state = service.updateStatus?.state, states.contains(state) { return }
-        guard !outdated.isEmpty || ["updating", "rollback_started"].contains(service.updateStatus?.state)
-        else {
-            return
-        }
-        if service.updateStatus?.state != "updating" && service.updateStatus?.state != "rollback_started" {
-            service.updateStatus = UpdateStatus(
-                state: "updating", startedAt: now, message: "update in progress")
-            draft.put(.service(service))
-        }
+        let status = service.updateStatus
+        let isActive = status?.isInProgress == true
+        let started = isActive || status?.isPaused == true ? status?.startedAt ?? now : now
+        let isRollback = status?.isRollback == true
         let config = isRollback ? service.spec.rollback : service.spec.update
-        let started = service.updateStatus?.startedAt ?? now
-        let renewed = movable.filter { slot in
-            slot.tasks.contains { isRenewed($0, of: service, since: started) }
+        // Also of a paused update: what it has begun in a slot would leave two tasks there.
+        var all = updatedSlots(of: service, since: started)
+        if all.contains(where: \.isHalfReplaced) {
+            finishReplacements(all)
+            all = updatedSlots(of: service, since: started)
         }
-        if giveUpOnFailures(renewed, &service, config, since: started, isRollback: isRollback) { return }
-        let busy = renewed.filter { isBusy($0, of: service, config, since: started) }
-        if outdated.isEmpty && busy.isEmpty && !isWatching(renewed, of: service, config, since: started) {
-            service.updateStatus?.state = isRollback ? "rollback_completed" : "completed"
-            service.updateStatus?.completedAt = now
-            service.updateStatus?.message = isRollback ? "rollback completed" : "update completed"
+        // What a global service has on a paused node stays as it is: a successor would wait there.
+        let movable = all.filter { isOpen($0.slot.key) }
+        guard status?.isPaused != true else { return cancelReplacements(of: service, movable, config) }
+        let outdated = movable.filter { needsReplacement($0, of: service) }
+        let isUnfinished = service.canary != nil || movable.contains { $0.isHalfReplaced && $0.isWaiting }
+        guard isActive || !outdated.isEmpty || isUnfinished else { return }
+        if !isActive {
+            service.updateStatus = UpdateStatus(state: "updating", startedAt: now, message: "update in progress")
             draft.put(.service(service))
-            return
+            return updateProgress(service)
         }
-        let room =
-            config.parallelism == 0 ? outdated.count : max(0, Int(clamping: config.parallelism) - busy.count)
-        replace(outdated.prefix(room), of: service, startFirst: config.isStartFirst, isRollback: isRollback)
+        if giveUpOnFailures(movable, &service, config, isRollback: isRollback) { return }
+        let open = outdated.filter { !$0.isGivenUp }.map(\.slot)
+        let busy = movable.count { isBusy($0, config) }
+        if open.isEmpty && busy == 0 && !isWatching(movable, config) {
+            return finish(service, movable, notReplaced: outdated)
+        }
+        let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - busy)
+        // A task of the abandoned version that has not started must not start while it waits for its turn.
+        func isUrgent(_ slot: Slot) -> Bool {
+            isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
+        }
+        let urgent = open.filter(isUrgent)
+        let batch = urgent + open.filter { !isUrgent($0) }.prefix(max(0, room - urgent.count))
+        let changes = draft.changes
+        let obstacle = replace(batch, of: &service, startFirst: config.isStartFirst || service.canary != nil)
+        if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
+        draft.put(.service(service))
+    }
+
+    private mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {
+        slots(of: service).sorted { $0.key < $1.key }.map { _, slot in
+            UpdatedSlot(slot, since: start) { isCurrentVersion($0, of: service) }
+        }
+    }
+
+    private func needsReplacement(_ updated: UpdatedSlot, of service: Service) -> Bool {
+        guard updated.slot.current.isEmpty else { return updated.upToDate.isEmpty }
+        return retired(in: updated.slot, of: service).contains { !isCurrentVersion($0, of: service) }
+    }
+
+    /// Ends an update that has nothing left to do. It is paused if old tasks remain, so that it does not start again.
+    private mutating func finish(_ service: Service, _ slots: [UpdatedSlot], notReplaced: [UpdatedSlot]) {
+        guard var status = service.updateStatus else { return }
+        var service = service
+        let (isRollback, operation) = (status.isRollback, status.isRollback ? "rollback" : "update")
+        let late = slots.compactMap(\.task).filter { $0.missedDeadline == true && $0.isCurrent }
+            .count { $0.status.state < .running }
+        if let last = notReplaced.first?.attempts.last {
+            let failure = "task \(last.displayName) "
+                + ProgressDeadline(of: service, in: store, since: now).blocker(of: last)
+            status.state = isRollback ? "rollback_paused" : "paused"
+            status.message = "\(operation) paused: \(notReplaced.count) of \(slots.count) tasks were not replaced: "
+                + (last.missedDeadline == true ? status.cause ?? failure : failure)
+        } else {
+            (status.state, status.completedAt) = (isRollback ? "rollback_completed" : "completed", now)
+            status.message = "\(operation) completed"
+            if let cause = status.cause, isRollback || late > 0 {
+                let count = late > 0 ? "\(late) of \(slots.count) tasks have not started: " : ""
+                status.message = "\(operation) completed: \(count)\(cause)"
+            }
+            service.canary = nil
+        }
+        service.updateStatus = status
+        draft.put(.service(service))
     }
 
     /// A running task is not stopped for a replacement that would get no address. The update waits and reports why.
-    private mutating func replace(_ slots: ArraySlice<Slot>, of service: Service, startFirst: Bool, isRollback: Bool) {
-        guard !slots.isEmpty else { return }
+    /// - Returns: what the update waits for, if it does.
+    private mutating func replace(_ slots: [Slot], of service: inout Service, startFirst: Bool) -> String? {
+        guard !slots.isEmpty else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
         for slot in slots {
-            guard !draft.isFull else { return revisit(at: now) }
+            guard !draft.isFull else {
+                revisit(at: now)
+                return nil
+            }
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
             replace(slot, of: service, startFirst: startFirst)
         }
         awaitsAddress = verdict != .available
-        let operation = isRollback ? "rollback" : "update"
+        let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
         let waiting = "\(operation) is waiting for a free IP address on network "
-        var service = service
         if case .full(let network) = verdict {
             service.updateStatus?.message = waiting + network
+            return "no free IP address on network \(network)"
         } else if service.updateStatus?.message?.hasPrefix(waiting) == true {
             service.updateStatus?.message = "\(operation) in progress"
         }
-        draft.put(.service(service))
+        return nil
     }
 
     private func isCurrentVersion(_ task: SwarmTask, of service: Service) -> Bool {
@@ -86,10 +129,6 @@ extension Workspace {
         return [last]
     }
 
-    private func isRenewed(_ task: SwarmTask, of service: Service, since start: Timestamp) -> Bool {
-        task.createdAt >= start && isCurrentVersion(task, of: service)
-    }
-
     private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool) {
         if startFirst {
             createTask(of: service, in: slot.key, desired: .running)
@@ -99,44 +138,33 @@ extension Workspace {
         createTask(of: service, in: slot.key, desired: .ready)
     }
 
-    /// Start-first: the old task goes once the new one runs.
-    private mutating func finishReplacements(_ slots: [Slot], of service: Service) {
-        for slot in slots {
-            let isReplaced = slot.current.contains {
-                isCurrentVersion($0, of: service) && $0.status.state == .running
+    /// Start-first: the old task goes once every balancer has the new one. A task that has not started goes at once.
+    private mutating func finishReplacements(_ slots: [UpdatedSlot]) {
+        for slot in slots where slot.isHalfReplaced {
+            let isReplaced = slot.upToDate.contains(where: \.isRoutedEverywhere)
+            for task in slot.outdated where task.isCurrent {
+                // After a rollback, the outdated task is the younger one.
+                let isYounger = slot.upToDate.contains { $0.createdAt < task.createdAt }
+                if isReplaced || task.status.state < (isYounger ? .running : .starting) { want(.shutdown, of: task) }
             }
-            guard isReplaced else { continue }
-            for task in slot.current where !isCurrentVersion(task, of: service) { want(.shutdown, of: task) }
         }
     }
 
-    /// Whether a renewed slot still has to come up, or has not yet been up for the delay between batches.
-    ///
-    /// The task that the update made decides; what the restart policy made after it failed is not the update's.
-    private mutating func isBusy(
-        _ slot: Slot, of service: Service, _ config: UpdateConfig, since start: Timestamp
-    ) -> Bool {
-        guard let task = slot.tasks.first(where: { isRenewed($0, of: service, since: start) }) else {
-            return false
-        }
-        if task.status.state == .running {
-            let free = task.status.timestamp + config.effectiveDelay
-            guard free > now else { return false }
-            revisit(at: free)
-            return true
-        }
-        return task.isCurrent && !task.isStopped
+    /// Whether a slot's new task still has to take traffic, or has not yet run for the delay between batches.
+    private mutating func isBusy(_ slot: UpdatedSlot, _ config: UpdateConfig) -> Bool {
+        guard !slot.isWaiting else { return true }
+        guard let task = slot.task, task.status.state == .running else { return false }
+        let free = task.status.timestamp + config.effectiveDelay
+        guard free > now else { return false }
+        revisit(at: free)
+        return true
     }
 
     /// Whether a renewed task has not yet run for the monitoring time: an update ends only when all of them have.
-    private mutating func isWatching(
-        _ slots: [Slot], of service: Service, _ config: UpdateConfig, since start: Timestamp
-    ) -> Bool {
+    private mutating func isWatching(_ slots: [UpdatedSlot], _ config: UpdateConfig) -> Bool {
         var isWatching = false
         for slot in slots {
-            guard let task = slot.tasks.first(where: { isRenewed($0, of: service, since: start) }),
-                task.status.state == .running, let since = task.runningSince
-            else { continue }
+            guard let task = slot.task, task.status.state == .running, let since = task.runningSince else { continue }
             let free = since + config.effectiveMonitor
             guard free > now else { continue }
             revisit(at: free)
@@ -147,13 +175,10 @@ extension Workspace {
 
     /// Counts tasks that failed within the monitoring time and acts as the failure action says.
     private mutating func giveUpOnFailures(
-        _ renewed: [Slot], _ service: inout Service, _ config: UpdateConfig, since start: Timestamp,
-        isRollback: Bool
+        _ renewed: [UpdatedSlot], _ service: inout Service, _ config: UpdateConfig, isRollback: Bool
     ) -> Bool {
         // What the restart policy made after the update's own task is not judged.
-        let failed = renewed.compactMap { slot in
-            slot.tasks.first { isRenewed($0, of: service, since: start) }
-        }.filter { task in
+        let failed = renewed.compactMap(\.attempts.first).filter { task in
             guard [.failed, .rejected].contains(task.status.state), task.status.err != SwarmTask.unfitError else {
                 return false
             }
@@ -164,12 +189,9 @@ extension Workspace {
         let total = max(slots(of: service).count, 1)
         guard Double(failed.count) / Double(total) > config.maxFailureRatio else { return false }
         let reason = "task \(failed[0].id)"
-        if config.action == "rollback" && !isRollback, let previous = service.previousSpec {
-            // What has failed is nothing to go back to.
-            (service.spec, service.previousSpec) = (previous, nil)
-            service.updateStatus = UpdateStatus(
-                state: "rollback_started", startedAt: now,
-                message: "update rolled back due to failure or early termination of \(reason)")
+        if config.action == "rollback" && !isRollback && service.previousSpec != nil {
+            service.rollBackAutomatically(
+                message: "update rolled back due to failure or early termination of \(reason)", at: now)
         } else {
             let what = isRollback ? "rollback" : "update"
             service.updateStatus?.state = isRollback ? "rollback_paused" : "paused"

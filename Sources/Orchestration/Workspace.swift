@@ -11,7 +11,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// Tasks for which their nodes no longer offer enough.
     private(set) var unfit: Set<ObjectID> = []
     /// The slots that were asked for last.
-    private var known: (service: ObjectID, changes: Int, slots: [SlotKey: Slot])?
+    private var known: (service: ObjectID, changes: Int, slots: [SlotKey: Slot], canaries: [SwarmTask])?
     /// The current service's endpoint and its task copy, which takes long to compute for thousands of ports.
     private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
     /// The current service's update waits for an address, which any other service may free.
@@ -54,9 +54,11 @@ struct Workspace<Generator: RandomNumberGenerator> {
     }
 
     /// Makes a task of a service as its spec is now.
+    @discardableResult
     mutating func createTask(
-        of service: Service, in key: SlotKey, desired: TaskState, startAfter: Timestamp? = nil, backoff: Duration? = nil
-    ) {
+        of service: Service, in key: SlotKey, desired: TaskState, startAfter: Timestamp? = nil,
+        backoff: Duration? = nil, isCanary: Bool = false
+    ) -> SwarmTask {
         var task = SwarmTask(id: Identifier.random(using: &generator))
         task.createdAt = now
         task.updatedAt = now
@@ -68,6 +70,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         }
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
         task.desiredState = desired
+        task.isCanary = isCanary ? true : nil
         task.startAfter = startAfter
         task.restartBackoff = backoff?.wholeNanoseconds
         task.jobIteration = service.jobStatus?.jobIteration
@@ -80,6 +83,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
             task.defaultLogDriver = store.cluster?.spec.taskDefaults?.logDriver
         }
         draft.put(.task(task))
+        return task
     }
 
     /// Moves what is wanted of a task forward; a task that no agent knows of ends at once.
@@ -106,11 +110,20 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// A service's tasks by place, as the draft has them; made anew only when it has changed since the last time.
     mutating func slots(of service: Service) -> [SlotKey: Slot] {
         if let known, known.service == service.id, known.changes == draft.changes { return known.slots }
-        var tasks: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { tasks.append($0) }
+        var (tasks, canaries): ([SwarmTask], [SwarmTask]) = ([], [])
+        store.forEachTask(ofService: service.id) { task in
+            if task.isCanary == true && task.isCurrent { canaries.append(task) } else { tasks.append(task) }
+        }
         let slots = Slot.group(tasks, isGlobal: service.spec.isGlobal)
-        known = (service.id, draft.changes, slots)
+        canaries.sort { ($0.createdAt, $0.slot ?? 0, $0.id) < ($1.createdAt, $1.slot ?? 0, $1.id) }
+        known = (service.id, draft.changes, slots, canaries)
         return slots
+    }
+
+    /// The canary tasks that are meant to run, oldest first. ``slots(of:)`` leaves them out.
+    mutating func canaries(of service: Service) -> [SwarmTask] {
+        _ = slots(of: service)
+        return known?.canaries ?? []
     }
 
     /// Whether a task's node is gone, down or draining, so that the task must go.

@@ -62,6 +62,8 @@ package struct ServiceUpdateOptions: Sendable, Equatable {
     package var registryAuthFrom: String?
     /// `rollback=previous`: the spec in the request is ignored.
     package var rollback = false
+    /// `rollback --to`: the spec in the request is that of this revision.
+    package var revision: Int?
 
     package init() {}
 }
@@ -226,6 +228,8 @@ package protocol ControlPlane: Sendable {
     /// What a manager is locked with; empty when managers are not locked.
     func unlockKey() async throws(SwarmError) -> String
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse
+    /// Asks these nodes, within a few seconds, how many new connections each version of the service got.
+    func measureCanary(of service: ObjectID, on nodes: [ObjectID]) async -> CanaryMeasurement
     func localState() async -> LocalSwarmState
     /// Events from now on, after those of the bounded history that are not older than `since`; together what became
     /// known together.

@@ -30,7 +30,9 @@ extension WireWriter {
         case .updateService(let id, let version, let spec, let options):
             try update(5, id, version, spec)
             try optional(options.registryAuth) { writer, text throws(SwarmError) in writer.text(text) }
-            try optional(options.registryAuthFrom) { writer, text throws(SwarmError) in writer.text(text) }
+            // Earlier releases ignore an unknown source, and carry out a rollback to a revision as an update.
+            let source = options.revision.map { "revision=\($0)" } ?? options.registryAuthFrom
+            try optional(source) { writer, text throws(SwarmError) in writer.text(text) }
             flag(options.rollback)
         case .removeService(let id): remove(6, id)
         case .createNetwork(let spec): try create(7, spec)
@@ -138,6 +140,9 @@ extension WireReader {
             var options = ServiceUpdateOptions()
             options.registryAuth = try optionalText()
             options.registryAuthFrom = try optionalText()
+            if let source = options.registryAuthFrom, source.hasPrefix("revision=") {
+                (options.revision, options.registryAuthFrom) = (Int(source.dropFirst("revision=".count)), nil)
+            }
             options.rollback = try flag()
             return .updateService(id: id, version: version, spec, options)
         case 6: return .removeService(id: try text())

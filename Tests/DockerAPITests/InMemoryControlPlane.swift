@@ -41,6 +41,13 @@ final class InMemoryControlPlane: ControlPlane {
         }
     }
 
+    /// Only this node answers, and it has counted one connection of four for the canary.
+    func measureCanary(of service: ObjectID, on nodes: [ObjectID]) -> CanaryMeasurement {
+        var measurement = CanaryMeasurement()
+        measurement.add(stable: 3, canary: 1, from: "n1")
+        return measurement
+    }
+
     func localState() -> LocalSwarmState {
         var local = LocalSwarmState()
         (local.state, local.nodeID, local.isManager) = (.active, "n1", true)

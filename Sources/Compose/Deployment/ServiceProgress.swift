@@ -24,6 +24,10 @@ package struct ServiceProgress: Sendable, Equatable {
     package var complaint: String?
     /// When the youngest of its running tasks began to run.
     package var youngest: Timestamp?
+    /// The update's message while a canary's steps run.
+    package var canary: String?
+    /// Whether the canary waits at a manual step. The service serves, and a deployment does not wait any longer.
+    package var isHeld = false
 
     /// Whether all that its spec asks for is there, whatever an update before has come to.
     package var isInPlace: Bool { isSettled || !isJob && (isRunning || isCompleted) }
@@ -79,6 +83,10 @@ package struct ServiceProgress: Sendable, Equatable {
             "its tasks fail and are not started again: \(Self.reason($0))"
         }
         isRunning = running >= wanted && (wanted > 0 || !isGlobal) && !isUpdating
+        if let status = service.updateStatus, status.describesCanary {
+            (canary, complaint, isHeld) = (status.message, complaint ?? status.message, status.awaitsPromotion)
+            isRunning = isHeld
+        }
         isSettled = failure == nil && undoing == nil && (isSettled || isRunning)
     }
 
@@ -129,6 +137,6 @@ package struct ServiceProgress: Sendable, Equatable {
 
     /// `2/3 running`, `1/1 completed`.
     package var words: String {
-        isCompleted ? "\(completed)/\(wanted) completed" : "\(running)/\(wanted) running"
+        canary ?? (isCompleted ? "\(completed)/\(wanted) completed" : "\(running)/\(wanted) running")
     }
 }

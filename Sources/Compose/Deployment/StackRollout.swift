@@ -170,6 +170,12 @@ package struct StackRollout: Sendable {
         steps.filter { $0.isAwaited && stages[$0.key] == .rolling && trouble($0) == nil }.map(\.key)
     }
 
+    /// The awaited services whose canary waits at a manual step, each with its message.
+    package var held: [(key: String, message: String)] {
+        steps.filter { $0.isAwaited && progress[$0.key]?.isHeld == true }
+            .map { ($0.key, progress[$0.key]?.canary ?? "") }
+    }
+
     /// Why a service is not as asked for yet, as far as its tasks tell.
     package func complaint(_ key: String) -> String? { progress[key]?.complaint }
 

@@ -304,7 +304,7 @@ extension ServiceSpec {
     }
 
     /// Field by field, with networks, secrets and configs by their names.
-    func differences(to new: ServiceSpec, networks: [Network]) -> [FieldChange] {
+    package func differences(to new: ServiceSpec, networks: [Network]) -> [FieldChange] {
         let names = Dictionary(networks.map { ($0.id, $0.spec.name) }) { first, _ in first }
         let (old, new) = (named(names), new.named(names))
         // Most services of a stack have not changed, and need no trees to say so.

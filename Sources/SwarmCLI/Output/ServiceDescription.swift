@@ -6,6 +6,8 @@ package struct ServiceDescription: Sendable {
     package var service: Service
     /// Networks by identifier.
     package var networkNames: [String: String]
+    /// The lines about a canary and injected faults.
+    package var rolloutLines: [String] = []
 
     private var now: Timestamp
 
@@ -27,7 +29,7 @@ package struct ServiceDescription: Sendable {
             lines += ["Service Mode:\tExternal", " Addresses:\t\(addresses)"] + networks + endpoint
             return lines.joined(separator: "\n") + "\n\n"
         }
-        lines += mode + updateStatus + placement
+        lines += mode + updateStatus + rolloutLines + placement
         if let config = spec.updateConfig { lines += rollout("UpdateConfig", "On update failure", config) }
         if let config = spec.rollbackConfig {
             lines += rollout("RollbackConfig", "On rollback failure", config)

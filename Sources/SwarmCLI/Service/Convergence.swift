@@ -24,6 +24,8 @@ package struct ProgressLine: Sendable, Equatable {
 package enum ConvergenceOutcome: Sendable, Equatable {
     case waiting
     case converged
+    /// A canary waits at a manual step, so waiting longer changes nothing.
+    case held(String)
     case failed(String)
 }
 
@@ -47,6 +49,7 @@ package struct Convergence: Sendable {
     /// The update's state when waiting began: an old outcome is no news.
     private var startState: String?
     private var hasStarted = false
+    private var sawCanary = false
     /// The task after which a place seemed to get no other. Where attempts count only within a window, there is a
     /// moment before each successor that looks the same: it has to be seen twice.
     private var lastTried: ObjectID?
@@ -65,6 +68,11 @@ package struct Convergence: Sendable {
             hasStarted = true
             startState = status?.state
         }
+        if let status, status.describesCanary, let message = status.message {
+            (sawCanary, startState) = (true, status.state)
+            return status.awaitsPromotion ? ([], .held(message)) : ([ProgressLine("overall", message)], .waiting)
+        }
+        if let failure = status.flatMap(unfinishedUpdate) { return ([], .failed(failure)) }
         switch status?.state {
         case "paused" where startState != "paused":
             return ([], .failed("service update paused: \(status?.message ?? "")"))
@@ -101,6 +109,16 @@ package struct Convergence: Sendable {
             return (lines, .waiting)
         }
         return verify(seen.service, lines, now)
+    }
+
+    /// Why an update has ended without the new version: a missed deadline or an aborted canary.
+    private func unfinishedUpdate(_ status: UpdateStatus) -> String? {
+        let message = status.message ?? ""
+        if message.hasPrefix(UpdateStatus.rollbackCausePrefix) {
+            return "service update rolled back: \(message.dropFirst(UpdateStatus.rollbackCausePrefix.count))"
+        }
+        if status.state == "rollback_completed", sawCanary { return "service update rolled back on request" }
+        return status.state == "completed" && message.hasPrefix("update completed: ") ? "service \(message)" : nil
     }
 
     private mutating func verify(

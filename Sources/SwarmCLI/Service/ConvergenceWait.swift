@@ -47,6 +47,8 @@ enum ConvergenceWait {
             }
             switch outcome {
             case .converged: return
+            case .held(let message):
+                return console.print("The update of \(name) is not finished: \(message)")
             case .failed(let message): throw CommandFailure(message)
             case .waiting: break
             }

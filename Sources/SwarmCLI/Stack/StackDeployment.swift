@@ -167,6 +167,7 @@ struct StackDeployment {
             }
             try await Task.sleep(for: .milliseconds(Self.pollMilliseconds))
         }
+        for (key, message) in rollout.held { say("The update of \(stack)_\(key) is not finished: \(message)") }
         let failures = rollout.failures.map { "service \(stack)_\($0.key): \($0.reason)" }
         guard !failures.isEmpty else { return }
         let waiting = rollout.waiting.map {

@@ -46,6 +46,10 @@ struct NodeAPI: ControlPlane {
         }
     }
 
+    func measureCanary(of service: ObjectID, on nodes: [ObjectID]) async -> CanaryMeasurement {
+        await CanaryCounts.collect(of: service, on: nodes, node.nodeCalls)
+    }
+
     func gatherLogs(
         _ scope: LogScope, _ options: LogOptions, to deliver: @escaping @Sendable ([GatheredLine]) async throws -> Void
     ) async throws {

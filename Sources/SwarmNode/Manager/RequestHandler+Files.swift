@@ -28,7 +28,7 @@ extension RequestHandler {
         case .removeSecret(let id):
             guard let secret = store.secrets[id] else { throw notFound("secret", id) }
             let users = store.services.sorted.filter { service in
-                service.spec.taskTemplate.containerSpec?.secrets?.contains { $0.secretID == id } == true
+                service.containerSpecs.contains { $0.secrets?.contains { $0.secretID == id } == true }
             }
             try refuse(removing: "secret", secret.spec.name, usedBy: users)
             return Outcome(actions: [.remove(.secret, id)], response: .done)
@@ -60,7 +60,7 @@ extension RequestHandler {
         case .removeConfig(let id):
             guard let config = store.configs[id] else { throw notFound("config", id) }
             let users = store.services.sorted.filter { service in
-                service.spec.taskTemplate.containerSpec?.configs?.contains { $0.configID == id } == true
+                service.containerSpecs.contains { $0.configs?.contains { $0.configID == id } == true }
             }
             try refuse(removing: "config", config.spec.name, usedBy: users)
             return Outcome(actions: [.remove(.config, id)], response: .done)
@@ -73,5 +73,12 @@ extension RequestHandler {
         let names = users.map(\.spec.name).sorted().joined(separator: ", ")
         let noun = users.count > 1 ? "services" : "service"
         throw Self.rpc(.invalidArgument, "\(kind) '\(name)' is in use by the following \(noun): \(names)")
+    }
+}
+
+extension Service {
+    /// What new tasks are made from. During a canary, that includes the stable version.
+    fileprivate var containerSpecs: [ContainerSpec] {
+        [spec, stableSpec].compactMap { $0?.taskTemplate.containerSpec }
     }
 }

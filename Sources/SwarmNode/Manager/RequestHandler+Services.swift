@@ -1,5 +1,6 @@
 import Allocation
 import Dispatching
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel
@@ -12,6 +13,7 @@ extension RequestHandler {
         if spec.name.isEmpty { spec.name = RandomName.next(using: &generator) }
         try spec.validate()
         try OptionValidation.check(spec, stored: [])
+        guard spec.takeAction(stored: nil) == nil else { throw CanaryTransition.nothingToPromote(spec.name) }
         try TaskTemplate.check(spec)
         try checkReferences(of: spec, excluding: nil)
         guard store.services.named(spec.name) == nil else {
@@ -22,6 +24,7 @@ extension RequestHandler {
         service.spec = spec
         service.endpoint = Endpoint()
         service.registryAuth = auth
+        service.recordChange(after: nil, at: time)
         if spec.mode.replicatedJob != nil || spec.mode.globalJob != nil {
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 0), lastExecution: time)
         }
@@ -36,7 +39,6 @@ extension RequestHandler {
         guard var service = store.services[id] else { throw notFound("service", id) }
         let auth = try registryAuth(after: service, options)
         try requireVersion(version, service.version)
-        (service.registryAuth, service.previousRegistryAuth) = (auth, service.registryAuth)
         // Whatever changes about a job, it runs again.
         if service.spec.isJob {
             let iteration = service.jobStatus?.jobIteration.index ?? 0
@@ -46,16 +48,13 @@ extension RequestHandler {
             guard let previous = service.previousSpec else {
                 throw Self.rpc(.failedPrecondition, "service \(id) does not have a previous spec")
             }
-            (service.spec, service.previousSpec) = (previous, service.spec)
-            let status = UpdateStatus(
-                state: "rollback_started", startedAt: time, message: "manually requested rollback")
-            // No updater would ever end a job's.
-            service.updateStatus = service.spec.isJob ? nil : status
-            return Outcome(actions: [.update(.service(service))], response: .done)
+            return rollBack(service, to: previous, auth, revision: nil)
         }
-        let spec = try normalized(asked)
+        if let revision = options.revision { try store.checkReferences(ofRevision: revision, asked) }
+        var spec = try normalized(asked)
         try spec.validate()
         try OptionValidation.check(spec, stored: [service.spec, service.previousSpec].compactMap(\.self))
+        let action = spec.takeAction(stored: service.spec)
         try TaskTemplate.check(spec)
         // Tasks are made from their template: a change beside it would reach none.
         guard (spec.networks ?? []) == (service.spec.networks ?? [])
@@ -68,9 +67,23 @@ extension RequestHandler {
             throw Self.rpc(.unimplemented, "service mode change is not allowed")
         }
         try checkReferences(of: spec, excluding: id)
-        service.previousSpec = service.spec
-        service.spec = spec
-        service.updateStatus = nil
+        if let revision = options.revision { return rollBack(service, to: spec, auth, revision: revision) }
+        var updated = try CanaryTransition(old: service, store: store, time: time)
+            .service(with: spec, registryAuth: auth, action: action)
+        updated.recordChange(after: service, at: time)
+        return Outcome(actions: [.update(.service(updated))], response: .done)
+    }
+
+    /// A rollback skips a canary's steps. This one write also takes all traffic from a canary that is running.
+    private func rollBack(_ old: Service, to spec: ServiceSpec, _ auth: String?, revision: Int?) -> Outcome {
+        var service = old
+        (service.spec, service.previousSpec, service.canary) = (spec, old.spec, nil)
+        (service.registryAuth, service.previousRegistryAuth) = (auth, old.registryAuth)
+        let message = "manually requested rollback" + (revision.map { " to revision \($0)" } ?? "")
+        // No updater would ever end a job's.
+        service.updateStatus =
+            spec.isJob ? nil : UpdateStatus(state: "rollback_started", startedAt: time, message: message)
+        service.recordChange(after: old, at: time, isRollback: true, revision: revision)
         return Outcome(actions: [.update(.service(service))], response: .done)
     }
 

@@ -6,7 +6,10 @@ import SwarmModel
 enum ServiceVerbs {
     static let command = Command(
         "service", "Manage Swarm services",
-        children: [create, inspect, list, logs, processes, remove, rollback, scale, update])
+        children: [
+            create, RolloutVerbs.history, inspect, list, logs, RolloutVerbs.promote, processes, remove, rollback, scale,
+            update,
+        ])
 
     static let list = Command(
         "ls", "List services", flags: [ListFlags.filter, ListFlags.format, ListFlags.quiet]
@@ -53,21 +56,29 @@ enum ServiceVerbs {
             for target in service.spec.attachments.compactMap(\.target) {
                 names[target] = try await invocation.client.network(target, scope: "swarm").name
             }
-            texts.append(
-                ServiceDescription(
-                    service: service, networkNames: names, now: Timestamp(nanoseconds: WallClock.nanoseconds)
-                ).text)
+            var description = ServiceDescription(
+                service: service, networkNames: names, now: Timestamp(nanoseconds: WallClock.nanoseconds))
+            description.rolloutLines = try await RolloutVerbs.description(of: service, invocation.client)
+            texts.append(description.text)
         }
         invocation.console.write(texts.joined())
     }
 
     static let rollback = Command(
         "rollback", "Revert changes to a service's configuration", usage: "[OPTIONS] SERVICE",
-        arguments: .exactly(1), flags: [ServiceFlags.detach, ServiceFlags.quiet]
+        arguments: .exactly(1),
+        flags: [
+            ServiceFlags.detach, ServiceFlags.quiet,
+            Flag("to", .uint, "Revision to roll back to, as listed by `service history`"),
+        ]
     ) { invocation in
         let name = invocation.arguments[0]
         let service = try await invocation.client.service(name)
-        try await rollBack(service, invocation)
+        if let revision = invocation.flag("to") {
+            try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation.client)
+        } else {
+            try await rollBack(service, invocation)
+        }
         invocation.console.print(name)
         guard !invocation.isOn("detach") else { return }
         try await ConvergenceWait.run(service.id, name: name, invocation, quiet: invocation.isOn("quiet"))

@@ -1,0 +1,104 @@
+import EngineHTTP
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The routes under `/swarmd/services/`: revisions, rollbacks to them, and canaries.
+struct RolloutRoutes: Sendable {
+    /// How often a request is sent again because the leader changed the service's status in between.
+    private static let maximumAttempts: Int = 4
+
+    let node: any ControlPlane
+
+    func add(to router: inout Router) {
+        router.on(.GET, "/swarmd/services/{id}/history", access: .viewer) { request in
+            let (service, store) = try await find(request.capture("id"))
+            return try EngineRoutes.json(ServiceHistory(of: service, in: store).revisions)
+        }
+        router.on(.GET, "/swarmd/services/{id}/rollout", access: .viewer) { request in
+            let (service, store) = try await find(request.capture("id"))
+            return try EngineRoutes.json(await report(on: service, in: store))
+        }
+        router.on(.POST, "/swarmd/services/{id}/rollback", access: .deployer) { request in
+            guard let number = request.value("to").flatMap({ Int($0) }), number > 0 else {
+                throw SwarmError(.invalidArgument, "invalid revision: to must be a number from the service's history")
+            }
+            return try await submit(request) { service, store in
+                try ServiceHistory(of: service, in: store).rollback(to: number)
+            }
+        }
+        router.on(.POST, "/swarmd/services/{id}/promote", access: .deployer) { request in
+            if let text = request.value("all"), !EngineRoutes.isGoBoolean(text) {
+                throw SwarmError(.invalidArgument, "invalid value for all: use true or false")
+            }
+            let action: ServiceAction = request.flag("all") ? .promoteAll : .promote
+            return try await submit(request) { service, _ in
+                var spec: ServiceSpec = service.spec
+                spec.labels = (spec.labels ?? [:]).merging([ServiceAction.label: action.rawValue]) { $1 }
+                return .updateService(id: service.id, version: service.version.index, spec, ServiceUpdateOptions())
+            }
+        }
+    }
+
+    private func find(_ argument: String) async throws(SwarmError) -> (Service, ObjectStore) {
+        let store: ObjectStore = try await node.read()
+        return (try Lookup.find(argument, "service", in: store.services) { $0.spec.name }, store)
+    }
+
+    private func report(on service: Service, in store: ObjectStore) async -> RolloutReport {
+        var report: RolloutReport = RolloutReport()
+        (report.faultsEndAt, report.faultsHaveEnded) = (
+            service.faultExpiry, service.faultExpiry.map { $0 <= node.now() }
+        )
+        guard service.canary != nil else { return report }
+        let nodes: [ObjectID] = store.nodes.sorted.filter { $0.status.state != "down" }.map(\.id)
+        report.canary = await node.measureCanary(of: service.id, on: nodes).report(on: service, in: store)
+        return report
+    }
+
+    /// Never repeats a request after another client's change, or for another step.
+    private func submit(
+        _ request: Request, _ make: (Service, ObjectStore) throws -> ControlRequest
+    ) async throws -> Response {
+        let (first, firstStore) = try await find(request.capture("id"))
+        var change: ControlRequest = try make(first, firstStore)
+        for _ in 1..<Self.maximumAttempts {
+            do throws(SwarmError) {
+                _ = try await node.submit(change, as: request.principal)
+                return Response(.noContent)
+            } catch {
+                guard error.code == .outdatedVersion else { throw error }
+            }
+            let (service, store) = try await find(first.id)
+            guard service.spec == first.spec, service.canary?.step == first.canary?.step else { break }
+            change = try make(service, store)
+        }
+        throw SwarmError(.conflict, "service \(first.spec.name) changed during the request: check it and try again")
+    }
+}
+
+/// Docker's client knows no canaries. These are the two places where it shows text from the daemon.
+enum CanaryNotice {
+    /// The warning for an update after which the service will wait for a promotion.
+    static func warning(for service: Service) -> String? {
+        guard service.stableSpec != nil, let canary = service.canary,
+            let step = service.spec.options.canarySteps.dropFirst(canary.step).first(where: { $0.hold == nil })
+        else { return nil }
+        return "service \(service.spec.name) has a canary that waits at \(step.share) for `swarmctl service promote` "
+            + "or `docker service update --label-add \(ServiceAction.label)=promote`"
+    }
+
+    /// A task as a progress display gets it, which is the only user of the filter `_up-to-date`.
+    ///
+    /// The client would report success once it sees enough running tasks. It shows a task's error beside its bar.
+    static func progressForm(of task: SwarmTask, in store: ObjectStore) -> SwarmTask {
+        guard task.desiredState <= .running, task.status.state == .running,
+            let status = store.services[task.serviceID ?? ""]?.updateStatus, status.describesCanary
+        else { return task }
+        var task: SwarmTask = task
+        (task.status.state, task.status.err) = (.starting, status.message)
+        return task
+    }
+}

@@ -1,0 +1,107 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// When an update that waits has waited too long, and what it waits for. It follows from the tasks alone.
+struct ProgressDeadline {
+    /// The deadline of tasks that only their own predecessors keep off every node, unless the service sets one.
+    static let selfBlockedLimit: Duration = .seconds(20)
+    private static let maximumReasonLength: Int = 300
+
+    private let service: Service
+    private let store: ObjectStore
+    private var lastProgress: Timestamp
+    private var longestStop: Duration = .zero
+
+    init(of service: Service, in store: ObjectStore, since start: Timestamp) {
+        (self.service, self.store, lastProgress) = (service, store, start)
+    }
+
+    /// Counts the creation, start and end of one of the update's own tasks as progress.
+    mutating func note(new task: SwarmTask, delay: Duration = .zero) {
+        let moments: [Timestamp?] = [
+            task.createdAt, task.startAfter, task.runningSince.map { $0 + delay }, task.notReadySince,
+            task.isStopped ? task.status.timestamp : nil,
+        ]
+        for case let moment? in moments { lastProgress = max(lastProgress, moment) }
+    }
+
+    /// The time in which a replaced task drains and stops does not count.
+    mutating func note(replaced task: SwarmTask) {
+        if task.isStopped {
+            lastProgress = max(lastProgress, task.status.timestamp)
+        } else if task.isAbandoned != true {
+            let grace: Duration = task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero
+            let drain: Duration = (task.options.drainMin ?? .zero) + (task.options.drainTimeout ?? grace)
+            // The pre-stop command and the stop signal can each take the grace period.
+            longestStop = max(longestStop, drain + grace * 2 + Reconciler.maximumStopWait)
+        }
+    }
+
+    /// When the update fails if these tasks still wait, and why. Without tasks, it waits for `obstacle`.
+    ///
+    /// Returns nil if the service has no deadline.
+    func expiry(waitingFor tasks: [SwarmTask], obstacle: String? = nil) -> (time: Timestamp, reason: String)? {
+        guard var limit = service.spec.options.updateDeadline else { return nil }
+        var reason: String = tasks.first.map { "task \($0.displayName) \(blocker(of: $0))" } ?? obstacle ?? ""
+        if !tasks.isEmpty, tasks.allSatisfy(isSelfBlocked) {
+            if service.spec.labels?[ServiceOptionTable.prefix + "update.deadline"] == nil {
+                limit = Self.selfBlockedLimit
+            }
+            let remedy: String = service.canary == nil ? "use --update-order stop-first" : "raise the limit"
+            reason += "; the old tasks hold what it needs, so add a node or \(remedy)"
+        }
+        let startPeriod: Int64? = tasks.filter { $0.status.state == .starting }
+            .compactMap { $0.spec.containerSpec?.healthcheck?.startPeriod }.max()
+        return (
+            lastProgress + longestStop + .nanoseconds(startPeriod ?? 0) + limit,
+            "no progress for \(GoDuration.format(limit.wholeNanoseconds)): \(reason)"
+        )
+    }
+
+    /// What keeps a task from taking traffic, to follow its name in a message.
+    func blocker(of task: SwarmTask) -> String {
+        let node: String = store.nodes[task.nodeID ?? ""]?.description.hostname ?? task.nodeID ?? "its node"
+        let error: String = Self.shortened(task.status.err ?? task.status.state.name)
+        switch task.status.state {
+        case .new: return "has no address: \(error)"
+        case ..<TaskState.assigned: return "is pending: \(error)"
+        case .assigned: return "has not been accepted by node \(node)"
+        case .accepted, .preparing:
+            let image: String = Self.shortened(task.spec.containerSpec?.image ?? "")
+            return "is still pulling image \(image) or being prepared on node \(node)"
+        case .ready: return "has not been started on node \(node)"
+        case .starting, .running:
+            if let message = task.status.message, message.hasPrefix("not ready") {
+                return "fails its readiness probe on node \(node) (\(Self.shortened(message)))"
+            }
+            if task.status.isWithdrawn { return "is unhealthy on node \(node)" }
+            if task.status.state == .running { return "is not in the load balancer of every node" }
+            let check: String = task.options.hasReadinessProbe ? "readiness probe or health check" : "health check"
+            return "has not passed its \(check) on node \(node)"
+        default: return "ended on node \(node): \(error)"
+        }
+    }
+
+    /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
+    private func isSelfBlocked(_ task: SwarmTask) -> Bool {
+        guard task.status.state == .pending, let error = task.status.err else { return false }
+        let needsPort: Bool = error.contains("host-mode port already in use")
+        let needsPlace: Bool = error.contains("max replicas per node")
+        guard needsPort || needsPlace else { return false }
+        let isGlobal: Bool = service.spec.isGlobal
+        var isBlocked: Bool = false
+        store.forEachTask(ofService: service.id) { other in
+            guard other.id != task.id, other.isCurrent, other.status.state == .running,
+                SlotKey(other, isGlobal: isGlobal) == SlotKey(task, isGlobal: isGlobal)
+            else { return }
+            if needsPlace || !other.hostModePorts.isEmpty { isBlocked = true }
+        }
+        return isBlocked
+    }
+
+    private static func shortened(_ text: String) -> String {
+        let line: String = String(text.prefix(maximumReasonLength).map { $0.isNewline ? " " : $0 })
+        return text.count > maximumReasonLength ? line + "…" : line
+    }
+}

@@ -1,0 +1,59 @@
+package import SwarmCore
+package import SwarmModel
+
+extension Service {
+    /// Brings the revisions and the end of injected faults up to date after the specification was set.
+    ///
+    /// `old` is the service before, and nil for a new one. `revision` is the target of `rollback --to`.
+    package mutating func recordChange(
+        after old: Service?, at time: Timestamp, isRollback: Bool = false, revision: Int? = nil
+    ) {
+        let (faults, former): ([String: String], [String: String]) = (spec.faultLabels, old?.spec.faultLabels ?? [:])
+        if faults.isEmpty {
+            faultExpiry = nil
+        } else if isRollback {
+            // A rollback never starts a fault.
+            if faults != former { faultExpiry = time }
+        } else if faults.contains(where: { former[$0.key] != $0.value }) {
+            faultExpiry = time + spec.options.faultFor
+        }
+        guard let old else { return }
+        // A damaged log must not stop a deployment. The history then starts again.
+        revisionLog = try? RevisionLog.recording(self, after: old, isRollback: isRollback, target: revision, at: time)
+    }
+
+    /// Returns to the previous specification after a failure, which also takes all traffic from a canary.
+    mutating func rollBackAutomatically(message: String, cause: String? = nil, at time: Timestamp) {
+        guard let previous = previousSpec else { return }
+        let old: Service = self
+        // The failed version is nothing to go back to.
+        (spec, previousSpec, canary) = (previous, nil, nil)
+        (registryAuth, previousRegistryAuth) = (previousRegistryAuth ?? registryAuth, nil)
+        updateStatus = UpdateStatus(state: "rollback_started", startedAt: time, message: message)
+        updateStatus?.cause = cause
+        recordChange(after: old, at: time, isRollback: true)
+    }
+
+    /// The service as it would be with another version of its containers. It is for creating tasks, not for storing.
+    func withVersion(_ template: TaskSpec, labels: [String: String]?, registryAuth: String?) -> Service {
+        var service: Service = self
+        (service.spec.taskTemplate, service.registryAuth) = (template, registryAuth)
+        var merged: [String: String] = spec.labels ?? [:]
+        for row in ServiceOptionTable.rows where row.replacesTasks { merged[row.label] = labels?[row.label] }
+        service.spec.labels = merged
+        return service
+    }
+
+    /// The service whose tasks fill the slots: the stable version during a canary's steps.
+    var forSlots: Service {
+        guard let stable = stableSpec else { return self }
+        return withVersion(
+            stable.taskTemplate, labels: stable.labels, registryAuth: previousRegistryAuth ?? registryAuth)
+    }
+}
+
+extension ServiceSpec {
+    fileprivate var faultLabels: [String: String] {
+        (labels ?? [:]).filter { $0.key.hasPrefix(ServiceOptionTable.prefix + "fault.") }
+    }
+}

@@ -1,0 +1,91 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// What becomes of an update, and of its waiting tasks, when it misses its progress deadline.
+extension Workspace {
+    /// Takes the failure action if the update has waited too long. Returns whether it did.
+    ///
+    /// `obstacle` is what keeps the update from creating its next task.
+    mutating func enforceDeadline(
+        of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig, obstacle: String?
+    ) -> Bool {
+        let waiting: [UpdatedSlot] = slots.filter(\.isWaiting)
+        guard !waiting.isEmpty || obstacle != nil, let reason = missedDeadline(of: service, slots, config, obstacle)
+        else { return false }
+        var service: Service = service
+        let isRollback: Bool = service.updateStatus?.isRollback == true
+        if config.action == "rollback", !isRollback, service.previousSpec != nil {
+            service.rollBackAutomatically(message: "update rolled back: \(reason)", cause: reason, at: now)
+            draft.put(.service(service))
+            return true
+        }
+        let continues: Bool = config.action == "continue" && !waiting.isEmpty
+        for slot in waiting {
+            // The deadline is still over in the next plan, which takes the rest.
+            guard !draft.isFull else {
+                revisit(at: now)
+                return true
+            }
+            giveUp(slot, of: service, restoring: !continues && !isRollback)
+        }
+        let operation: String = isRollback ? "rollback" : "update"
+        service.updateStatus?.message = "\(operation) \(continues ? "continues" : "paused"): \(reason)"
+        if continues {
+            if service.updateStatus?.cause == nil { service.updateStatus?.cause = reason }
+        } else {
+            service.updateStatus?.state = isRollback ? "rollback_paused" : "paused"
+        }
+        draft.put(.service(service))
+        return true
+    }
+
+    /// Cancels the start-first replacements of a paused update that have no node yet, or miss the deadline.
+    mutating func cancelReplacements(of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig) {
+        let waiting: [UpdatedSlot] = slots.filter { $0.isWaiting && $0.hasFallback }
+        guard !waiting.isEmpty else { return }
+        let isLate: Bool = missedDeadline(of: service, waiting, config, nil) != nil
+        for slot in waiting where isLate || slot.task?.status.state ?? .new < .assigned {
+            guard !draft.isFull else { return revisit(at: now) }
+            giveUp(slot, of: service, restoring: false)
+        }
+    }
+
+    private mutating func missedDeadline(
+        of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig, _ obstacle: String?
+    ) -> String? {
+        let start: Timestamp = max(service.updateStatus?.startedAt ?? now, service.canary?.enteredAt ?? .zero)
+        var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
+        for slot in slots {
+            if let task = slot.task { deadline.note(new: task, delay: config.effectiveDelay) }
+            for task in slot.outdated where !task.isCurrent { deadline.note(replaced: task) }
+        }
+        let waiting: [SwarmTask] = slots.filter(\.isWaiting).compactMap(\.task)
+        guard let expiry = deadline.expiry(waitingFor: waiting, obstacle: obstacle) else { return nil }
+        guard expiry.time > now else { return expiry.reason }
+        revisit(at: expiry.time)
+        return nil
+    }
+
+    /// Stops waiting for a slot's new task. If the old task still runs, the new one is cancelled.
+    ///
+    /// With `restoring`, a slot whose old task has stopped gets that version back, unless the new container has
+    /// started: it may have changed data that the old version cannot read.
+    private mutating func giveUp(_ slot: UpdatedSlot, of service: Service, restoring: Bool) {
+        guard var task = slot.task.flatMap({ store.tasks[$0.id] }) else { return }
+        task.missedDeadline = true
+        draft.put(.task(task))
+        guard !slot.hasFallback else { return want(.shutdown, of: task) }
+        guard restoring, task.status.state < .starting, let old = slot.outdated.last(where: { $0.runningSince != nil }),
+            !old.isCurrent, old.spec != task.spec || !old.runsVersion(of: service.spec), hasFiles(of: old)
+        else { return }
+        want(.shutdown, of: task)
+        let version: Service = service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)
+        createTask(of: version, in: slot.slot.key, desired: .ready)
+    }
+
+    private func hasFiles(of task: SwarmTask) -> Bool {
+        (task.spec.containerSpec?.secrets ?? []).allSatisfy { store.secrets.contains($0.secretID) }
+            && (task.spec.containerSpec?.configs ?? []).allSatisfy { store.configs.contains($0.configID) }
+    }
+}

@@ -1,0 +1,116 @@
+import Orchestration
+import Store
+import SwarmCore
+package import SwarmModel
+
+/// What an update does to a service's canary: it starts one, or continues, promotes, restarts or ends the present one.
+struct CanaryTransition {
+    let old: Service
+    let store: ObjectStore
+    let time: Timestamp
+
+    /// The service with the new specification and credential.
+    func service(with spec: ServiceSpec, registryAuth: String?, action: ServiceAction?) throws(SwarmError) -> Service {
+        var service: Service = old
+        (service.spec, service.registryAuth) = (spec, registryAuth)
+        let keepsVersion: Bool = Self.haveSameContainers(old.spec, spec) && old.spec.attachments == spec.attachments
+        if action != nil {
+            guard old.stableSpec != nil else { throw Self.nothingToPromote(spec.name) }
+            guard keepsVersion else {
+                throw SwarmError(
+                    .invalidArgument,
+                    "cannot promote service \(spec.name) and change its task template at once: send two updates")
+            }
+        }
+        if old.canary != nil, keepsVersion {
+            try continueCanary(&service, action)
+            return service
+        }
+        (service.canary, service.updateStatus) = (nil, nil)
+        let stable: ServiceSpec = old.stableSpec ?? old.spec
+        let isNewVersion: Bool = !Self.haveSameContainers(stable, spec)
+        // A version that was only a canary is nothing to roll back to.
+        if old.stableSpec == nil || !isNewVersion {
+            (service.previousSpec, service.previousRegistryAuth) = (old.spec, old.registryAuth)
+        }
+        guard isNewVersion, canStartCanary(of: spec) else { return service }
+        try checkConnections(of: spec, beside: stable)
+        service.canary = CanaryProgress(at: time)
+        service.describeCanary(at: time)
+        return service
+    }
+
+    /// The previous specification stays the stable version, at the new scale.
+    private func continueCanary(_ service: inout Service, _ action: ServiceAction?) throws(SwarmError) {
+        let spec: ServiceSpec = service.spec
+        if spec.mode != old.spec.mode { service.previousSpec?.takeScale(of: spec) }
+        guard let stable = old.stableSpec, var canary = old.canary else {
+            if old.updateStatus?.isPaused == true { service.updateStatus = nil }
+            return
+        }
+        try checkConnections(of: spec, beside: stable)
+        let steps: [CanaryStep] = spec.options.canarySteps
+        if steps != old.spec.options.canarySteps { canary.enter(step: 0, at: time) }
+        if let action {
+            canary.enter(step: action == .promoteAll ? steps.count : min(canary.step + 1, steps.count), at: time)
+        }
+        service.canary = canary
+        service.describeCanary(at: time)
+    }
+
+    private func canStartCanary(of spec: ServiceSpec) -> Bool {
+        guard !spec.options.canarySteps.isEmpty, !spec.isJob, store.featureLevel >= .balancing else { return false }
+        guard old.stableSpec != nil || spec.isGlobal || old.spec.replicas > 0 && spec.replicas > 0 else { return false }
+        // A return to a version that still serves skips the steps.
+        var isServing: Bool = false
+        store.forEachTask(ofService: old.id) { task in
+            if task.desiredState <= .running, task.isCanary != true, task.runsVersion(of: spec) { isServing = true }
+        }
+        return !isServing
+    }
+
+    /// Both versions are behind the same virtual IPs and published ports.
+    private func checkConnections(of spec: ServiceSpec, beside stable: ServiceSpec) throws(SwarmError) {
+        func ports(_ spec: ServiceSpec) -> Set<[String]> {
+            Set(
+                (spec.endpointSpec?.ports ?? []).map {
+                    [$0.effectiveProtocol, "\($0.targetPort ?? 0)", "\($0.publishedPort ?? 0)", "\($0.isHostMode)"]
+                })
+        }
+        let hasSameNetworks: Bool = Set(spec.attachments.map(\.target)) == Set(stable.attachments.map(\.target))
+        if hasSameNetworks && ports(spec) == ports(stable) && spec.isVirtualIP == stable.isVirtualIP { return }
+        let remedy: String =
+            old.stableSpec == nil ? "Change them in an update of their own" : "Promote or roll back the canary first"
+        throw SwarmError(
+            .invalidArgument,
+            "cannot change the \(hasSameNetworks ? "ports or endpoint mode" : "networks") of service \(spec.name) with "
+                + "a canary: both versions share them. \(remedy)")
+    }
+
+    /// Whether the specifications differ at most in where tasks run and how they are connected.
+    private static func haveSameContainers(_ first: ServiceSpec, _ second: ServiceSpec) -> Bool {
+        var template: TaskSpec = first.taskTemplate
+        (template.placement, template.networks) = (second.taskTemplate.placement, second.taskTemplate.networks)
+        return template == second.taskTemplate && !first.options.needsNewTasks(for: second.options)
+    }
+
+    static func nothingToPromote(_ name: String) -> SwarmError {
+        SwarmError(
+            .failedPrecondition,
+            "service \(name) has no canary to promote. A canary starts when the task template of a service with the "
+                + "label \(ServiceOptionTable.prefix)canary.steps changes")
+    }
+}
+
+extension ServiceAction {
+    package static let label: String = ServiceOptionTable.prefix + "do"
+}
+
+extension ServiceSpec {
+    /// Removes the label `do`, and returns its action. A value that an earlier release stored is no action.
+    mutating func takeAction(stored: ServiceSpec?) -> ServiceAction? {
+        guard let action = options.action, stored?.labels?[ServiceAction.label] != action.rawValue else { return nil }
+        labels?[ServiceAction.label] = nil
+        return action
+    }
+}
