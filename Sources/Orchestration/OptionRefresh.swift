@@ -11,7 +11,13 @@ extension Workspace {
         store.forEachTask(ofService: service.id) { task in
             // A task that was rejected while it was prepared still waits for its restart delay.
             guard !task.isStopped || task.desiredState == .ready else { return }
-            let rows = task.options.differingRows(from: options).filter { !$0.replacesTasks }
+            var rows = task.options.differingRows(from: options).filter { !$0.replacesTasks }
+            // A probe that comes with a new version may fail on the old one, which must serve until it is replaced.
+            if !rows.isEmpty, options.hasReadinessProbe,
+                !task.isUpToDate(with: service, on: store.nodes[task.nodeID ?? ""])
+            {
+                rows.removeAll { $0.key.hasPrefix("ready.") }
+            }
             guard !rows.isEmpty else { return }
             var (copy, labels) = (task, task.serviceLabels ?? [:])
             for row in rows { labels[row.label] = service.spec.labels?[row.label] }
