@@ -23,6 +23,13 @@ import Testing
         #expect(try specs(printed, .docker).services.first?.spec.options.labels == expected)
     }
 
+    @Test func `a service with outside addresses needs no image and has no replicas`() throws {
+        let spec = try #require(
+            try specs("services: {db: {x-swarmd: {external: {addresses: [192.0.2.5, 192.0.2.6]}}}}").services.first
+        ).spec
+        #expect(spec.isExternal && spec.replicas == 0 && spec.taskTemplate.containerSpec?.image == nil)
+    }
+
     @Test func `variables are substituted, and a later file overrides an earlier one`() throws {
         let project = try load(
             file("x-swarmd: {container: {shm-size: 1g, privileged: true}}"), environment: ["SIZE": "2g"],

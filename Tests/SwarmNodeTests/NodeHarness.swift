@@ -75,6 +75,8 @@ struct NodeHarness {
     var connections = 0
     var preStopCommands: [String] = []
     var names = NameSpaceView()
+    /// What the agent wants probed, with the state that it last gave each target.
+    var probes: [ObjectID: (target: ProbeTarget, readiness: Readiness)] = [:]
     /// What this node's own networks are made from.
     var configurations: [LocalNetwork] = []
     /// Images that cannot be had, with the reason.
@@ -260,7 +262,9 @@ struct NodeHarness {
                 ports[key] = reason
             }
             queue.append(.agent(.networkApplied(version: version, failures: [:], ports: ports)))
-        case .probe, .report, .awaitWithdrawal: break
+        case .probe(.set(let id, let target, let readiness)): probes[id] = (target, readiness)
+        case .probe(.remove(let id)): probes[id] = nil
+        case .report, .awaitWithdrawal: break
         }
     }
 

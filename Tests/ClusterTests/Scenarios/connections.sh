@@ -1,6 +1,9 @@
 # What becomes of open connections when their task's node goes: they finish if it leaves, and are reset if it is lost.
 source "$(dirname "$0")/common.sh"
 cluster up 3 --managers 1 >/dev/null
+source "$(dirname "$0")/readiness/tasks.sh"
+source "$(dirname "$0")/readiness/outside.sh"
+
 # Each echoes lines, and outlasts its stop signal.
 for i in 2 3; do
   ctl service create -d --no-resolve-image --name "echo$i" --constraint "node.hostname==node$i" \

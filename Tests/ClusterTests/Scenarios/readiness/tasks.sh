@@ -1,0 +1,66 @@
+# Readiness probes on real containers. Sourced by a scenario with three nodes; leaves the network `probed` and box.1.
+# shellcheck disable=SC2154 # common.sh defines `who`.
+create() { ctl service create -d --no-resolve-image --stop-grace-period 0s "$@" >/dev/null; }
+change() { ctl service update -d "$@" >/dev/null; }
+in_box() { cluster enter 1 box.1 "$@"; }
+# servers FROM URL: the sorted host names that answer 6 requests. Fails if a request does.
+servers() {
+  local from=(in_box) answers
+  [ "$1" = box ] || from=(cluster client)
+  answers=$("${from[@]}" curl -sS --fail-early -m 10 -H 'Connection: close' "$2/cgi-bin/who?[1-6]") || return
+  awk '{print $1}' <<<"$answers" | sort -u | xargs
+}
+# served_by NAMES COUNT: exactly these tasks answer at the virtual IP and at two nodes' port, and COUNT are in DNS.
+served_by() {
+  [ "$(servers box "http://$vip")" = "$1" ] && [ "$(servers lan http://198.18.0.12:8070)" = "$1" ] &&
+    [ "$(servers lan http://198.18.0.13:8070)" = "$1" ] && [ "$(ask box.1 tasks.ready | grep -c .)" = "$2" ]
+}
+# shows SERVICE PATTERN: a line of `docker service ps` matches.
+shows() { docker service ps --no-trunc --format '{{.Name}} {{.CurrentState}} {{.Error}}' "$1" | finds "$2"; }
+in_slot() { cluster ctl 2 exec "$(cluster ctl 2 ps -q --filter "name=ready.$1.")" "${@:2}"; }
+
+echo "== readiness: a task starts when its probe passes"
+ctl network create -d overlay probed >/dev/null
+create --name box --network probed --constraint node.hostname==node1 busybox:latest sleep 10000
+create --name ready --network probed --replicas 2 --constraint node.hostname==node2 -p 8070:80 \
+  --hostname 'slot{{.Task.Slot}}' --ready-http 80/ready --ready-interval 200ms --ready-timeout 20s busybox:latest sh -c "$who"
+third=(--constraint node.hostname==node3 --ready-tcp 8071 --ready-http 8071/index.html)
+create --name on-host --network host "${third[@]}" busybox:latest httpd -f -p 198.18.0.13:8071 -h /www
+create --name on-none --network none "${third[@]}" busybox:latest httpd -f -p 8071 -h /www
+create --name on-ipv6 --network probed "${third[@]}" busybox:latest httpd -f -p '[::1]:8071' -h /www
+# shellcheck disable=SC2016
+create --name on-address --network probed "${third[@]}" busybox:latest sh -c 'exec httpd -f -p "$(hostname -i):8071" -h /www'
+for slot in 1 2; do
+  eventually 40 "the reason of starting task $slot" shows ready "^ready.$slot Starting .*not ready: http 80: status 404"
+done
+eventually 30 "the box" runs box 1
+vip=$(ask box.1 ready)
+is "tasks in DNS before the first pass" "" "$(ask box.1 tasks.ready)"
+tasks=$(ctl service ps -q ready | sort)
+for slot in 1 2; do in_slot "$slot" touch /www/ready; done
+eventually 20 "both tasks to serve" served_by "slot1 slot2" 2
+for service in on-host on-none on-ipv6 on-address; do eventually 30 "$service to be ready" runs "$service" 1; done
+ctl service rm on-host on-none on-ipv6 on-address >/dev/null
+
+echo "== readiness: a failing task leaves traffic, also across a restart of swarmd"
+in_slot 2 rm /www/ready
+eventually 20 "only task 1 to serve" served_by slot1 1
+shows ready '^ready.2 Running .*"not ready: http 80: status 404"' || fail "service ps does not show the reason"
+cluster logs 2 | finds 'task is not ready.*status 404' || fail "the node did not log the reason"
+# The new probe passes in no task, and takes so long that only a kept verdict can explain what follows.
+change --ready-http "" --ready-cmd 'touch /probed; exec sleep 500' --ready-timeout 10m ready
+eventually 20 "the command to run" in_slot 1 rm /probed
+eventually 20 "the command to run" in_slot 2 rm /probed
+cluster stop 2 TERM
+cluster start 2 >/dev/null
+for slot in 1 2; do eventually 30 "probes to resume" in_slot "$slot" rm /probed; done
+eventually 20 "only task 1 to serve after the restart" served_by slot1 1
+
+echo "== readiness: changed labels reach the running tasks"
+change --ready-cmd "" ready
+eventually 20 "both tasks to serve without a probe" served_by "slot1 slot2" 2
+change --ready-cmd 'test -e /www/ready || { echo "cache is cold"; exit 3; }' --ready-interval 1s --ready-failures 1 ready
+eventually 30 "the command's output" shows ready '^ready.2 Running .*not ready: cmd: exit code 3: cache is cold'
+eventually 20 "only task 1 to serve" served_by slot1 1
+is "the tasks after all changes" "$tasks" "$(ctl service ps -q ready | sort)"
+ctl service rm ready >/dev/null
