@@ -58,6 +58,40 @@ import Testing
         return server
     }
 
+    @Test func `dig reads SRV and AAAA records, also from the response cache`() async throws {
+        try await withNamespace { namespace in
+            let server = try await serve(namespace, upstream: nil, replicas: 3)
+            var names = directory(replicas: 3)
+            let mapping = IPv6Mapping(
+                ipv4: try #require(IPv4Subnet("10.0.1.0/24")), ipv6: try #require(IPv6Subnet("fd00::/64")))
+            names.networks["n"] = NetworkZone(
+                id: "n", name: "app", ipv6: mapping, services: Array(names.networks["n"]?.services ?? []))
+            await server.replaceDirectory(names)
+            // Without a cookie, repeated queries have the same bytes.
+            func lines(_ question: String) -> [String] {
+                dig(namespace, "+nocookie " + question).split(separator: "\n").map {
+                    $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+                }
+            }
+            var first: Set<String> = []
+            for _ in 0..<3 {
+                let addresses = lines("+short AAAA tasks.web")
+                #expect(addresses.sorted() == ["fd00::a", "fd00::b", "fd00::c"])
+                first.formUnion(addresses.prefix(1))
+                let records = lines("+noall +answer +additional SRV _80._tcp.tasks.web")
+                #expect(records.count == 9)
+                #expect(
+                    records.filter { $0.contains("web.2.t") } == [
+                        "_80._tcp.tasks.web. 5 IN SRV 0 1 80 web.2.t.app.", "web.2.t.app. 5 IN A 10.0.1.11",
+                        "web.2.t.app. 5 IN AAAA fd00::b",
+                    ])
+            }
+            #expect(first.count == 3)
+            #expect(dig(namespace, "+short -x fd00::2") == "web.app.")
+            await server.shutdown()
+        }
+    }
+
     @Test func `names are answered over UDP and TCP, all hundred of them over TCP`() async throws {
         try await withNamespace { namespace in
             let server = try await serve(namespace, upstream: nil)

@@ -14,6 +14,7 @@ import Testing
             let virtualIP = generator.next() % 2 == 0 ? address("10.0.1.\(number + 2)") : nil
             let aliases = generator.next() % 2 == 0 ? ["web", "shared"] : []
             services.append(ServiceRecord(name: name, aliases: aliases, virtualIP: virtualIP, endpoints: endpoints))
+            services[services.count - 1].stack = generator.next() % 4 == 0 ? "own" : nil
         }
         let solo = ContainerRecord(address: address("10.0.1.99"), names: ["solo", "db"])
         let zone = NetworkZone(
@@ -27,9 +28,11 @@ import Testing
         let names = ["web", "tasks.web", "api.app", "db", "shared", "tasks.shared", "web.2", "3.api", "db4", "solo"]
         let pointers = [2, 12, 23, 99].map { query("\($0).1.0.10.in-addr.arpa", type: Question.ptr) }
         var generator = SeededGenerator(seed: 1)
-        return (names.map { query($0) } + pointers).map { bytes in
-            let resolution = ServiceResolver.resolve(
-                bytes, isStream: true, in: index, scope: ResolverScope(networks: ["n"]), using: &generator)
+        var scope = ResolverScope(networks: ["n"])
+        scope.stack = "own"
+        let services = ["_80._tcp.web", "_80._tcp.tasks.shared"].map { query($0, type: Question.srv) }
+        return (names.map { query($0) } + pointers + services).map { bytes in
+            let resolution = ServiceResolver.resolve(bytes, isStream: true, in: index, scope: scope, using: &generator)
             guard case .answer(let answer) = resolution, let reply = Reply(answer) else { return nil }
             return (reply.addresses + reply.names).sorted()
         }
