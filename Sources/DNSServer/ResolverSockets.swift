@@ -37,7 +37,7 @@ struct ResolverSockets: Sendable {
     }
 
     /// Rewrites port 53 and back without tracking connections: looking each packet up cost a fifth of an answer
-    /// (decision 12).
+    /// (decision 12). UDP comes first, and a match ends the chain, because the sender runs these rules for each packet.
     private static func redirect(udp: UInt16, tcp: UInt16) throws(SwarmError) {
         let rules = """
             table ip \(table)
@@ -45,10 +45,10 @@ struct ResolverSockets: Sendable {
             table ip \(table) {
               chain output {
                 type filter hook output priority raw;
-                ip daddr \(address) udp dport 53 udp dport set \(udp) notrack
-                ip daddr \(address) tcp dport 53 tcp dport set \(tcp) notrack
-                ip saddr \(address) udp sport \(udp) udp sport set 53 notrack
-                ip saddr \(address) tcp sport \(tcp) tcp sport set 53 notrack
+                ip daddr \(address) udp dport 53 udp dport set \(udp) notrack accept
+                ip saddr \(address) udp sport \(udp) udp sport set 53 notrack accept
+                ip daddr \(address) tcp dport 53 tcp dport set \(tcp) notrack accept
+                ip saddr \(address) tcp sport \(tcp) tcp sport set 53 notrack accept
               }
             }
 
