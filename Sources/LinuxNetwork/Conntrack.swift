@@ -73,6 +73,12 @@ extension KernelNetwork {
     ) {
         let sweeper = self.sweeper
         Task { await sweeper.forget(transport, in: namespace, where: isStale) }
+        // A dual-stack network's IPv6 flows are judged by the IPv4 addresses that theirs follow from.
+        guard let mapping = desired?.networks.values.first(where: { networkPath($0.id) == namespace })?.ipv6 else {
+            return
+        }
+        let standIn: Flow.StandIn = { mapping.ipv4Address(for: $0) ?? IPv6FlowFilter.uplinkAddress($0) ?? .init(0) }
+        Task { await sweeper.forget(transport, in: namespace, ipv6: standIn, where: isStale) }
     }
 }
 
@@ -92,14 +98,18 @@ actor FlowSweeper {
 
     init(logger: Logger) { self.logger = logger }
 
-    func forget(_ transport: TransportProtocol, in namespace: String?, where isStale: @escaping (Flow) -> Bool) {
+    /// With `ipv6`, it looks at IPv6 flows instead.
+    func forget(
+        _ transport: TransportProtocol, in namespace: String?, ipv6: Flow.StandIn? = nil,
+        where isStale: @escaping (Flow) -> Bool
+    ) {
         // A network that is gone by now has taken its flows along.
         if let namespace, !isNetworkNamespace(namespace) { return }
         do throws(SwarmError) {
             let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
                 try NetlinkSocket(NETLINK_NETFILTER)
             }
-            try socket.forget(transport, where: isStale)
+            try socket.forget(transport, ipv6: ipv6, where: isStale)
         } catch {
             logger.warning("old flows are still remembered", metadata: ["error": "\(error)"])
         }
@@ -114,25 +124,31 @@ extension NetlinkSocket {
     /// conntrack -D --proto …, with one walk through the kernel's table for all of them: a service of a hundred
     /// tasks that ended would cost every node four seconds otherwise.
     fileprivate func forget(
-        _ transport: TransportProtocol, where isStale: @escaping (Flow) -> Bool
+        _ transport: TransportProtocol, ipv6: Flow.StandIn?, where isStale: @escaping (Flow) -> Bool
     ) throws(SwarmError) {
-        for flow in try flows(transport, where: isStale) {
-            var payload = NetlinkPayload.netfilter()
+        for flow in try flows(transport, ipv6: ipv6, where: isStale) {
+            var payload = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
             payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "forget a flow", ignoring: [NLE_OBJ_NOTFOUND])
         }
     }
 
-    func flows(_ transport: TransportProtocol, where isWanted: @escaping (Flow) -> Bool) throws(SwarmError) -> [Flow] {
-        try dump(Self.message(IPCTNL_MSG_CT_GET), .flows(of: transport), "list flows") {
-            Flow($0).map(isWanted) == true
-        }.compactMap(Flow.init)
+    func flows(
+        _ transport: TransportProtocol, ipv6: Flow.StandIn? = nil, where isWanted: @escaping (Flow) -> Bool
+    ) throws(SwarmError) -> [Flow] {
+        let request = NetlinkPayload.flows(of: transport, family: ipv6 == nil ? AF_INET : AF_INET6)
+        return try dump(Self.message(IPCTNL_MSG_CT_GET), request, "list flows") {
+            Flow($0, ipv6: ipv6).map(isWanted) == true
+        }.compactMap { Flow($0, ipv6: ipv6) }
     }
 }
 
 /// One that the kernel remembers.
 struct Flow {
+    /// Gives the IPv4 address that stands for an IPv6 address of a flow.
+    typealias StandIn = @Sendable (IPv6Address) -> IPv4Address
+
     /// The answers that are expected (`CTA_TUPLE_REPLY`), which name the flow. The sender's packets would also name
     /// its successor, which may have been led to a task that lives since this one was listed.
     var tuple: ArraySlice<UInt8>
@@ -149,14 +165,14 @@ struct Flow {
     /// On the host: the inner address of a flow that is forwarded to it or masqueraded from it.
     var directAddress: IPv4Address? { isRedirected ? answerer : source != replyTarget ? source : nil }
 
-    init?(_ message: [UInt8]) {
+    init?(_ message: [UInt8], ipv6: StandIn? = nil) {
         let parts = message.dropFirst(NetlinkPayload.netfilter().bytes.count)
         guard let original = Self.part(CTA_TUPLE_ORIG.rawValue, of: parts),
             let reply = Self.part(CTA_TUPLE_REPLY.rawValue, of: parts),
-            let target = Self.address(CTA_IP_V4_DST, in: original),
-            let answerer = Self.address(CTA_IP_V4_SRC, in: reply),
-            let source = Self.address(CTA_IP_V4_SRC, in: original),
-            let replyTarget = Self.address(CTA_IP_V4_DST, in: reply)
+            let target = Self.address(CTA_IP_V4_DST, in: original, ipv6),
+            let answerer = Self.address(CTA_IP_V4_SRC, in: reply, ipv6),
+            let source = Self.address(CTA_IP_V4_SRC, in: original, ipv6),
+            let replyTarget = Self.address(CTA_IP_V4_DST, in: reply, ipv6)
         else { return nil }
         tuple = reply
         (self.source, self.target, self.answerer, self.replyTarget) = (source, target, answerer, replyTarget)
@@ -176,8 +192,11 @@ struct Flow {
         bytes.flatMap { NetlinkAttribute.list($0).first { $0.type == type }?.value }
     }
 
-    private static func address(_ type: ctattr_ip, in tuple: ArraySlice<UInt8>) -> IPv4Address? {
-        part(type.rawValue, of: part(CTA_TUPLE_IP.rawValue, of: tuple)).flatMap { NetlinkSocket.ipv4(Array($0)) }
+    private static func address(_ type: ctattr_ip, in tuple: ArraySlice<UInt8>, _ ipv6: StandIn?) -> IPv4Address? {
+        let addresses = part(CTA_TUPLE_IP.rawValue, of: tuple)
+        guard let ipv6 else { return part(type.rawValue, of: addresses).flatMap { NetlinkSocket.ipv4(Array($0)) } }
+        let counterpart = type == CTA_IP_V4_SRC ? CTA_IP_V6_SRC : CTA_IP_V6_DST
+        return part(counterpart.rawValue, of: addresses).flatMap { IPv6Address(bytes: $0) }.map(ipv6)
     }
 }
 
@@ -187,10 +206,10 @@ extension NetlinkPayload {
     /// Which parts of a tuple are compared (kernel: `CTA_FILTER_F_CTA_PROTO_NUM`, not in its public headers).
     private static let comparesTransport: UInt32 = 1 << 3
 
-    /// Asks for IPv4's flows of one protocol alone.
-    fileprivate static func flows(of transport: TransportProtocol) -> NetlinkPayload {
+    /// Asks for the flows of one family and protocol alone.
+    fileprivate static func flows(of transport: TransportProtocol, family: Int32) -> NetlinkPayload {
         let number = transport.number
-        var payload = netfilter()
+        var payload = netfilter(family: UInt8(family))
         payload.nest(Int(CTA_TUPLE_ORIG.rawValue) | nested) { tuple in
             tuple.nest(Int(CTA_TUPLE_PROTO.rawValue) | nested) { $0.put(Int(CTA_PROTO_NUM.rawValue), number) }
         }

@@ -72,7 +72,10 @@ final class EventSocket: Sendable {
         let descriptor: Int32 = socket(AF_NETLINK, type, subject == .links ? NETLINK_ROUTE : NETLINK_NETFILTER)
         guard descriptor >= 0 else { throw systemError("open a socket for network events") }
         self.descriptor = descriptor
-        let links: [rtnetlink_groups] = [RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_NETCONF]
+        let links: [rtnetlink_groups] = [
+            RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_IFADDR,
+            RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_NETCONF, RTNLGRP_TC,
+        ]
         let groups: [UInt32] = subject == .links ? links.map(\.rawValue) : [NFNLGRP_NFTABLES.rawValue]
         guard subject == .links || ignoreOwnRules(),
             bindNetlink(descriptor, port: 0, groups: groups.reduce(0) { $0 | 1 << ($1 - 1) })

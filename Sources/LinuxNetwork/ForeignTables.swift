@@ -15,20 +15,19 @@ struct ForeignTables {
         var content: ForwardChain
     }
 
-    private static let (ipv4, inet): (UInt8, UInt8) = (2, 1)
     private static let forwardHook: UInt64 = 2
     private static let (drop, accept): (UInt32, UInt32) = (0, 1)
     private static let nested: Int = Int(NLA_F_NESTED)
 
     let socket: NetlinkSocket
 
-    func forwardChains() throws(SwarmError) -> [Chain] {
+    func forwardChains(for version: HostFirewall.Family) throws(SwarmError) -> [Chain] {
         var chains: [Chain] = []
         for message in try socket.dump(Self.type(NFT_MSG_GETCHAIN), .netfilter(family: 0), "list firewall chains") {
             let attributes: ArraySlice<UInt8> = message.dropFirst(4)
             let hook: UInt64? = attributes.attribute(NFTA_CHAIN_HOOK.rawValue)?
                 .attribute(NFTA_HOOK_HOOKNUM.rawValue)?.bigEndianInteger
-            guard let family = message.first, family == Self.ipv4 || family == Self.inet, hook == Self.forwardHook,
+            guard let family = message.first, version.tableFamilies.contains(family), hook == Self.forwardHook,
                 let table = attributes.attribute(NFTA_CHAIN_TABLE.rawValue)?.cString, table != "swarmd",
                 let name = attributes.attribute(NFTA_CHAIN_NAME.rawValue)?.cString
             else { continue }

@@ -6,28 +6,36 @@ import SwarmCore
 /// Lets the uplinks' traffic pass the host's own firewall: ufw, Docker's rules, firewalld, or plain iptables or
 /// nftables. swarmd's own table decides what may enter an uplink.
 struct HostFirewall {
+    enum Family: Sendable {
+        case ipv4, ipv6
+
+        /// The nftables families `ip` and `inet`, or `ip6`. The rules in `inet` chains serve IPv6 too.
+        var tableFamilies: [UInt8] { self == .ipv4 ? [2, 1] : [10] }
+    }
+
     /// A pinned namespace; nil is the daemon's own.
     let namespace: String?
     /// The name prefix of the uplinks.
     let prefix: String
+    let family: Family
     let logger: Logger
     /// Nil before the first update.
     private(set) var isOpen: Bool?
     private var legacyFingerprint: [UInt8]?
     private var loggedFailures: Set<String> = []
 
-    init(namespace: String?, prefix: String, logger: Logger) {
-        (self.namespace, self.prefix, self.logger) = (namespace, prefix, logger)
+    init(namespace: String?, prefix: String, family: Family = .ipv4, logger: Logger) {
+        (self.namespace, self.prefix, self.family, self.logger) = (namespace, prefix, family, logger)
     }
 
     /// Adds the accept rules where they are needed and missing, or removes them all.
     /// - Returns: what was changed.
     mutating func update(isOpen: Bool) -> [String] {
         self.isOpen = isOpen
-        let prefix: String = self.prefix
+        let (prefix, family): (String, Family) = (prefix, family)
         let outcomes: [Result<String, SwarmError>] =
             (try? openInNetworkNamespace(namespace) { () throws(SwarmError) in
-                Self.updateTables(prefix: prefix, isOpen: isOpen)
+                Self.updateTables(family, prefix: prefix, isOpen: isOpen)
             }) ?? []
         var (changes, failures): ([String], Set<String>) = ([], [])
         for outcome in outcomes {
@@ -46,16 +54,17 @@ struct HostFirewall {
     mutating func updateLegacy() -> [String] {
         guard let isOpen else { return [] }
         let (prefix, known): (String, [UInt8]?) = (prefix, legacyFingerprint)
+        let legacy: LegacyIPTables = family == .ipv4 ? .ipv4 : .ipv6
         do throws(SwarmError) {
             legacyFingerprint = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
-                LegacyIPTables.fingerprint()
+                legacy.fingerprint()
             }
             guard legacyFingerprint != nil, legacyFingerprint != known else { return [] }
             return try openInNetworkNamespace(namespace) { () throws(SwarmError) in
-                let chain: ForwardChain = try LegacyIPTables.forwardChain()
+                let chain: ForwardChain = try legacy.forwardChain()
                 guard isOpen ? chain.change != nil : !chain.ownRules.isEmpty else { return [] }
-                try LegacyIPTables.change(chain, prefix: prefix, isAccepted: isOpen)
-                return [Self.summary(isOpen, "chain FORWARD of iptables-legacy")]
+                try legacy.change(chain, prefix: prefix, isAccepted: isOpen)
+                return [Self.summary(isOpen, "chain FORWARD of \(legacy.program)-legacy")]
             }
         } catch {
             warn(error.description)
@@ -73,11 +82,11 @@ struct HostFirewall {
         isOpen ? "allowed container traffic in \(place)" : "removed swarmd's rules from \(place)"
     }
 
-    private static func updateTables(prefix: String, isOpen: Bool) -> [Result<String, SwarmError>] {
+    private static func updateTables(_ family: Family, prefix: String, isOpen: Bool) -> [Result<String, SwarmError>] {
         let (tables, chains): (ForeignTables, [ForeignTables.Chain])
         do throws(SwarmError) {
             tables = ForeignTables(socket: try NetlinkSocket(NETLINK_NETFILTER))
-            chains = try tables.forwardChains()
+            chains = try tables.forwardChains(for: family)
         } catch { return [.failure(error)] }
         return chains.compactMap { chain in
             do throws(SwarmError) {
@@ -89,7 +98,7 @@ struct HostFirewall {
     private static func update(
         _ chain: ForeignTables.Chain, in tables: ForeignTables, prefix: String, isOpen: Bool
     ) throws(SwarmError) -> String? {
-        let place: String = "chain \(chain.name) of table \(chain.table)"
+        let place: String = "chain \(chain.name) of table \(chain.family == 10 ? "ip6 " : "")\(chain.table)"
         guard isOpen else {
             guard !chain.content.ownRules.isEmpty else { return nil }
             try tables.change(chain, deleting: chain.content.ownRules, accepting: nil, after: nil)

@@ -26,6 +26,7 @@ extension KernelNetwork {
                 continue
             }
             sandboxes[id] = try observeSandbox(path)
+            observed.ipv6.sandboxes[id] = try? IPv6Namespace.observeSandbox(path: path)
         }
         observed.sandboxes = sandboxes
         try observeHost()
@@ -77,6 +78,8 @@ extension KernelNetwork {
         let defaultLink = main.first { $0.destination.prefixLength == 0 }?.index
         found.defaultMTU = others.first { $0.index == defaultLink }?.mtu
         observed.host = found
+        // IPv6 state that cannot be read counts as missing, and never stops IPv4.
+        try? ipv6.observeHost(&observed, links: links, ipv6Context(socket))
     }
 
     /// Reads the inside of one network's namespace. ``observeHost()`` must follow.
@@ -87,7 +90,7 @@ extension KernelNetwork {
             try? closeUplink(id)
             removeNetworkNamespace(path)
             nftables.close(path)
-            (networkHandles[id], observed.networks[id]) = (nil, nil)
+            (networkHandles[id], observed.networks[id], observed.ipv6.networks[id]) = (nil, nil, nil)
             return
         }
         let known = networkHandles[id]
@@ -101,6 +104,7 @@ extension KernelNetwork {
         (network.balancer, network.gatewayTable) = (former?.balancer, former?.gatewayTable)
         network.uplink = former?.uplink
         observed.networks[id] = network
+        observed.ipv6.networks[id] = try? IPv6Namespace.observeNetwork(socket: handles(id).netlink, path: path)
     }
 
     private func linkMTUs(

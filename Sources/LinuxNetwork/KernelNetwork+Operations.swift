@@ -29,9 +29,11 @@ extension KernelNetwork {
         case .removeVirtualIP(let id, let address): try setVirtualIP(id, address, isPresent: false)
         case .setBalancer(let id, let table): try setBalancer(id, table)
         case .reservePort(let key):
+            try KernelIPv6.check(key, observed.ipv6.host)
             reservations[key] = try inHost { () throws(SwarmError) in try PortReservation(key) }
             observed.reservedPorts.insert(key)
         case .releasePort(let key):
+            ipv6.release(key, &observed.ipv6)
             reservations[key] = nil
             observed.reservedPorts.remove(key)
         case .setHostRuleset(let ruleset): try setHostRuleset(ruleset)
@@ -63,6 +65,7 @@ extension KernelNetwork {
             removeNetworkNamespace(path)
             networkHandles[network.id] = try createNetworkNamespace(path) { () throws(SwarmError) in
                 try Self.writeNetworkSysctls()
+                try IPv6Namespace.disableInNewNetwork()
                 return try NamespaceHandles(networkID: network.id)
             }
         }
@@ -91,10 +94,9 @@ extension KernelNetwork {
     private static let networkSysctls: [(String, String)] = [
         ("net.ipv4.ip_forward", "1"), ("net.ipv4.conf.all.rp_filter", "0"), ("net.ipv4.conf.default.rp_filter", "0"),
         ("net.ipv4.conf.all.send_redirects", "0"), ("net.ipv4.conf.default.send_redirects", "0"),
-        ("net.ipv6.conf.all.disable_ipv6", "1"), ("net.ipv6.conf.default.disable_ipv6", "1"),
         // The bridge has another hardware address when the node has another one: containers must hear of it.
         ("net.ipv4.conf.all.arp_notify", "1"),
-        ("net.bridge.bridge-nf-call-iptables", "1"), ("net.bridge.bridge-nf-call-ip6tables", "0"),
+        ("net.bridge.bridge-nf-call-iptables", "1"),
         ("net.bridge.bridge-nf-call-arptables", "0"),
         ("net.netfilter.nf_conntrack_tcp_be_liberal", "1"),
         // A SYN that nobody answers is remembered with the task it was sent to, by default for two minutes: a client

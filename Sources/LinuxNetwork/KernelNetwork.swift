@@ -37,6 +37,8 @@ package actor KernelNetwork {
         package var namePrefix: String
         /// A pinned namespace to treat as the host; nil is the daemon's own.
         package var hostNamespace: String?
+        /// False treats the kernel as one before Linux 6.17, which cannot forward IPv6 for single links.
+        var usesIPv6LinkForwarding = true
 
         package init(runDirectory: String, namePrefix: String = "swm-", hostNamespace: String? = nil) {
             (self.runDirectory, self.namePrefix) = (runDirectory, namePrefix)
@@ -78,6 +80,7 @@ package actor KernelNetwork {
     var portLinks: [PortID: (networkID: String, index: Int32)] = [:]
     var nftables = NFTablesPool()
     var firewall: HostFirewall
+    var ipv6: KernelIPv6
     /// What notifications have pointed to since the last repair.
     private var damage = SuspectedDamage()
     /// The failures of the last plan, which are not logged again.
@@ -92,7 +95,9 @@ package actor KernelNetwork {
 
     package init(configuration: Configuration, logger: Logger) {
         (self.configuration, self.logger) = (configuration, logger)
-        sweeper = FlowSweeper(logger: logger)
+        let sweeper = FlowSweeper(logger: logger)
+        self.sweeper = sweeper
+        ipv6 = KernelIPv6(configuration: configuration, sweeper: sweeper, logger: logger)
         firewall = HostFirewall(
             namespace: configuration.hostNamespace, prefix: configuration.namePrefix, logger: logger)
     }
@@ -114,7 +119,7 @@ package actor KernelNetwork {
             // All namespaces of a machine share one neighbour table, which is made for a LAN; beyond its size nobody
             // finds anybody. Only the machine's first namespace has these settings.
             for (name, value) in [("gc_thresh3", 32_768), ("gc_thresh2", 16_384), ("gc_thresh1", 4096)] {
-                Sysctl.raise("net/ipv4/neigh/default/" + name, to: value)
+                for family in ["ipv4", "ipv6"] { Sysctl.raise("net/\(family)/neigh/default/" + name, to: value) }
             }
             return try NamespaceHandles(networkID: nil)
         }
@@ -130,7 +135,19 @@ package actor KernelNetwork {
         // A new network or address is planned against the host's routes and links as they are now.
         let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
-        return carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied)).report
+        var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied)).report
+        applyIPv6(desired, &report)
+        return report
+    }
+
+    /// Follows every IPv4 plan. Returns what was done.
+    @discardableResult private func applyIPv6(_ desired: DesiredNetworking, _ report: inout NetworkReport) -> [String] {
+        guard let socket = host?.netlink else { return [] }
+        return ipv6.apply(desired, &observed, ipv6Context(socket), nftables: &nftables, report: &report)
+    }
+
+    func ipv6Context(_ host: NetlinkSocket) -> KernelIPv6.Context {
+        KernelIPv6.Context(host: host, networks: networkHandles, reservations: reservations)
     }
 
     /// Compares all links and routes with the last desired state and repairs what differs, including the changes that
@@ -164,6 +181,7 @@ package actor KernelNetwork {
         guard let desired else { return ([], false) }
         let damage = self.damage
         if damage.hostRules { observed.hostRuleset = nil }
+        if damage.hostIPv6Rules { observed.ipv6.ruleset = nil }
         for id in damage.networkRules {
             observed.networks[id]?.balancer = nil
             observed.networks[id]?.gatewayTable = nil
@@ -180,12 +198,14 @@ package actor KernelNetwork {
             return ([], true)
         }
         self.damage = SuspectedDamage()
-        let (report, done) = carryOut(NetworkPlanner.plan(desired, from: observed))
+        var (report, done) = carryOut(NetworkPlanner.plan(desired, from: observed))
         // While a port cannot be reserved, every plan loads the host's rules again without changing them.
         var repairs = done.filter { operation in
             if case .setHostRuleset = operation { damage.hostRules } else { true }
         }.map(\.summary)
+        repairs += applyIPv6(desired, &report)
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
+        if damage.firewall, ipv6.firewall.isOpen == true { repairs += ipv6.firewall.update(isOpen: true) }
         log(repairs)
         return (repairs + repairSettings(), report.host != nil || !report.networks.isEmpty)
     }
@@ -195,7 +215,7 @@ package actor KernelNetwork {
         guard desired != nil else { return [] }
         let names = observed.networks.values.compactMap(\.uplink?.name)
         let settings = (try? uplinkDevice().restoreSettings(of: names)) ?? []
-        let repairs = settings.map { "enabled sysctl \($0)" } + firewall.updateLegacy()
+        let repairs = settings.map { "enabled sysctl \($0)" } + firewall.updateLegacy() + ipv6.firewall.updateLegacy()
         log(repairs)
         return repairs
     }
@@ -211,7 +231,8 @@ package actor KernelNetwork {
     package func shutdown(removeEverything: Bool) {
         if removeEverything {
             try? observe()
-            _ = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed))
+            var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
+            applyIPv6(DesiredNetworking(), &report)
             try? nftables.run(
                 "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n",
                 in: configuration.hostNamespace)
@@ -223,6 +244,7 @@ package actor KernelNetwork {
         networkHandles = [:]
         nftables = NFTablesPool()
         portLinks = [:]
+        ipv6.stopRelay()
         reservations = [:]
         observed = ObservedNetworking()
         host = nil
@@ -235,6 +257,7 @@ package actor KernelNetwork {
         var failures: Set<String> = []
         defer { loggedFailures = failures }
         for operation in plan.operations {
+            observed.ipv6.discard(before: operation)
             do throws(SwarmError) {
                 try perform(operation)
                 done.append(operation)

@@ -6,40 +6,52 @@ import SwarmCore
 /// The `FORWARD` chain of iptables-legacy, which is separate from nftables and sends no notifications.
 ///
 /// Everything here runs in the host's network namespace.
-enum LegacyIPTables {
+struct LegacyIPTables: Sendable {
+    static let ipv4: LegacyIPTables = LegacyIPTables(
+        program: "iptables", tableList: "ip_tables_names", domain: AF_INET, level: IPPROTO_IP, verdictOffset: 144)
+    static let ipv6: LegacyIPTables = LegacyIPTables(
+        program: "ip6tables", tableList: "ip6_tables_names", domain: AF_INET6, level: IPPROTO_IPV6, verdictOffset: 200)
+
+    let program: String
+    let tableList: String
+    let domain: Int32
+    let level: Int
+    /// Where a policy's entry has its verdict.
+    let verdictOffset: Int
+
     /// `IPT_SO_GET_INFO` and `IPT_SO_GET_ENTRIES`.
     private static let (getInfo, getEntries): (Int32, Int32) = (64, 65)
 
     /// Changes whenever the filter table's size or the policy of `FORWARD` does. Nil if the host has no such table.
     ///
     /// This is polled, so it does not run iptables, whose lock would make other programs' calls fail.
-    static func fingerprint() -> [UInt8]? {
+    func fingerprint() -> [UInt8]? {
         // Asking for the table would create it.
-        let tables: String = Sysctl.readFile("/proc/thread-self/net/ip_tables_names") ?? ""
+        let tables: String = Sysctl.readFile("/proc/thread-self/net/" + tableList) ?? ""
         guard tables.split(separator: "\n").contains("filter") else { return nil }
-        let descriptor: Int32 = socket(AF_INET, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue), Int32(IPPROTO_RAW))
+        let descriptor: Int32 = socket(domain, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue), Int32(IPPROTO_RAW))
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
         func query(_ option: Int32, _ head: [UInt8], size: Int) -> ArraySlice<UInt8> {
             var bytes: [UInt8] = head + [UInt8](repeating: 0, count: size - head.count)
             var length: socklen_t = socklen_t(size)
-            return unsafe getsockopt(descriptor, Int32(IPPROTO_IP), option, &bytes, &length) == 0 ? bytes[...] : []
+            return unsafe getsockopt(descriptor, Int32(level), option, &bytes, &length) == 0 ? bytes[...] : []
         }
         // struct ipt_getinfo: name[32], valid_hooks, hook_entry[5], underflow[5], num_entries, size.
-        let info: ArraySlice<UInt8> = query(getInfo, Array("filter".utf8), size: 84)
-        // struct ipt_get_entries: name[32], size, padding, entries. A policy is an entry of 152 bytes.
+        let info: ArraySlice<UInt8> = query(Self.getInfo, Array("filter".utf8), size: 84)
+        // struct ipt_get_entries: name[32], size, padding, entries.
         let size: Int = 40 + Int(info.hostInteger(at: 80))
-        let entries: ArraySlice<UInt8> = query(getEntries, Array(info.prefix(32) + info.suffix(4)), size: size)
-        let verdict: ArraySlice<UInt8> = entries.dropFirst(40 + Int(info.hostInteger(at: 64)) + 144).prefix(4)
+        let entries: ArraySlice<UInt8> = query(Self.getEntries, Array(info.prefix(32) + info.suffix(4)), size: size)
+        let verdict: ArraySlice<UInt8> = entries.dropFirst(40 + Int(info.hostInteger(at: 64)) + verdictOffset).prefix(4)
         return Array(info + verdict)
     }
 
-    static func forwardChain() throws(SwarmError) -> ForwardChain {
+    func forwardChain() throws(SwarmError) -> ForwardChain {
         ForwardChain(iptablesListing: try run(["-S", "FORWARD"]))
     }
 
     /// Deletes our rules and, with a prefix, inserts them again.
-    static func change(_ chain: ForwardChain, prefix: String, isAccepted: Bool) throws(SwarmError) {
+    func change(_ chain: ForwardChain, prefix: String, isAccepted: Bool) throws(SwarmError) {
         let rules: [[String]] = ["-o", "-i"].map {
             [$0, prefix + "+", "-m", "comment", "--comment", ForwardChain.comment, "-j", "ACCEPT"]
         }
@@ -49,8 +61,8 @@ enum LegacyIPTables {
         for rule in rules { try run(["-I", "FORWARD", String((change.after ?? 0) + 1)] + rule) }
     }
 
-    @discardableResult private static func run(_ arguments: [String]) throws(SwarmError) -> String {
-        let program: String = HostCommand.path(of: "iptables-legacy") == nil ? "iptables" : "iptables-legacy"
-        return try HostCommand.run(program, ["--wait", "5"] + arguments)
+    @discardableResult private func run(_ arguments: [String]) throws(SwarmError) -> String {
+        let legacy: String = program + "-legacy"
+        return try HostCommand.run(HostCommand.path(of: legacy) == nil ? program : legacy, ["--wait", "5"] + arguments)
     }
 }

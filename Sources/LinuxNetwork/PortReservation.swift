@@ -5,9 +5,9 @@ import SwarmCore
 
 /// A bound socket that keeps other processes of the host from taking a published port.
 ///
-/// It never listens: the host's rules redirect packets before they would reach it.
+/// The host's rules redirect packets before they would reach it. It listens only while a ``PortRelay`` serves it.
 final class PortReservation: Sendable {
-    private let descriptor: Int32?
+    let descriptor: Int32?
 
     /// - Throws: `.conflict` when another process holds the port.
     init(_ key: PublishedPort.Key) throws(SwarmError) {
@@ -26,6 +26,7 @@ final class PortReservation: Sendable {
         let kind = Int32(type.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         // Both families at once, unless the port is on one address or the kernel has no IPv6.
         let dualStack = key.address == nil ? socket(AF_INET6, kind, 0) : -1
+        guard dualStack >= 0 || key.ipv6Address == nil else { throw systemError("open an IPv6 socket for port \(key)") }
         let descriptor = dualStack >= 0 ? dualStack : socket(AF_INET, kind, 0)
         guard descriptor >= 0 else { throw systemError("reserve port \(key)") }
         func set(_ level: Int32, _ option: Int32, _ value: Int32) {
@@ -42,8 +43,12 @@ final class PortReservation: Sendable {
         if key.transport == .tcp { set(SOL_SOCKET, SO_REUSEADDR, 1) }
         let status: Int32
         if dualStack >= 0 {
-            set(Int32(IPPROTO_IPV6), IPV6_V6ONLY, 0)
+            set(Int32(IPPROTO_IPV6), IPV6_V6ONLY, key.ipv6Address == nil ? 0 : 1)
             var address = sockaddr_in6()
+            if let bound = key.boundIPv6Address {
+                set(Int32(IPPROTO_IP), IP_FREEBIND, 1)
+                unsafe withUnsafeMutableBytes(of: &address.sin6_addr) { unsafe $0.copyBytes(from: bound.bytes) }
+            }
             (address.sin6_family, address.sin6_port) = (sa_family_t(AF_INET6), key.port.bigEndian)
             status = bind(address)
         } else {

@@ -7,6 +7,7 @@ struct SuspectedDamage: Equatable {
     var hostLinks: Bool = false
     /// swarmd's own table on the host.
     var hostRules: Bool = false
+    var hostIPv6Rules: Bool = false
     /// Other programs' chains on the host.
     var firewall: Bool = false
     var networkLinks: Set<String> = []
@@ -19,22 +20,26 @@ struct SuspectedDamage: Equatable {
     ///   - ownPort: the netlink port that swarmd uses for changes in the socket's namespace.
     ///   - isContainerLink: whether a container that should have it is attached by the link with that index.
     mutating func read(_ socket: EventSocket, ownPort: UInt32, isContainerLink: (Int32) -> Bool) {
-        var (isAffected, isOwnTable): (Bool, Bool) = (false, false)
+        var (isAffected, isOwnTable, isOwnIPv6Table): (Bool, Bool, Bool) = (false, false, false)
         let isComplete: Bool = socket.drain { message in
             switch (socket.subject, socket.networkID) {
+            case (.links, _) where Self.isRoutineForIPv6(message): break
             case (.links, nil): isAffected = isAffected || message.sender != ownPort
             case (.links, _): isAffected = isAffected || Self.harmsNetwork(message, ownPort, isContainerLink)
             case (.rules, _):
                 let kind: UInt32 = UInt32(message.type & 0xff)
                 guard kind != NFT_MSG_NEWGEN.rawValue else { return }
                 // Every other message names its table in the first attribute.
-                isOwnTable = isOwnTable || message.body.dropFirst(4).attribute(1)?.cString == "swarmd"
+                if message.body.dropFirst(4).attribute(1)?.cString == "swarmd" {
+                    if message.body.first == UInt8(AF_INET6) { isOwnIPv6Table = true } else { isOwnTable = true }
+                }
                 // Block lists change their elements all the time, and no chain with them.
                 let isElement: Bool = kind == NFT_MSG_NEWSETELEM.rawValue || kind == NFT_MSG_DELSETELEM.rawValue
                 isAffected = isAffected || !isElement || socket.networkID != nil
             }
         }
         if isOwnTable || !isComplete, socket.subject == .rules, socket.networkID == nil { hostRules = true }
+        if isOwnIPv6Table || !isComplete, socket.subject == .rules, socket.networkID == nil { hostIPv6Rules = true }
         guard isAffected || !isComplete else { return }
         switch (socket.subject, socket.networkID) {
         case (.links, nil): hostLinks = true
@@ -42,6 +47,13 @@ struct SuspectedDamage: Equatable {
         case (.links, let id?): networkLinks.insert(id)
         case (.rules, let id?): networkRules.insert(id)
         }
+    }
+
+    /// Each router advertisement renews addresses and routes, and each new link reports all its settings.
+    private static func isRoutineForIPv6(_ message: NetlinkMessage) -> Bool {
+        guard message.body.first == UInt8(AF_INET6) else { return false }
+        guard message.type == RTM_NEWNETCONF else { return message.type != RTM_DELADDR && message.type != RTM_DELROUTE }
+        return message.body.dropFirst(4).attribute(NETCONFA_PROXY_NEIGH) != nil
     }
 
     /// Every container that starts or ends causes events here. They must not cause a comparison of the whole network.

@@ -106,12 +106,13 @@ struct HostPlanner {
     /// A port on all addresses keeps its number. One on a single address gets a number that is derived from the
     /// address, so that it rarely changes when other ports come and go.
     static func renumbered(_ ports: [PublishedPort]) -> [PublishedPort] {
-        guard ports.contains(where: { $0.hostAddress != nil }) else { return ports }
-        var taken: Set<PublishedPort.Key> = Set(ports.lazy.filter { $0.hostAddress == nil }.map(\.key))
+        guard ports.contains(where: \.key.isBound) else { return ports }
+        var taken: Set<PublishedPort.Key> = Set(ports.lazy.filter { !$0.key.isBound }.map(\.key))
         return ports.map { port in
-            guard let address = port.hostAddress else { return port }
+            let ipv6: IPv4Address? = port.hostAddress6.map { IPv4Address(UInt32(truncatingIfNeeded: ~$0.low)) }
+            guard let address = port.hostAddress ?? ipv6 else { return port }
             var inner: PublishedPort = port
-            inner.hostAddress = nil
+            (inner.hostAddress, inner.hostAddress6) = (nil, nil)
             inner.publishedPort &+= UInt16((address.value &* 0x9e37_79b1) >> 16)
             for _ in 0...UInt16.max {
                 if inner.publishedPort != 0, taken.insert(inner.key).inserted { break }

@@ -18,6 +18,7 @@ package struct HostRuleset: Sendable, Equatable {
     package var routedSubnets: [IPv4Subnet] = []
     /// The subnets of all networks on this node.
     package var subnets: [IPv4Subnet] = []
+    /// Also those that are open for IPv6 only, which get their rules in ``IPv6HostRuleset``.
     package var ports: [PublishedPort.Key: Target] = [:]
     package var tunnel: DesiredTunnel?
     /// The links that forward packets only because swarmd needs it. They forward to uplinks and nowhere else.
@@ -58,7 +59,7 @@ package struct HostRuleset: Sendable, Equatable {
         let bound: [PublishedPort.Key: Target] = ports.filter { $0.key.address != nil }
         let key: String = "inet_proto . inet_service"
         return [
-            ("ports", "\(key) : ipv4_addr", ports.filter { $0.key.address == nil }.mapValues(\.address.description)),
+            ("ports", "\(key) : ipv4_addr", ports.filter { !$0.key.isBound }.mapValues(\.address.description)),
             ("bound_addresses", "ipv4_addr . \(key) : ipv4_addr", bound.mapValues(\.address.description)),
             ("bound_ports", "ipv4_addr . \(key) : inet_service", bound.mapValues(\.port.description)),
         ].map { RuleMap(name: $0.0, type: $0.1, elements: $0.2, key: { $0.element }, value: { $0 }) }

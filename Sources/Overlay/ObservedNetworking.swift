@@ -12,6 +12,7 @@ package struct ObservedNetworking: Sendable, Equatable {
     /// The names of the links that were made for networks on a VLAN.
     package var vlans: Set<String> = []
     package var host: ObservedHost = ObservedHost()
+    package var ipv6: ObservedIPv6 = ObservedIPv6()
     /// The first number to try for a new uplink.
     package var nextUplink: Int = 0
 

@@ -48,7 +48,9 @@ struct UplinkPlanner {
             }
             plan.operations.append(.openUplink(network, uplink, mac: mac))
         }
-        let isRouted: Bool = network.vni == nil && !network.isIngress && !observed.host.conflicts(with: subnet)
+        let isRouted: Bool =
+            network.vni == nil && !network.isIngress && !observed.host.conflicts(with: subnet)
+            && network.ipv6.map { observed.ipv6.host.conflicts(with: $0.ipv6) } != true
         if isRouted && !routes.contains(subnet) { plan.operations.append(.addHostRoute(networkID: network.id, subnet)) }
         connections.append(
             Connection(
