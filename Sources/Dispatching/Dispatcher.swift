@@ -436,6 +436,6 @@ extension ObjectStore {
 }
 
 extension ServiceEndpoints {
-    /// Whether any node but its tasks' own may hold it.
-    fileprivate var isVisible: Bool { !networks.isEmpty || !ports.isEmpty }
+    /// Whether any node but its tasks' own may hold it. A removed service has no name.
+    fileprivate var isVisible: Bool { !networks.isEmpty || !ports.isEmpty || name.isEmpty }
 }

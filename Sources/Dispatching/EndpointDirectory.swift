@@ -72,6 +72,7 @@ struct EndpointDirectory: Sendable {
         guard
             let service = store.services[id].map({ ServiceEndpoints($0, in: store) })
                 ?? store.tasks[id].flatMap({ ServiceEndpoints(attachment: $0, in: store) })
+                ?? ServiceEndpoints(removedService: id, in: store)
         else { return nil }
         let entry = Entry(whole: View(service), networks: service.allNetworks)
         entries[id] = entry
@@ -107,8 +108,11 @@ struct EndpointDirectory: Sendable {
                 ? service.endpoint.ports?.isEmpty == false
                 : service.spec.attachments.contains { $0.target == network }
         }.map(\.id)
-        var attached: [ObjectID] = []
-        store.forEachTask(onNetwork: network) { task in if task.isAttachment { attached.append(task.id) } }
+        var attached: Set<ObjectID> = []
+        store.forEachTask(onNetwork: network) { task in
+            if task.isAttachment { attached.insert(task.id) }
+            if let service = task.serviceID, !store.services.contains(service) { attached.insert(service) }
+        }
         found = (found + attached).sorted()
         members[network] = found
         return found
@@ -132,6 +136,16 @@ extension ServiceEndpoints {
         aliases = [attachment.network.id: attachment.aliases ?? []]
         endpoints = [TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })]
             .compactMap(\.self)
+    }
+
+    /// The tasks of a removed service. They have no names and no balancer, but their open connections need the tunnels.
+    init?(removedService id: ObjectID, in store: ObjectStore) {
+        let tasks = store.tasks(ofService: id)
+        guard !tasks.isEmpty else { return nil }
+        self.init(id: id, name: "", isRoundRobin: true)
+        endpoints = tasks.compactMap { task in
+            TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
+        }
     }
 
     init(_ service: Service, in store: ObjectStore) {

@@ -289,6 +289,7 @@ private struct AffectedNodes {
 
     mutating func add(_ commit: Commit, _ store: ObjectStore) {
         hasChanges = hasChanges || !commit.changes.isEmpty
+        addRemovedServices(commit, store)
         for change in commit.changes {
             for object in [change.before, change.after] {
                 if case .task(let task)? = object { tasks?.insert(task) } else if object != nil { tasks = nil }
@@ -304,6 +305,32 @@ private struct AffectedNodes {
             case (nil, .secret), (nil, .config): break
             case (.resource, _), (_, .resource): break
             default: all = true
+            }
+        }
+    }
+
+    /// A removed service stays in the assignments of a network's nodes for as long as it has a task there.
+    private mutating func addRemovedServices(_ commit: Commit, _ store: ObjectStore) {
+        func networks(of task: SwarmTask) -> [ObjectID] { (task.networksAttachments ?? []).map(\.network.id) }
+        var removed: Set<ObjectID> = []
+        var vacated: [ObjectID: Set<ObjectID>] = [:]
+        for change in commit.changes {
+            if case .service(let service)? = change.before, change.after == nil { removed.insert(service.id) }
+            guard case .task(let task)? = change.before, let service = task.serviceID,
+                !store.services.contains(service)
+            else { continue }
+            vacated[service, default: []].formUnion(networks(of: task))
+        }
+        for service in removed.union(vacated.keys) {
+            var held: Set<ObjectID> = []
+            store.forEachTask(ofService: service) { held.formUnion(networks(of: $0)) }
+            let changed = (vacated[service] ?? []).subtracting(held).union(removed.contains(service) ? held : [])
+            guard !changed.isEmpty else { continue }
+            reshaped.insert(service)
+            tasks = nil
+            for network in changed where !all {
+                all = store.networks[network]?.spec.ingress == true
+                store.forEachTask(onNetwork: network) { task in if let node = task.nodeID { nodes.insert(node) } }
             }
         }
     }
