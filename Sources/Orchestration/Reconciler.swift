@@ -7,7 +7,7 @@ import SwarmModel
 package enum Reconciler {
     /// The longest wait for a replaced task to stop before its successor starts regardless.
     package static let maximumStopWait: Duration = .seconds(60)
-    /// Time allowed beyond the stop grace period, when that is longer than ``maximumStopWait``.
+    /// Time allowed beyond a task's drain and stop grace period, when those are longer than ``maximumStopWait``.
     package static let stopWaitMargin: Duration = .seconds(30)
     /// Restarts of one slot that `--restart-max-attempts` can count; with a higher limit a task is restarted for ever.
     package static let restartsRememberedMax: UInt64 = 1000
@@ -75,15 +75,16 @@ extension Workspace {
         var isSuitable: [ObjectID: Bool] = [:]
         for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
             for task in slot.current where !task.isStopped {
-                if let id = task.nodeID, !unfit.contains(task.id) {
+                if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
                     let placement = service.spec.taskTemplate.placement
                     let suits = isSuitable[id] ?? store.nodes[id].map { $0.mayKeepTasks && $0.satisfies(placement) }
                     isSuitable[id] = suits
                     if suits == true { continue }
                 }
                 let isUnfit = violatesPlacement(task, service) || unfit.contains(task.id)
-                guard mustLeaveNode(task) || isUnfit else { continue }
+                guard mustLeaveNode(task) || isUnfit || task.evictionDeadline != nil else { continue }
                 guard !draft.isFull else { return revisit(at: now) }
+                if !isUnfit, replaceBeforeEvicting(task, in: slot, of: service) { continue }
                 if isUnfit, !service.spec.isGlobal { draft.put(.task(task.noLongerMeetingConstraints)) }
                 want(.shutdown, of: task)
                 let hasSuccessor = slot.current.contains {
@@ -128,14 +129,14 @@ extension Workspace {
                     revisit(at: start)
                     continue
                 }
-                let grace = task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero
-                let wait = max(Reconciler.maximumStopWait, grace + Reconciler.stopWaitMargin)
-                let deadline = max(start, task.createdAt) + wait
-                let isBlocked = slot.tasks.contains { other in
+                let stopping = slot.tasks.filter { other in
                     !other.isCurrent && !other.isStopped
                         && store.nodes[other.nodeID ?? ""]?.status.state != "down"
                 }
-                if isBlocked && deadline > now {
+                let longest = stopping.map(\.longestStop).max() ?? .zero
+                let wait = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
+                let deadline = max(start, task.createdAt) + wait
+                if !stopping.isEmpty && deadline > now {
                     revisit(at: deadline)
                     continue
                 }

@@ -94,11 +94,13 @@ enum NodeVerbs {
             Flag("label-add", ServiceFlags.labels, "Add or update a node label (\"key=value\")"),
             Flag("label-rm", .list(), "Remove a node label if exists"),
             Flag("role", .string, "Role of the node (\"worker\", \"manager\")"),
-        ]
+        ] + NodeDrainWait.flags
     ) { invocation in
         let node = try await invocation.client.node(invocation.arguments[0])
         let spec = try NodeChange.apply(invocation.flags, to: node.spec)
+        let timeout = try NodeDrainWait.timeout(invocation.flags, for: spec)
         try await invocation.client.updateNode(node, to: spec)
+        if let timeout { try await NodeDrainWait.run(node.id, timeout: timeout, invocation) }
         invocation.console.print(invocation.arguments[0])
     }
 

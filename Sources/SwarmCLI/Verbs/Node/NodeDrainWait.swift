@@ -1,0 +1,145 @@
+import SwarmClient
+import SwarmCore
+package import SwarmModel
+
+/// What `node update --wait` still waits for, from successive task lists.
+package struct NodeDrainProgress: Sendable {
+    /// By service: the slots that had a task on the node and have no running replacement yet.
+    private var slots: [ObjectID: Set<Int>] = [:]
+
+    package init() {}
+
+    package var serviceIDs: [ObjectID] { slots.keys.sorted() }
+
+    /// Notes the slots of the node's tasks, and returns the tasks that have yet to stop.
+    package mutating func remaining(of tasks: [SwarmTask], on node: Node) -> [SwarmTask] {
+        var remaining: [SwarmTask] = []
+        for task in tasks {
+            guard let service = task.serviceID, !service.isEmpty else { continue }
+            let hasStopped: Bool = task.status.state.isTerminal
+            // Tasks that were stopped earlier count too, so that a repeated command waits for the same replacements.
+            if let slot = task.slot, slot > 0, task.jobIteration == nil, !hasStopped || task.status.state == .shutdown {
+                slots[service, default: []].insert(slot)
+            }
+            // A node that is down reports nothing.
+            if !hasStopped, node.status.state != "down" || task.desiredState < .shutdown { remaining.append(task) }
+        }
+        return remaining
+    }
+
+    /// Returns the newest task of each noted slot that does not run yet. `tasks` are all tasks of the service.
+    package mutating func missingReplacements(of service: ObjectID, among tasks: [SwarmTask]) -> [SwarmTask] {
+        let bySlot: [Int: [SwarmTask]] = Dictionary(grouping: tasks.filter { $0.desiredState != .remove }) {
+            $0.slot ?? 0
+        }
+        let missing: [SwarmTask] = (slots[service] ?? []).sorted().compactMap { slot in
+            let tasks: [SwarmTask] = bySlot[slot] ?? []
+            let isDone: Bool = tasks.contains { $0.status.state == .running && $0.desiredState == .running }
+            let newest: SwarmTask? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+            return isDone || newest?.status.state == .complete ? nil : newest
+        }
+        slots[service] = missing.isEmpty ? nil : Set(missing.compactMap(\.slot))
+        return missing
+    }
+
+    /// One line for a task that is waited for: `web.2: pending (no suitable node)`.
+    package static func describe(_ task: SwarmTask, service: String) -> String {
+        let name: String = task.slot.map { "\(service).\($0)" } ?? service
+        let state: String = task.status.state.name
+        var detail: String? = task.status.err.flatMap { $0.isEmpty ? nil : $0 }
+        if task.status.state == .running, detail == nil {
+            detail =
+                task.jobIteration != nil
+                ? "a job's task runs until it completes"
+                : task.desiredState == .running
+                    ? "waiting for its replacement"
+                    : task.status.message == "started" ? "stopping" : task.status.message
+        }
+        return "\(name): \(state)" + (detail.map { " (\($0.replacing("\n", with: " ")))" } ?? "")
+    }
+}
+
+/// Waits until a drained node's tasks have stopped and their replacements run.
+enum NodeDrainWait {
+    static let flags: [Flag] = [
+        Flag("wait", .bool, "Wait until the drained node's tasks have stopped and their replacements run"),
+        Flag("wait-timeout", .positiveDuration, "Longest time to wait (ns|us|ms|s|m|h)", default: defaultTimeout),
+    ]
+
+    private static let defaultTimeout: String = "10m"
+    private static let pollInterval: Duration = .milliseconds(250)
+    private static let listedTasksMax: Int = 20
+
+    /// Returns nil without `--wait`, and throws if the flags do not fit the node's new spec.
+    static func timeout(_ flags: ParsedFlags, for spec: NodeSpec) throws(SwarmError) -> Duration? {
+        guard flags.isOn("wait") else {
+            if flags.isSet("wait-timeout") { throw SwarmError(.invalidArgument, "--wait-timeout needs --wait") }
+            return nil
+        }
+        guard spec.availability.lowercased() == "drain" else {
+            throw SwarmError(.invalidArgument, "--wait needs a node that is being drained: add --availability drain")
+        }
+        return .nanoseconds(try GoDuration.parse(flags.text("wait-timeout") ?? defaultTimeout))
+    }
+
+    static func run(_ nodeID: ObjectID, timeout: Duration, _ invocation: Invocation) async throws {
+        let (client, name): (EngineClient, String) = (invocation.client, invocation.arguments[0])
+        let deadline: Instant = Instant(nanoseconds: WallClock.monotonicNanoseconds) + timeout
+        var progress: NodeDrainProgress = NodeDrainProgress()
+        while true {
+            let isOverdue: Bool = Instant(nanoseconds: WallClock.monotonicNanoseconds) >= deadline
+            do throws(SwarmError) {
+                let waiting: [SwarmTask] = try await poll(nodeID, &progress, client)
+                if waiting.isEmpty { return }
+                if isOverdue {
+                    let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
+                    throw SwarmError(
+                        .failedPrecondition,
+                        "node \(name) is not drained after \(limit). The drain continues; these tasks remain:\n"
+                            + (try await list(waiting, client)))
+                }
+            } catch {
+                // The managers may be electing a leader.
+                guard [.unavailable, .notLeader].contains(error.code), !isOverdue else {
+                    throw CommandFailure(error.description)
+                }
+            }
+            try await Task.sleep(for: pollInterval)
+        }
+    }
+
+    private static func poll(
+        _ nodeID: ObjectID, _ progress: inout NodeDrainProgress, _ client: EngineClient
+    ) async throws(SwarmError) -> [SwarmTask] {
+        let node: Node = try await client.node(nodeID)
+        guard node.spec.availability == "drain" else {
+            throw SwarmError(
+                .failedPrecondition, "stopped waiting: the node's availability was set to \(node.spec.availability)")
+        }
+        var waiting: [SwarmTask] = progress.remaining(
+            of: try await client.tasks(filters: [(key: "node", value: nodeID)]), on: node)
+        guard waiting.isEmpty else { return waiting }
+        for service in progress.serviceIDs {
+            var tasks: [SwarmTask] = []
+            do throws(SwarmError) {
+                tasks = try await client.tasks(filters: [(key: "service", value: service)])
+            } catch {
+                guard error.code == .notFound else { throw error }
+            }
+            waiting += progress.missingReplacements(of: service, among: tasks)
+        }
+        return waiting
+    }
+
+    private static func list(_ tasks: [SwarmTask], _ client: EngineClient) async throws(SwarmError) -> String {
+        var names: [ObjectID: String] = [:]
+        for service in try await client.services() { names[service.id] = service.spec.name }
+        var lines: [String] = tasks.map { task in
+            "  " + NodeDrainProgress.describe(task, service: names[task.serviceID ?? ""] ?? task.serviceID ?? "")
+        }.sorted()
+        if lines.count > listedTasksMax {
+            lines = lines.prefix(listedTasksMax) + ["  and \(lines.count - listedTasksMax) more"]
+        }
+        return lines.joined(separator: "\n")
+    }
+}
