@@ -35,6 +35,7 @@ struct Checker {
     var indexes: [Int: UInt64] = [:]
     /// Nodes that leave stop whatever runs.
     var leaving: Set<String> = []
+    var routes = RouteCheck()
 
     // MARK: Tasks on their nodes
 
@@ -182,7 +183,7 @@ struct Checker {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
             var wanted: [Int: ObjectID] = [:]
             for task in store.tasks(ofService: service.id)
-            where task.desiredState == .running && !task.status.state.isTerminal {
+            where task.desiredState == .running && !task.status.state.isTerminal && task.evictionDeadline == nil {
                 if let other = wanted[task.slot ?? 0] {
                     let tasks = store.tasks(ofService: service.id).filter { $0.slot == task.slot }.map {
                         "\($0.id.prefix(5))@\($0.nodeID ?? "-") \($0.status.state)->\($0.desiredState) "
@@ -229,6 +230,7 @@ extension World {
         if let ahead = machine.ahead, ahead.writes == 0, ahead.store.index != machine.store.index {
             throw Violation(text: "\(machine.nodeID) goes on from writes that nobody agreed on")
         }
+        checker.routes.observe(machine, of: nodes[node], all: nodes, checker.truth, at: now)
         try observeStreams(machine, events, effects)
         try checkLevels(node, machine, effects)
         if !machine.deadNodes.isEmpty { try checkEndpoints(machine, node, effects) }

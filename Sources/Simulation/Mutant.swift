@@ -10,7 +10,7 @@ package enum Mutant: String, Sendable, CaseIterable {
         sendsBeforePersisting
     case answersBeforeAgreement, appliesStalePlans, keepsEndpointsOfTheDead, restartsTasksOnLeaderChange
     case readsWithoutAsking, resendsUnansweredRequests, appliesPlansInPart, keepsLostWrites
-    case answersFromSpeculation
+    case answersFromSpeculation, waitsForNoConfirmation
     case votesTwice, servesReadsUnconfirmed, appliesBeforeCommit, losesRefutations, keepsOldAddresses
 
     /// Whether the fixed seeds are too tame to notice it soon.
@@ -48,6 +48,7 @@ package enum Mutant: String, Sendable, CaseIterable {
         case .appliesPlansInPart: plan.nodeMutations = .appliesPlansInPart
         case .keepsLostWrites: plan.nodeMutations = .keepsLostWrites
         case .answersFromSpeculation: plan.nodeMutations = .answersFromSpeculation
+        case .waitsForNoConfirmation: plan.nodeMutations = .waitsForNoConfirmation
         case .votesTwice: plan.raftMutations = .votesTwice
         case .servesReadsUnconfirmed: plan.raftMutations = .servesReadsUnconfirmed
         case .appliesBeforeCommit: plan.raftMutations = .appliesBeforeCommit

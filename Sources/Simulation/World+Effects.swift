@@ -164,6 +164,10 @@ extension World {
         case .stopContainer(let task, let id, _):
             try checker.checkStop(of: task, id, on: nodes[node], now)
             guard nodes[node].containers[id]?.info.state == .running else { break }
+            // Old nodes confirm nothing, and a node that leaves does not wait.
+            if plan.levels == .uniform, !nodes[node].hasLeft {
+                try checker.routes.checkSignal(to: task, all: nodes, checker.truth, at: now)
+            }
             nodes[node].containers[id]?.info.state = .exited
             nodes[node].containers[id]?.info.exitCode = 143
             let delay = milliseconds(5...200)

@@ -7,7 +7,7 @@ import Testing
     static let scenes: [(Mutant, String)] = [
         (.grantsNoGrace, "although nothing is wrong with it"), (.appliesStalePlans, "belongs to"),
         (.keepsOldAddresses, "come to rest"), (.resendsUnansweredRequests, "nobody asked for last"),
-        (.obeysStaleSessions, "node-4 holds another assignment"),
+        (.obeysStaleSessions, "node-4 holds another assignment"), (.waitsForNoConfirmation, "node-4 still routes to it"),
     ]
 
     @Test(arguments: scenes)
@@ -34,6 +34,7 @@ import Testing
             case .keepsOldAddresses: try moveWorker(&world)
             case .resendsUnansweredRequests: try loseAnswer(&world)
             case .obeysStaleSessions: try delayAssignment(&world)
+            case .waitsForNoConfirmation: try delayWithdrawal(&world)
             default: Issue.record("\(mutant) has no scene")
             }
             try world.settle()
@@ -57,6 +58,17 @@ import Testing
         try world.scaleService(to: 10)
         try world.advance(by: 300_000_000)
         try world.standDown(leader)
+        try world.advance(by: 3_000_000_000)
+        world.mendLink()
+    }
+
+    /// A worker that keeps its task hears late that another task is withdrawn.
+    private static func delayWithdrawal(_ world: inout World) throws(Violation) {
+        try world.scaleService(to: 10)
+        try world.settle()
+        guard let leader = world.leader else { return }
+        world.delay(from: leader, to: 4, by: 800_000_000)
+        try world.scaleService(to: 5)
         try world.advance(by: 3_000_000_000)
         world.mendLink()
     }
