@@ -1,6 +1,6 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
-import deaths, endurance, followers, security, speed
+import deaths, endurance, followers, lossless, security, speed
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -13,6 +13,7 @@ TRIALS = {
     "managers-down": (deaths.managers_down, 5, 3, 20, "all managers stop for 90 s (--seconds); even rounds move them"),
     "load": (deaths.load, 5, 3, 1, "300 requests/s through each node's port during the first four trials"),
     "rolling-kill": (endurance.rolling_kill, 5, 3, 1, "kill -9 of daemons in turn for 600 s (--seconds) under writes"),
+    "lossless": (lossless.rolling_updates, 3, 3, 100, "rolling updates, with 2,000 requests for each; none may fail"),
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
     "sealing": (security.sealing, 5, 3, 1, "searches LAN traffic and data directories for unencrypted secrets"),
     "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must fail with a clear error"),
