@@ -31,10 +31,7 @@ struct ProgressDeadline {
         if task.isStopped {
             lastProgress = max(lastProgress, task.status.timestamp)
         } else if task.isAbandoned != true {
-            let grace: Duration = task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero
-            let drain: Duration = (task.options.drainMin ?? .zero) + (task.options.drainTimeout ?? grace)
-            // The pre-stop command and the stop signal can each take the grace period.
-            longestStop = max(longestStop, drain + grace * 2 + Reconciler.maximumStopWait)
+            longestStop = max(longestStop, task.longestStop + Reconciler.stopWaitMargin)
         }
     }
 

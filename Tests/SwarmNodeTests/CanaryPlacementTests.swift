@@ -1,0 +1,129 @@
+import Allocation
+import Store
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import SwarmNode
+
+/// Canaries on four nodes. Every plan starts from the store alone, as the first plan of a new leader does.
+@Suite struct CanaryPlacementTests {
+    private var store: ObjectStore = ObjectStore()
+    private var time: Timestamp = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
+    private var generator: SeededGenerator = SeededGenerator(seed: 1)
+
+    init() {
+        let nodes: [StoreAction] = (1...4).map { number in
+            var node: Node = Node(id: "n\(number)", spec: NodeSpec(role: "worker", availability: "active"))
+            (node.status.state, node.description.featureLevel) = ("ready", .newest)
+            return .create(.node(node))
+        }
+        commit([.create(.cluster(Cluster(id: "c1")))] + nodes)
+    }
+
+    private var wanted: [SwarmTask] { store.tasks.sorted.filter { $0.desiredState <= .running } }
+    private var canaries: [SwarmTask] { wanted.filter { $0.isCanary == true } }
+    private var status: UpdateStatus? { store.services.named("web")?.updateStatus }
+
+    private mutating func commit(_ actions: [StoreAction]) {
+        _ = store.apply(Transaction(actions: actions, time: time), at: store.index + 1)
+    }
+
+    /// Plans once a second. Agents obey at once, except that they start nothing without `starting`.
+    private mutating func run(seconds: Int = 20, starting: Bool = true, maximumActions: Int = 500) {
+        for _ in 0..<seconds {
+            time = time + .seconds(1)
+            let seed: UInt64 = generator.next()
+            commit(Planner.plan(store, at: time, facts: .init(), maximumActions: maximumActions, seed: seed).actions)
+            let updates: [(taskID: ObjectID, status: TaskStatus)] = store.tasks.sorted.compactMap { task in
+                guard task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
+                if task.desiredState > .running { return (task.id, TaskStatus(timestamp: time, state: .shutdown)) }
+                guard starting, task.desiredState == .running else { return nil }
+                return (task.id, TaskStatus(timestamp: time, state: .running))
+            }
+            commit(StatusUpdate.statusActions(store, updates: updates, at: time))
+        }
+    }
+
+    private mutating func submit(_ request: ControlRequest) throws {
+        commit(try RequestHandler(store: store, time: time, nodeID: "n1").handle(request, using: &generator).actions)
+    }
+
+    private mutating func update(_ change: (inout ServiceSpec) -> Void) throws {
+        let service: Service = try #require(store.services.named("web"))
+        var spec: ServiceSpec = service.spec
+        change(&spec)
+        try submit(.updateService(id: service.id, version: service.version.index, spec, ServiceUpdateOptions()))
+    }
+
+    private mutating func create(isGlobal: Bool, steps: String) throws {
+        var spec: ServiceSpec = NodeHarness.spec("web", replicas: 4, image: "v1")
+        if isGlobal { spec.mode = ServiceMode(global: GlobalMode()) }
+        spec.set("canary.steps", steps)
+        try submit(.createService(spec, registryAuth: nil))
+        run()
+        try update { $0.taskTemplate.containerSpec?.image = "v2" }
+    }
+
+    private mutating func changeNode(_ id: ObjectID?, _ change: (inout Node) -> Void) throws {
+        var node: Node = try #require(store.nodes[id ?? ""])
+        change(&node)
+        commit([.update(.node(node))])
+    }
+
+    @Test(arguments: [1, 500])
+    mutating func `a global service gets canaries on a share of its nodes`(maximumActions: Int) throws {
+        try create(isGlobal: true, steps: "50%:manual")
+        run(maximumActions: maximumActions)
+        #expect(Set(canaries.map(\.nodeID)).count == 2 && wanted.count == 6)
+        try update { $0.set("do", "promote") }
+        run(seconds: 60, maximumActions: maximumActions)
+        #expect(status?.state == "completed")
+        #expect(wanted.map(\.image) == ["v2", "v2", "v2", "v2"] && Set(wanted.map(\.nodeID)).count == 4)
+    }
+
+    @Test(arguments: [false, true])
+    mutating func `a canary on a drained node serves until its replacement runs`(isGlobal: Bool) throws {
+        try create(isGlobal: isGlobal, steps: "25%:manual")
+        run()
+        let first: SwarmTask = try #require(canaries.first)
+        try changeNode(first.nodeID) { $0.spec.availability = "drain" }
+        run(starting: false)
+        #expect(canaries.count == 2)
+        run()
+        #expect(canaries.count == 1 && !wanted.contains { $0.nodeID == first.nodeID })
+        #expect(wanted.count { $0.image == "v1" } == (isGlobal ? 3 : 4))
+        #expect(status?.awaitsPromotion == true)
+    }
+
+    @Test mutating func `a lost node is no failure of the canary`() throws {
+        try create(isGlobal: false, steps: "25%:manual")
+        run()
+        let first: SwarmTask = try #require(canaries.first)
+        try changeNode(first.nodeID) { $0.status.state = "down" }
+        run()
+        #expect(canaries.map(\.status.state) == [.running] && canaries.first?.id != first.id)
+        #expect(status?.awaitsPromotion == true)
+    }
+
+    @Test mutating func `a step waits until every balancer has its tasks`() throws {
+        try create(isGlobal: false, steps: "25%:1s")
+        run(starting: false)
+        var task: SwarmTask = try #require(canaries.first)
+        task.awaitsRouting = true
+        commit([.update(.task(task))])
+        run()
+        #expect(status?.message == "canary step 1 of 1 (25%): starting tasks")
+    }
+
+    @Test mutating func `a global canary that fits no node is rolled back`() throws {
+        try create(isGlobal: true, steps: "25%:manual")
+        try update { spec in
+            spec.set("update.deadline", "10s")
+            spec.taskTemplate.placement = Placement(constraints: ["node.labels.gpu==yes"])
+        }
+        run()
+        #expect(status?.message?.hasSuffix("no active node satisfies its placement") == true)
+        #expect(wanted.map(\.image) == ["v1", "v1", "v1", "v1"])
+    }
+}
