@@ -181,10 +181,13 @@ struct Checker {
 
     private func checkSlots(_ store: ObjectStore) throws(Violation) {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
-            var wanted: [Int: ObjectID] = [:]
-            for task in store.tasks(ofService: service.id)
+            // With canaries, a slot may have one task of each version.
+            let overlaps = !service.spec.options.canarySteps.isEmpty
+            var wanted: [[Int]: ObjectID] = [:]
+            for task in store.tasks(ofService: service.id).filter({ $0.isCanary != true })
             where task.desiredState == .running && !task.status.state.isTerminal && task.evictionDeadline == nil {
-                if let other = wanted[task.slot ?? 0] {
+                let place = [task.slot ?? 0, overlaps ? Int(clamping: task.spec.forceUpdate ?? 0) : 0]
+                if let other = wanted[place] {
                     let tasks = store.tasks(ofService: service.id).filter { $0.slot == task.slot }.map {
                         "\($0.id.prefix(5))@\($0.nodeID ?? "-") \($0.status.state)->\($0.desiredState) "
                             + "made \($0.createdAt) changed at \($0.version.index)"
@@ -194,7 +197,7 @@ struct Checker {
                             "slot \(task.slot ?? 0) of \(service.spec.name) has \(other) and \(task.id): \(tasks)"
                     )
                 }
-                wanted[task.slot ?? 0] = task.id
+                wanted[place] = task.id
             }
         }
     }

@@ -179,9 +179,14 @@ extension World {
             guard !services.isEmpty else { return }
             let service = services[below(services.count)]
             var spec = service.spec
-            let count = UInt64(1 + below(4))
+            var count = UInt64(1 + below(4))
+            let hasCanary = !spec.options.canarySteps.isEmpty
+            if below(4) < (hasCanary ? 2 : 1) {
+                spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) + 1
+                // An aborted canary would take back a count that came with its template.
+                if hasCanary { count = spec.replicas }
+            }
             spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: count))
-            if below(4) == 0 { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) + 1 }
             clients.know(service.id, service.spec.mode.replicated?.replicas ?? 0)
             note("scale \(service.id) to \(count)")
             let ticket = clients.begin(.scale(service.id, count), at: node)

@@ -23,6 +23,9 @@ extension World {
         case 3:
             spec.taskTemplate.containerSpec?.healthcheck = HealthConfig(
                 test: ["CMD", "true"], interval: 1_000_000_000)
+        case 4, 5:
+            guard plan.levels == .uniform else { break }
+            spec.labels = [ServiceOptionTable.prefix + "canary.steps": "25%:500ms,50%:500ms"]
         default: break
         }
     }
