@@ -65,10 +65,11 @@ package struct Allocator {
 
     private mutating func allocate(_ network: Network) {
         var network = network
-        let asked = network.spec.ipamOptions?.configs?.first
-        guard let subnet = asked?.subnet.flatMap({ IPv4Subnet($0) })?.canonical ?? freeSubnet(for: network) else {
+        let asked = network.spec.ipamOptions?.configs?.first { !$0.isIPv6 }
+        guard let chosen = asked?.subnet.flatMap({ IPv4Subnet($0) })?.canonical ?? freeSubnet(for: network) else {
             return
         }
+        let subnet = DualStack.fit(chosen, to: network.ipv6Subnet)
         let gateway = asked?.gateway.flatMap { IPv4Address($0) } ?? subnet.network.advanced(by: 1)
         (network.subnet, network.gateway) = (subnet, gateway)
         network.driverState = Driver(name: network.spec.driverName)
@@ -84,6 +85,10 @@ package struct Allocator {
             configs: [
                 IPAMConfig(subnet: subnet.description, range: asked?.range, gateway: gateway.description)
             ])
+        if let mapping = network.ipv6Mapping {
+            network.ipam?.configs?.append(
+                IPAMConfig(subnet: mapping.ipv6.description, gateway: mapping.address(for: gateway).description))
+        }
         draft.put(.network(network))
     }
 

@@ -36,7 +36,7 @@ struct SubnetPools {
         let ingress = store.ingressNetwork
         hasLargeIngress =
             (ingress?.subnet?.prefixLength ?? length) < length
-            && (ingress?.spec.ipamOptions?.configs?.first?.subnet ?? "").isEmpty
+            && (ingress?.spec.ipamOptions?.configs?.first { !$0.isIPv6 }?.subnet ?? "").isEmpty
     }
 
     /// The lowest free subnet.

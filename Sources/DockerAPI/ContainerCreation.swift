@@ -91,6 +91,7 @@ struct ContainerBody: Decodable {
         struct Endpoint: Decodable {
             struct Addresses: Decodable {
                 var IPv4Address: String?
+                var IPv6Address: String?
                 var LinkLocalIPs: [String]?
             }
             var Aliases: [String]?
@@ -422,6 +423,12 @@ struct ContainerCreation {
             }
             endpoint.wantedAddress = address
         }
+        if let text = settings?.IPAMConfig?.IPv6Address, !text.isEmpty {
+            guard let address = IPv6Address(text) else {
+                throw SwarmError(.invalidArgument, "invalid IPv6 address: \(text)")
+            }
+            endpoint.wantedIPv6Address = address
+        }
         if !isUserDefined(name), !endpoint.aliases.isEmpty {
             throw SwarmError(
                 .invalidArgument,
@@ -443,16 +450,10 @@ struct ContainerCreation {
                     throw SwarmError(.invalidArgument, "invalid port specification: \"\(asked)\"")
                 }
                 let address = binding.HostIp ?? ""
-                guard address.isEmpty || address == "::" || IPv4Address(address) != nil else {
-                    throw SwarmError(
-                        .invalidArgument, "invalid host address \"\(address)\": use an IPv4 address")
-                }
-                // Every address of this node is one binding here, whichever family names it.
-                if address == "::" { continue }
-                ports.append(
+                try HostBindings.add(
                     PortBinding(
                         transport: transport, containerPort: number, hostAddress: address,
-                        hostPort: UInt16(asked) ?? 0))
+                        hostPort: UInt16(asked) ?? 0), to: &ports)
             }
         }
         guard host.PublishAllPorts == true else { return ports }

@@ -226,13 +226,15 @@ struct ContainerDocuments {
         let isUp = info.state == .running || info.state == .paused
         for attachment in task?.networksAttachments ?? [] {
             guard let address = attachment.addresses?.first else { continue }
+            let ipv6 = attachment.network.ipv6Mapping?.interfaceAddress(for: address.address)
             result[attachment.network.spec.name] = [
                 "IPAMConfig": ["IPv4Address": .string(address.address.description)], "Links": .null,
                 "Aliases": .strings(attachment.aliases), "NetworkID": .string(attachment.network.id),
                 "EndpointID": .string(isUp ? info.id : ""), "Gateway": "",
                 "IPAddress": .string(address.address.description),
                 "IPPrefixLen": .integer(Int64(address.prefixLength)), "IPv6Gateway": "",
-                "GlobalIPv6Address": "", "GlobalIPv6PrefixLen": 0,
+                "GlobalIPv6Address": .string(ipv6?.address.description ?? ""),
+                "GlobalIPv6PrefixLen": .integer(Int64(ipv6?.prefixLength ?? 0)),
                 "MacAddress": .string(MACAddress(derivedFrom: address.address).description),
                 "DriverOpts": .null,
             ]
@@ -267,6 +269,7 @@ struct ContainerDocuments {
         ]
         var addressing = JSONMembers()
         if let wanted = endpoint?.wantedAddress { addressing["IPv4Address"] = .string(wanted.description) }
+        if let wanted = endpoint?.wantedIPv6Address { addressing["IPv6Address"] = .string(wanted.description) }
         if let others = endpoint?.linkLocalAddresses { addressing["LinkLocalIPs"] = .strings(others) }
         if addressing.count > 0 { members["IPAMConfig"] = .object(addressing) }
         let mac = endpoint?.wantedMAC ?? address.map { MACAddress(derivedFrom: $0.address) }
@@ -277,9 +280,14 @@ struct ContainerDocuments {
         members["Gateway"] = .string(address.map { gateway(endpoint, $0).description } ?? "")
         members["IPAddress"] = .string(address?.address.description ?? "")
         members["IPPrefixLen"] = .integer(Int64(address?.prefixLength ?? 0))
-        members["IPv6Gateway"] = ""
-        members["GlobalIPv6Address"] = ""
-        members["GlobalIPv6PrefixLen"] = 0
+        let ipv6 = isUp ? endpoint?.ipv6Address : nil
+        var ipv6Gateway: IPv6Address?
+        if let address, let ipv6 {
+            ipv6Gateway = IPv6Mapping(ipv4: address, ipv6: ipv6).address(for: gateway(endpoint, address))
+        }
+        members["IPv6Gateway"] = .string(ipv6Gateway?.description ?? "")
+        members["GlobalIPv6Address"] = .string(ipv6?.address.description ?? "")
+        members["GlobalIPv6PrefixLen"] = .integer(Int64(ipv6?.prefixLength ?? 0))
         members["DNSNames"] = .strings(aliases.map { [info.name] + $0 })
         return .object(members)
     }

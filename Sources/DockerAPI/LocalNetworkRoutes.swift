@@ -91,7 +91,8 @@ extension EngineRoutes {
             containers[info.id] = [
                 "Name": .string(info.name), "EndpointID": .string(info.id),
                 "MacAddress": .string((endpoint?.mac ?? MACAddress(derivedFrom: address.address)).description),
-                "IPv4Address": .string(address.description), "IPv6Address": "",
+                "IPv4Address": .string(address.description),
+                "IPv6Address": .string(endpoint?.ipv6Address?.description ?? ""),
             ]
         }
         var range: JSONMembers = ["Subnet": .string(network.subnet.description)]
@@ -100,10 +101,15 @@ extension EngineRoutes {
         if let reserved = network.reserved {
             range["AuxiliaryAddresses"] = .labels(reserved.mapValues(\.description))
         }
-        let ranges: [JSONDocument] = network.hasSubnet ? [.object(range)] : []
+        var ranges: [JSONDocument] = network.hasSubnet ? [.object(range)] : []
+        if let mapping = network.ipv6Mapping {
+            let gateway = mapping.address(for: network.gateway)
+            ranges.append(["Subnet": .string(mapping.ipv6.description), "Gateway": .string(gateway.description)])
+        }
         return [
             "Name": .string(network.name), "Id": .string(network.id), "Created": .time(network.createdAt),
-            "Scope": "local", "Driver": .string(network.driver ?? "bridge"), "EnableIPv4": true, "EnableIPv6": false,
+            "Scope": "local", "Driver": .string(network.driver ?? "bridge"), "EnableIPv4": true,
+            "EnableIPv6": .bool(network.ipv6Subnet != nil),
             "IPAM": [
                 "Driver": "default", "Options": network.addressingOptions.map { .labels($0) } ?? .null,
                 "Config": .array(ranges),
@@ -139,13 +145,23 @@ extension EngineRoutes {
         } else {
             (network.labels, network.options) = (body.Labels ?? [:], body.Options ?? [:])
             network.addressingOptions = body.IPAM?.Options
-            try Self.address(&network, by: body.IPAM?.Config ?? [])
+            try Self.address(&network, by: (body.IPAM?.Config ?? []).filter { $0.Subnet?.contains(":") != true })
+            network.ipv6Subnet = try DualStack.subnet(in: body.addressRanges)
         }
+        if let subnet = network.ipv6Subnet, driver != "bridge" {
+            throw SwarmError(
+                .invalidArgument, "invalid subnet \(subnet): only overlay and bridge networks can have IPv6")
+        }
+        if driver == "bridge", body.EnableIPv6 == true, network.ipv6Subnet == nil {
+            network.ipv6Subnet = IPv6Subnets.any
+        }
+        let hasIPv6 = network.ipv6Subnet != nil
+        if hasIPv6 { try body.checkIPv6MTU(overhead: 0) }
         try Self.checkMacvlan(network.options)
         // Containers of this driver without a parent reach each other, and nobody else.
         if driver == "macvlan", (network.options["parent"] ?? "").isEmpty { network.isInternal = true }
         let id = try await node.createLocalNetwork(network)
-        return try Self.json(["Id": .string(id), "Warning": ""] as JSONDocument, .created)
+        return try Self.json(body.response(id: id, hasIPv6: hasIPv6), .created)
     }
 
     /// Takes over what a client says of its addresses; what it does not say stays open.
@@ -156,11 +172,7 @@ extension EngineRoutes {
             let text = range.Subnet ?? ""
             if [text, range.Gateway ?? "", range.IPRange ?? ""].allSatisfy(\.isEmpty) { continue }
             guard let parsed = IPv4Subnet(text) else {
-                throw SwarmError(
-                    .invalidArgument,
-                    text.contains(":")
-                        ? "\(text): networks of IPv6 are not supported; give a subnet of IPv4"
-                        : "Invalid subnet \(text) : invalid CIDR address: \(text)")
+                throw SwarmError(.invalidArgument, "Invalid subnet \(text) : invalid CIDR address: \(text)")
             }
             guard !network.hasSubnet else {
                 let driver = network.driver == "macvlan" ? "macvlan" : "bridge"

@@ -131,15 +131,11 @@ extension EngineRoutes {
         let ranges = (body.IPAM?.Config ?? []).map {
             IPAMConfig(subnet: $0.Subnet, range: $0.IPRange, gateway: $0.Gateway)
         }
-        for range in ranges {
+        for range in ranges where !range.isIPv6 {
             for text in [range.subnet, range.range].compactMap({ $0 })
             where !text.isEmpty {
                 guard let subnet = IPv4Subnet(text) else {
-                    throw SwarmError(
-                        .invalidArgument,
-                        text.contains(":")
-                            ? "\(text): networks of IPv6 are not supported; give a subnet of IPv4"
-                            : "Invalid subnet \(text) : invalid CIDR address: \(text)")
+                    throw SwarmError(.invalidArgument, "Invalid subnet \(text) : invalid CIDR address: \(text)")
                 }
                 guard !Self.unusable.contains(where: { $0.contains(subnet.network) }) else {
                     throw SwarmError(
@@ -153,9 +149,36 @@ extension EngineRoutes {
             driver: Driver(name: "default", options: wishes.isEmpty ? nil : wishes),
             configs: ranges.isEmpty ? nil : ranges)
         spec.scope = "swarm"
+        if spec.isDualStack {
+            spec.ipv6Enabled = true
+            try body.checkIPv6MTU(overhead: spec.isOverlay ? 50 : 0)
+        }
         guard case .created(let id, _) = try await node.submit(.createNetwork(spec), as: principal) else {
             return Response(.internalServerError)
         }
-        return try Self.json(["Id": .string(id), "Warning": ""] as JSONDocument, .created)
+        return try Self.json(body.response(id: id, hasIPv6: spec.isDualStack), .created)
+    }
+}
+
+extension NetworkBody {
+    var addressRanges: [IPAMConfig] {
+        (IPAM?.Config ?? []).map {
+            IPAMConfig(
+                subnet: $0.Subnet, range: $0.IPRange, gateway: $0.Gateway, auxiliaryAddresses: $0.AuxiliaryAddresses)
+        }
+    }
+
+    /// `overhead` is what the driver adds to each packet.
+    func checkIPv6MTU(overhead: Int) throws(SwarmError) {
+        let smallest = DualStack.smallestMTU + overhead
+        guard let mtu = Options?["com.docker.network.driver.mtu"].flatMap({ Int($0) }), (1..<smallest).contains(mtu)
+        else { return }
+        throw SwarmError(.invalidArgument, "invalid MTU \(mtu): a network with IPv6 needs at least \(smallest)")
+    }
+
+    func response(id: String, hasIPv6: Bool) -> JSONDocument {
+        let isIgnored = EnableIPv6 == true && !hasIPv6
+        let warning = isIgnored ? "--ipv6 has no effect: only overlay and bridge networks can have IPv6" : ""
+        return ["Id": .string(id), "Warning": .string(warning)]
     }
 }

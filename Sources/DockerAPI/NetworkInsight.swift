@@ -32,23 +32,24 @@ struct NetworkInsight {
         var result = JSONMembers()
         for member in members {
             let id = member.task.status.containerStatus?.containerID ?? ""
-            result[id] = Self.endpoint(member.task.containerName, id, member.address)
+            result[id] = endpoint(member.task.containerName, id, member.address)
         }
         let isIngress = network.spec.ingress == true
         guard network.spec.isOverlay, isIngress || result.count > 0, let subnet = network.subnet,
             let gateway = network.ipam?.configs?.first?.gateway.flatMap({ IPv4Address($0) })
         else { return .object(result) }
         let name = network.spec.name
-        result[isIngress ? "ingress-sbox" : "lb-" + name] = Self.endpoint(
+        result[isIngress ? "ingress-sbox" : "lb-" + name] = endpoint(
             name + "-endpoint", network.id, IPv4Subnet(gateway, prefixLength: subnet.prefixLength))
         return .object(result)
     }
 
-    private static func endpoint(_ name: String, _ id: String, _ address: IPv4Subnet) -> JSONDocument {
+    private func endpoint(_ name: String, _ id: String, _ address: IPv4Subnet) -> JSONDocument {
         [
             "Name": .string(name), "EndpointID": .string(id),
             "MacAddress": .string(MACAddress(derivedFrom: address.address).description),
-            "IPv4Address": .string(address.description), "IPv6Address": "",
+            "IPv4Address": .string(address.description),
+            "IPv6Address": .string(network.ipv6Mapping?.interfaceAddress(for: address.address).description ?? ""),
         ]
     }
 

@@ -80,7 +80,8 @@ extension WireWriter {
             text(wish.network)
             text(wish.containerName)
             texts(wish.aliases)
-            text(wish.address?.description ?? "")
+            // One field for both. Earlier releases read no address from it if it has an IPv6 one.
+            text([wish.address?.description, wish.ipv6Address?.description].compactMap(\.self).joined(separator: " "))
         case .detach(let attachment):
             byte(2)
             text(attachment)
@@ -176,11 +177,11 @@ extension WireReader {
         switch try byte() {
         case 1:
             let (containerID, network, name) = (try text(), try text(), try text())
-            let (aliases, address) = (try texts(), try text())
-            return .attach(
-                containerID: containerID,
-                AttachmentWish(
-                    network: network, containerName: name, aliases: aliases, address: IPv4Address(address)))
+            let (aliases, addresses) = (try texts(), try text().split(separator: " ", maxSplits: 1).map(String.init))
+            var wish = AttachmentWish(
+                network: network, containerName: name, aliases: aliases, address: IPv4Address(addresses.first ?? ""))
+            wish.ipv6Address = IPv6Address(addresses.last ?? "")
+            return .attach(containerID: containerID, wish)
         case 2: return .detach(attachment: try text())
         case let other: throw unknown("request \(other) for an attachment")
         }

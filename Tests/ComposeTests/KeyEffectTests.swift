@@ -66,7 +66,7 @@ import Testing
         ("services.a.healthcheck.test", "[curl, localhost]"), ("services.a.networks.n.driver_opts", "{o: p}"),
         ("services.a.deploy.rollback_config.failure_action", "rollback"), ("services.a.security_opt", "[o]"),
         ("services.a.volumes.0.consistency", "cached"), ("services.a.volumes.0.type", "image"),
-        ("networks.n.enable_ipv6", "true"), ("networks.n.driver_opts.o", "p"), ("networks.n.ipam.options", "{o: p}"),
+        ("networks.n.driver_opts.o", "p"), ("networks.n.ipam.options", "{o: p}"),
         ("networks.n.ipam.config.0.aux_addresses", "{h: 10.1.0.2}"), ("volumes.v.x-cluster-spec", "{group: g}"),
         ("secrets.s.driver_opts", "{o: p}"), ("configs.c.template_driver", "jinja"),
     ])

@@ -111,7 +111,7 @@ import Testing
         "networks.NAME.driver_opts": "attachments have no options",
         "ports[].host_ip": "a service's port is open on all of a node's addresses",
         "volumes[].consistency": "it is for Docker Desktop", "volumes[].image": "image mounts are not supported",
-        "enable_ipv6": "networks are IPv4 only", "ipam.options": "the address allocator has no options",
+        "ipam.options": "the address allocator has no options",
         "ipam.config[].aux_addresses": "use ip_range to keep addresses free",
         "x-cluster-spec": "cluster volumes (CSI) are not supported",
     ]

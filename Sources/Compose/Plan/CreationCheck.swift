@@ -53,7 +53,16 @@ package enum CreationCheck {
                 result.append("the subnet \(subnet) overlaps with that of network \(other.name); choose another")
             }
         }
+        for subnet in ipv6Subnets(of: spec) {
+            for other in others where ipv6Subnets(of: other).contains(where: subnet.overlaps) {
+                result.append("the subnet \(subnet) overlaps with that of network \(other.name); choose another")
+            }
+        }
         return result
+    }
+
+    private static func ipv6Subnets(of spec: NetworkSpec) -> [IPv6Subnet] {
+        (spec.ipamOptions?.configs ?? []).compactMap { IPv6Subnet($0.subnet ?? "") }
     }
 
     private static func subnets(of spec: NetworkSpec) -> [IPv4Subnet] {

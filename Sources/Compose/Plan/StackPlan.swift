@@ -248,6 +248,13 @@ extension NetworkSpec {
         {
             spec.driverConfiguration?.options?[key] = nil
         }
+        if wanted.isDualStack, let asked = wanted.ipamOptions?.configs, let pools = spec.ipamOptions?.configs,
+            pools.contains(where: \.isIPv6)
+        {
+            // The file may name one family only, or IPv6 first, and an IPv6 subnet implies enable_ipv6.
+            spec.ipv6Enabled = wanted.ipv6Enabled
+            spec.ipamOptions?.configs = asked.compactMap { pool in pools.first { $0.isIPv6 == pool.isIPv6 } }
+        }
         guard let asked = wanted.ipamOptions?.configs, asked.count == spec.ipamOptions?.configs?.count else {
             if wanted.ipamOptions?.configs == nil { spec.ipamOptions = wanted.ipamOptions }
             return spec

@@ -96,7 +96,6 @@ struct IneffectiveKeys {
     }
 
     private mutating func network(_ network: Value, _ path: String) {
-        if network["enable_ipv6"]?.bool == true { note(network, path, "enable_ipv6", "networks are IPv4 only") }
         if ["", "overlay"].contains(network["driver"]?.string ?? "") {
             for option in network["driver_opts"]?.entries ?? [] where !Self.overlayOptions.contains(option.key) {
                 note(network["driver_opts"], "\(path).driver_opts", option.key, "overlay networks have no such option")

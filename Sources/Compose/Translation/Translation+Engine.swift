@@ -51,10 +51,6 @@ extension Translation {
 
     mutating func checkByEngine(_ spec: NetworkSpec, _ value: Value?, _ path: String) {
         guard !isDocker else { return }
-        if let subnet = spec.ipamOptions?.configs?.compactMap(\.subnet).first(where: { $0.contains(":") }) {
-            return findings.error(
-                at: value?.position, path: path, "\(spec.name): networks are IPv4 only; remove the subnet \(subnet)")
-        }
         do throws(SwarmError) {
             try spec.validate()
             try spec.checkLimits()

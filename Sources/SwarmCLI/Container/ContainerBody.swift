@@ -83,6 +83,7 @@ package struct ContainerBody: Encodable, Sendable {
     struct Endpoint: Encodable, Sendable, Equatable {
         struct Addresses: Encodable, Sendable, Equatable {
             var IPv4Address: String?
+            var IPv6Address: String?
             var LinkLocalIPs: [String]?
         }
         var Aliases: [String]?

@@ -259,11 +259,12 @@ package struct ContainerCreation: Sendable {
             var addresses = endpoint.IPAMConfig ?? .init()
             switch key {
             case "ip": addresses.IPv4Address = value
+            case "ip6": addresses.IPv6Address = value
             case "link-local-ip": addresses.LinkLocalIPs = (addresses.LinkLocalIPs ?? []) + [value]
             case "mac-address":
                 endpoint.MacAddress = value
                 continue
-            // Of IPv6, and of which gateway counts: there is neither here.
+            // Gateway priorities are not supported.
             default: continue
             }
             endpoint.IPAMConfig = addresses
@@ -287,6 +288,10 @@ package struct ContainerCreation: Sendable {
         if let address = flags.text("ip"), !address.isEmpty {
             try refuse(addresses.IPv4Address != nil, "--ip", "IPv4 address")
             addresses.IPv4Address = address
+        }
+        if let address = flags.text("ip6"), !address.isEmpty {
+            try refuse(addresses.IPv6Address != nil, "--ip6", "IPv6 address")
+            addresses.IPv6Address = address
         }
         if let others = list("link-local-ip") {
             try refuse(addresses.LinkLocalIPs != nil, "--link-local-ip", "link-local IP addresses")

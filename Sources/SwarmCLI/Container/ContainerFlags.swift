@@ -60,6 +60,7 @@ package enum ContainerFlags {
         Flag("dns-search", .list(check: OptionCheck.domain), "Set custom DNS search domains"),
         Flag("expose", .list(), "Expose a port or a range of ports"),
         Flag("ip", .string, "IPv4 address (e.g., 172.30.100.104)"),
+        Flag("ip6", .string, "IPv6 address (e.g., 2001:db8::33)"),
         Flag("link", .list(check: ContainerOption.link), "Add link to another container")
             .offering(.names(.container)),
         Flag("link-local-ip", .list(), "Container IPv4/IPv6 link-local addresses"),

@@ -60,6 +60,12 @@ enum ContainerOption {
         var fields = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
         var address = ""
         if fields.count == 3 { address = fields.removeFirst() }
+        // An IPv6 address has colons of its own, and usually brackets.
+        if fields.count > 3 {
+            address = fields.dropLast(2).joined(separator: ":")
+            if address.hasPrefix("["), address.hasSuffix("]") { address = String(address.dropFirst().dropLast()) }
+            if IPv6Address(address) != nil { fields.removeFirst(fields.count - 2) }
+        }
         guard fields.count <= 2 else { throw refusal("invalid port specification: \"\(text)\"") }
         let plain = fields.count == 2 && fields[0].isEmpty ? fields[1] : fields.joined(separator: ":")
         return try PublishOption.parse(plain).map { port in

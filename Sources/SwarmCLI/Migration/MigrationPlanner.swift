@@ -150,7 +150,13 @@ package struct MigrationPlanner {
         if original.driverConfiguration?.options?["encrypted"] != nil {
             return .skip("swarmd cannot encrypt overlay traffic. \(remedy)")
         }
-        if original.ipv6Enabled == true { return .skip("swarmd has no IPv6 networks. \(remedy)") }
+        do throws(SwarmError) {
+            if try DualStack.subnet(in: original.ipamOptions?.configs ?? []) != nil, original.driverName == "macvlan",
+                original.configFrom == nil
+            {
+                return .skip("only overlay and bridge networks can have IPv6. \(remedy)")
+            }
+        } catch { return .skip("\(error.message). \(remedy)") }
         let addressDriver = original.ipamOptions?.driver?.name ?? ""
         guard ["overlay", "bridge", "macvlan"].contains(original.driverName), ["", "default"].contains(addressDriver)
         else { return .skip("swarmd does not have its network or IPAM driver. \(remedy)") }

@@ -29,6 +29,11 @@ struct LocalNetworks {
             throw SwarmError(.conflict, "network with name \(asked.name) already exists")
         }
         var made = asked
+        if let subnet = asked.ipv6Subnet {
+            var generator = SystemRandomNumberGenerator()
+            let taken = IPv6Subnets(assigned + driver.store.networks.sorted, local: standalone.machine.networks)
+            made.ipv6Subnet = try taken.claim(subnet == IPv6Subnets.any ? nil : subnet, using: &generator)
+        }
         if !asked.isConfiguration { try place(&made) }
         standalone.step(.networkMade(made))
         await context.files.finish()
@@ -64,7 +69,8 @@ struct LocalNetworks {
                     .resourceExhausted,
                     "all predefined address pools have been fully subnetted: give a --subnet")
             }
-            (made.subnet, made.gateway, made.hasChosenSubnet) = (free, LocalNetwork.noAddress, true)
+            made.subnet = DualStack.fit(free, to: made.ipv6Subnet)
+            (made.gateway, made.hasChosenSubnet) = (LocalNetwork.noAddress, true)
         }
         made.settleGateway()
     }

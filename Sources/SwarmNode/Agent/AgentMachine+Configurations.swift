@@ -26,7 +26,7 @@ extension AgentMachine {
             id: network.id, name: network.spec.name, subnet: subnet, gateway: gateway,
             mtu: LocalNetwork.packetSize(options), vni: nil,
             isInternal: isCutOff || isInternal, isIngress: false, nodeAddress: nil, services: [])
-        desired.parent = parent
+        (desired.parent, desired.ipv6) = (parent, network.ipv6Mapping)
         return desired
     }
 

@@ -64,7 +64,10 @@ extension AgentMachine {
         let name = spec.hostname ?? String(containerID.prefix(12))
         let addresses = overlayAttachments(task).compactMap { $0.addresses?.first?.address }
         let own = (addresses.last ?? localAddresses[containerID]).map { ["\($0) \(name)"] } ?? []
-        return (spec.hosts ?? []) + own
+        let ipv6 = overlayAttachments(task).last { $0.network.isDualStack }.flatMap { attachment in
+            attachment.addresses?.first.flatMap { attachment.network.ipv6Mapping?.address(for: $0.address) }
+        }
+        return (spec.hosts ?? []) + own + (ipv6.map { ["\($0) \(name)"] } ?? [])
     }
 
     private func secretFiles(_ spec: ContainerSpec, _ template: TaskTemplate) throws(SwarmError) -> [ContainerFile] {

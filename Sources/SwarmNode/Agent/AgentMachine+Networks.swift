@@ -85,6 +85,7 @@ extension AgentMachine {
             var given = ContainerAttachment(
                 id: id, containerID: containerID, networkID: attachment.network.id, networkName: spec.name,
                 isInternal: spec.isInternal == true, address: address ?? LocalNetwork.noSubnet)
+            given.ipv6Address = address.flatMap { attachment.network.ipv6Mapping?.interfaceAddress(for: $0.address) }
             if address == nil { given.refusal = refusal(of: task, on: attachment.network) }
             return given
         }
@@ -212,9 +213,10 @@ extension AgentMachine {
                     let target = port.targetPort.flatMap(UInt16.init(exactly:)), let address,
                     let proto = TransportProtocol(rawValue: port.proto ?? "tcp")
                 else { continue }
-                let entry = PublishedPort(
+                var entry = PublishedPort(
                     transport: proto, publishedPort: number, targetPort: target, mode: .host,
                     backends: machine.isServing ? [address] : [])
+                entry.isDualStack = overlayAttachments(task).contains(where: \.network.isDualStack)
                 if published[entry.key]?.backends.isEmpty != false { published[entry.key] = entry }
             }
         }

@@ -33,6 +33,11 @@ extension RequestHandler {
                 && !task.status.state.isTerminal
         }
         if let present { return Outcome(actions: [], response: .created(present.id)) }
+        var wish = wish
+        if let wanted = wish.ipv6Address {
+            wish.address = try DualStack.ipv4Address(
+                for: wanted, beside: wish.address, on: network.spec.name, mapping: network.ipv6Mapping)
+        }
         if let address = wish.address { try check(address, on: network) }
         var task = SwarmTask(id: Identifier.random(using: &generator))
         (task.createdAt, task.updatedAt, task.nodeID) = (time, time, nodeID)

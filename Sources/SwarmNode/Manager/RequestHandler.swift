@@ -171,7 +171,7 @@ package struct RequestHandler {
                 "network \(spec.name) cannot be encrypted: the nodes of this swarm cannot seal overlay traffic; "
                     + "create it without --opt encrypted, or encrypt in the application")
         }
-        let subnets = (spec.ipamOptions?.configs ?? []).compactMap(\.subnet).filter { !$0.isEmpty }
+        let subnets = (spec.ipamOptions?.configs ?? []).compactMap { IPv4Subnet($0.subnet ?? "") }
         guard subnets.count <= 1 else {
             throw Self.rpc(
                 .invalidArgument,
@@ -203,6 +203,10 @@ package struct RequestHandler {
         }
         var network = Network(id: Identifier.random(using: &generator))
         network.spec = spec
+        if spec.isDualStack {
+            network.ipv6Subnet = try IPv6Subnets(store.networks.sorted).claim(
+                try DualStack.subnet(in: spec.ipamOptions?.configs ?? []), using: &generator)
+        }
         return Outcome(actions: [.create(.network(network))], response: .created(network.id))
     }
 

@@ -1,6 +1,7 @@
 package import Overlay
 package import Ports
 import SwarmCore
+import SwarmModel
 
 /// Where a network of this node alone is, and who has which of its addresses.
 extension LocalNetwork {
@@ -37,5 +38,14 @@ extension LocalNetwork {
             if !held.contains(candidate) { return IPv4Subnet(candidate, prefixLength: subnet.prefixLength) }
         }
         throw SwarmError(.resourceExhausted, "no available IPv4 addresses on network \(name) (\(subnet))")
+    }
+}
+
+extension StandaloneEndpoint {
+    /// The IPv4 address that `--ip` or `--ip6` asks for.
+    func requiredAddress(on network: LocalNetwork) throws(SwarmError) -> IPv4Address? {
+        guard let wantedIPv6Address else { return wantedAddress }
+        return try DualStack.ipv4Address(
+            for: wantedIPv6Address, beside: wantedAddress, on: network.name, mapping: network.ipv6Mapping)
     }
 }

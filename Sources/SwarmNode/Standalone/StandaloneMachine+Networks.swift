@@ -60,7 +60,9 @@ extension StandaloneMachine {
             }
             (endpoint.networkID, endpoint.networkName, endpoint.isOverlay) = (network.id, network.name, false)
             endpoint.isInternal = network.isInternal
-            endpoint.address = try freeAddress(on: network, wanted: endpoint.wantedAddress)
+            let address = try freeAddress(on: network, wanted: try endpoint.requiredAddress(on: network))
+            endpoint.address = address
+            endpoint.ipv6Address = network.ipv6Mapping?.interfaceAddress(for: address.address)
             members[id]?.wishes.endpoints[index] = endpoint
             return []
         }
@@ -73,9 +75,10 @@ extension StandaloneMachine {
         endpoint.isOverlay = true
         members[id]?.wishes.endpoints[index] = endpoint
         let target = endpoint.networkID.isEmpty ? endpoint.networkName : endpoint.networkID
-        let wish = AttachmentWish(
+        var wish = AttachmentWish(
             network: target, containerName: member.name, aliases: member.aliases(on: endpoint),
             address: endpoint.wantedAddress)
+        wish.ipv6Address = endpoint.wantedIPv6Address
         return [.attach(containerID: id, wish)]
     }
 
@@ -103,15 +106,14 @@ extension StandaloneMachine {
             ports[index].networkAddress = address
             guard let proto = TransportProtocol(rawValue: ports[index].transport) else { continue }
             let asked = ports[index].hostPort
-            let host = ports[index].boundAddress
+            let binding = ports[index]
             let free =
                 asked != 0
-                ? asked
-                : Self.chosenPorts.first { !taken.conflicts(with: .init(transport: proto, port: $0, address: host)) }
-                    ?? 0
-            let key = PublishedPort.Key(transport: proto, port: free, address: host)
+                ? asked : Self.chosenPorts.first { !taken.conflicts(with: binding.key(proto, port: $0)) } ?? 0
+            let key = binding.key(proto, port: free)
             guard free != 0, !taken.conflicts(with: key) else {
-                let host = ports[index].openAddress.isEmpty ? "0.0.0.0" : ports[index].openAddress
+                let open = binding.openAddress
+                let host = open.isEmpty ? "0.0.0.0" : key.ipv6Address == nil ? open : "[\(open)]"
                 throw SwarmError(
                     .unknown,
                     "driver failed programming external connectivity on endpoint \(member.name) (\(id)): Bind for "
@@ -207,6 +209,7 @@ extension StandaloneMachine {
         let asked = endpoint.networkName
         (endpoint.networkID, endpoint.networkName) = (attachment.networkID, attachment.networkName)
         (endpoint.address, endpoint.isInternal) = (attachment.address, attachment.isInternal)
+        endpoint.ipv6Address = attachment.ipv6Address
         members[id]?.wishes.endpoints[index] = endpoint
         guard members[id]?.phase == .running else { return [] }
         networkChanged()
@@ -411,7 +414,8 @@ extension StandaloneMachine {
         }
         for (id, network) in local where result.networks[Self.key(id, bridge)] != nil && id != bridge.id {
             result.zones[id] = NetworkZone(
-                id: id, name: network.name, isInternal: network.isInternal, containers: containers[id] ?? [])
+                id: id, name: network.name, isInternal: network.isInternal, ipv6: network.ipv6Mapping,
+                containers: containers[id] ?? [])
         }
         return result
     }
@@ -434,7 +438,7 @@ extension StandaloneMachine {
                     id: key, name: network.name, subnet: network.subnet, gateway: network.gateway,
                     mtu: network.packetSize, vni: nil,
                     isInternal: network.isInternal, isIngress: false, nodeAddress: nil, services: [])
-                desired.parent = network.parent
+                (desired.parent, desired.ipv6) = (network.parent, network.ipv6Mapping)
                 result.networks[key] = desired
             }
             interfaces.append(
@@ -457,7 +461,11 @@ extension StandaloneMachine {
                 transport: key.transport, publishedPort: key.port, targetPort: port.containerPort,
                 mode: .host,
                 backends: [address])
-            published.hostAddress = key.address
+            (published.hostAddress, published.hostAddress6) = (key.address, key.ipv6Address)
+            published.isIPv4Only = port.hostAddress == "0.0.0.0"
+            published.isDualStack = member.wishes.endpoints.contains {
+                $0.address?.address == address && $0.ipv6Address != nil
+            }
             result.ports.append(published)
         }
     }

@@ -31,6 +31,7 @@ package struct AttachmentWish: Sendable, Equatable {
     /// Its short identifier and its `--network-alias`es.
     package var aliases: [String]
     package var address: IPv4Address?
+    package var ipv6Address: IPv6Address?
 
     package init(network: String, containerName: String, aliases: [String], address: IPv4Address? = nil) {
         (self.network, self.containerName, self.aliases, self.address) = (
@@ -47,6 +48,7 @@ package struct ContainerAttachment: Sendable, Equatable {
     package var networkName: String
     package var isInternal: Bool
     package var address: IPv4Subnet
+    package var ipv6Address: IPv6Subnet?
     /// Why this node, which gives the addresses of that network, has none for it.
     package var refusal: String?
 

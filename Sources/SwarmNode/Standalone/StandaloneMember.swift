@@ -123,6 +123,7 @@ package struct StandaloneMember: Sendable, Equatable {
     /// What /etc/hosts has beyond the defaults and its links.
     var hosts: [String] {
         extraHosts + wishes.endpoints.compactMap { $0.address.map { "\($0.address) \(hostname)" } }
+            + wishes.endpoints.compactMap { $0.ipv6Address.map { "\($0.address) \(hostname)" } }
     }
 
     func waitsForNetwork(after version: UInt64) -> Bool {
@@ -164,6 +165,7 @@ package struct StandaloneMember: Sendable, Equatable {
     mutating func releaseAddresses() {
         for index in wishes.endpoints.indices {
             wishes.endpoints[index].address = nil
+            wishes.endpoints[index].ipv6Address = nil
             wishes.endpoints[index].attachmentID = nil
         }
         for index in wishes.ports.indices {
@@ -178,7 +180,13 @@ extension PortBinding {
         guard let number = assignedPort, let proto = TransportProtocol(rawValue: transport) else {
             return nil
         }
-        return PublishedPort.Key(transport: proto, port: number, address: boundAddress)
+        return key(proto, port: number)
+    }
+
+    func key(_ transport: TransportProtocol, port: UInt16) -> PublishedPort.Key {
+        var key = PublishedPort.Key(transport: transport, port: port, address: boundAddress)
+        key.ipv6Address = IPv6Address(openAddress)
+        return key
     }
 
     /// Nil for a port on all of the node's addresses.

@@ -165,11 +165,13 @@ package enum NetworkOptions {
             }
             result.append(.init(subnet: text))
         }
-        func place(_ what: String, _ text: String, _ address: IPv4Address?) throws(SwarmError) -> Int {
-            guard let address else { throw SwarmError(.invalidArgument, "invalid address: \(text)") }
+        func place(_ what: String, _ text: String, _ address: String?) throws(SwarmError) -> Int {
+            let (ipv4, ipv6) = (IPv4Address(address ?? ""), IPv6Address(address ?? ""))
+            guard ipv4 != nil || ipv6 != nil else { throw SwarmError(.invalidArgument, "invalid address: \(text)") }
             guard
-                let index = result.firstIndex(where: {
-                    IPv4Subnet($0.Subnet ?? "")?.contains(address) ?? false
+                let index = result.firstIndex(where: { range in
+                    ipv4.flatMap { IPv4Subnet(range.Subnet ?? "")?.contains($0) }
+                        ?? ipv6.flatMap { IPv6Subnet(range.Subnet ?? "")?.contains($0) } ?? false
                 })
             else {
                 throw SwarmError(.invalidArgument, "no matching subnet for \(what) \(text)")
@@ -177,7 +179,8 @@ package enum NetworkOptions {
             return index
         }
         for text in ranges {
-            let index = try place("range", text, IPv4Subnet(text)?.network)
+            let index = try place(
+                "range", text, IPv4Subnet(text)?.network.description ?? IPv6Subnet(text)?.network.description)
             if let other = result[index].IPRange {
                 throw SwarmError(
                     .invalidArgument,
@@ -187,7 +190,7 @@ package enum NetworkOptions {
             result[index].IPRange = text
         }
         for text in gateways {
-            let index = try place("gateway", text, IPv4Address(text))
+            let index = try place("gateway", text, text)
             if let other = result[index].Gateway {
                 throw SwarmError(
                     .invalidArgument,
@@ -198,7 +201,7 @@ package enum NetworkOptions {
         }
         for text in flags.list("aux-address") {
             let (name, value) = text.keyAndValue
-            let index = try place("aux-address", text, IPv4Address(value ?? ""))
+            let index = try place("aux-address", text, value)
             result[index].AuxiliaryAddresses = (result[index].AuxiliaryAddresses ?? [:]).merging([
                 name: value ?? ""
             ]) { $1 }
@@ -242,6 +245,7 @@ extension NetworkVerbs {
         struct Endpoint: Encodable, Sendable {
             struct Addresses: Encodable, Sendable {
                 var IPv4Address: String?
+                var IPv6Address: String?
                 var LinkLocalIPs: [String]?
             }
             var Aliases: [String]
@@ -261,6 +265,7 @@ extension NetworkVerbs {
             Flag("alias", .list(), "Add network-scoped alias for the container"),
             Flag("driver-opt", .list("strings"), "driver options for the network"),
             Flag("ip", .string, "IPv4 address (e.g., \"172.30.100.104\")"),
+            Flag("ip6", .string, "IPv6 address (e.g., \"2001:db8::33\")"),
             Flag("link", .list(), "Add link to another container"),
             Flag("link-local-ip", .list("strings"), "Add a link-local address for the container"),
         ]
@@ -270,9 +275,10 @@ extension NetworkVerbs {
         if !links.isEmpty { endpoint.Links = links }
         if !options.isEmpty { endpoint.DriverOpts = ServiceCreation.pairs(options) }
         let local = invocation.list("link-local-ip")
-        if invocation.flag("ip") != nil || !local.isEmpty {
+        if invocation.flag("ip") != nil || invocation.flag("ip6") != nil || !local.isEmpty {
             endpoint.IPAMConfig = .init(
-                IPv4Address: invocation.flag("ip"), LinkLocalIPs: local.isEmpty ? nil : local)
+                IPv4Address: invocation.flag("ip"), IPv6Address: invocation.flag("ip6"),
+                LinkLocalIPs: local.isEmpty ? nil : local)
         }
         let body = Connection(Container: invocation.arguments[1], EndpointConfig: endpoint)
         _ = try await invocation.client.post("/networks/\(invocation.arguments[0])/connect", body: body)
