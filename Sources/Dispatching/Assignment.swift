@@ -94,6 +94,11 @@ extension Assignment {
 
     /// - Parameter directory: what is known already of that store's services.
     init(of store: ObjectStore, node nodeID: ObjectID, _ directory: inout EndpointDirectory) {
+        self.init(withoutServicesOf: store, node: nodeID)
+        services = KeyedList(directory.services(on: networks.map(\.id), in: store))
+    }
+
+    init(withoutServicesOf store: ObjectStore, node nodeID: ObjectID) {
         self.init(nodeID: nodeID)
         store.forEachTask(onNode: nodeID) { if $0.status.state >= .assigned { tasks.put($0) } }
         var networkIDs: Set<ObjectID> = []
@@ -108,7 +113,6 @@ extension Assignment {
         networks = store.networks.sorted.filter { networkIDs.contains($0.id) || $0.spec.ingress == true }
         secrets = secretIDs.sorted().compactMap { store.secrets[$0] }
         configs = configIDs.sorted().compactMap { store.configs[$0] }
-        services = KeyedList(directory.services(on: networks.map(\.id), in: store))
     }
 }
 

@@ -107,6 +107,21 @@ extension Assignment {
         return AssignmentDelta(changed: changed, removed: held.keys.filter { current[$0] == nil }.sorted())
     }
 
+    /// What turns `old` into this assignment, within one epoch. Services that they share are not read.
+    package func delta(since old: Assignment) -> AssignmentDelta {
+        var (before, after) = (old, self)
+        (before.services, after.services) = ([], [])
+        var delta = after.delta(from: before.fingerprints)
+        for change in services.changes(since: old.services) {
+            if let service = change.new {
+                delta.changed.append(.endpoints(service))
+            } else {
+                delta.removed.append(.endpoints(change.id))
+            }
+        }
+        return delta
+    }
+
     /// The assignment after that change; lists stay in the order of their identifiers.
     package mutating func apply(_ delta: AssignmentDelta) {
         for key in delta.removed {

@@ -60,6 +60,8 @@ package struct Dispatcher: Sendable {
     private var knownNodes: [ObjectID] = []
     private var nextNumber: UInt64 = 1
     private var directory = EndpointDirectory()
+    /// The services that were created, removed or changed since the last ``storeChanged``.
+    private var reshaped: Set<ObjectID> = []
 
     package init(claim: LeaderClaim, configuration: DispatchConfiguration = .init(), at now: Instant) {
         (self.claim, self.configuration, startedAt) = (claim, configuration, now)
@@ -101,6 +103,8 @@ package struct Dispatcher: Sendable {
         }
         // A service without a network is on no other node's list.
         let stale = services.sorted().filter { directory.entry($0, in: store)?.whole.service.isVisible == true }
+        let changedServices = nodes == nil ? nil : services.union(reshaped).sorted()
+        reshaped = []
         let joined = store.nodes.ids == knownNodes ? [] : Set(store.nodes.ids).subtracting(knownNodes).sorted()
         knownNodes = store.nodes.ids
         for node in joined { messages.append(Outgoing(node: node, message: .leader(claim))) }
@@ -113,7 +117,7 @@ package struct Dispatcher: Sendable {
             {
                 messages += sent
             } else {
-                messages += refresh(node, store, managers: managers, at: now)
+                messages += refresh(node, store, managers: managers, services: changedServices, at: now)
             }
         }
         // Only the news: all names, each time one of a thousand nodes joins, would be gigabytes.
@@ -130,17 +134,31 @@ package struct Dispatcher: Sendable {
     }
 
     /// Services came, went or changed their networks; ``storeChanged`` follows.
-    package mutating func servicesChanged(_ services: Set<ObjectID>) { directory.forget(services: services) }
+    package mutating func servicesChanged(_ services: Set<ObjectID>) {
+        directory.forget(services: services)
+        reshaped.formUnion(services)
+    }
 
+    /// - Parameter services: the only ones that may have changed; nil compares all.
     /// - Parameter partArrived: the next one is due, even when meanwhile nothing is left to send.
     private mutating func refresh(
-        _ node: ObjectID, _ store: ObjectStore, managers: [ObjectID], partArrived: Bool = false, at now: Instant
+        _ node: ObjectID, _ store: ObjectStore, managers: [ObjectID], services: [ObjectID]? = nil,
+        partArrived: Bool = false, at now: Instant
     ) -> [Outgoing] {
         guard var session = sessions[node], !session.hasMore || partArrived else { return [] }
-        let assignment = Assignment(of: store, node: node, &directory)
-        let fingerprints = directory.fingerprints(of: assignment, in: store)
-        let whole = assignment.delta(from: session.sent, to: fingerprints)
-        let delta = beginning(of: whole, for: node, &session, fingerprints)
+        let delta: AssignmentDelta
+        if let services,
+            let changes = SessionChanges(for: node, services: services, sent: session.sent, store, &directory),
+            fitsOneUpdate(changes.delta, for: node)
+        {
+            delta = changes.delta
+            if !delta.isEmpty { record(changes, in: &session, of: node) }
+        } else {
+            let assignment = Assignment(of: store, node: node, &directory)
+            let fingerprints = directory.fingerprints(of: assignment, in: store)
+            let whole = assignment.delta(from: session.sent, to: fingerprints)
+            delta = beginning(of: whole, for: node, &session, fingerprints)
+        }
         let removed = store.removedNodes
         // Only the news: a thousand nodes are told whenever one of hundreds goes.
         let fresh = session.removed == removed ? [] : removed.keys.filter { session.removed[$0] == nil }.sorted()
@@ -171,10 +189,12 @@ package struct Dispatcher: Sendable {
         _ node: ObjectID, _ services: [ObjectID], _ store: ObjectStore, managers: [ObjectID], at now: Instant
     ) -> [Outgoing] {
         guard var session = sessions[node], !session.hasMore else { return [] }
-        let delta = AssignmentDelta(changed: changedEndpoints(of: services, &session, store))
-        guard !delta.isEmpty else { return [] }
+        var changes = SessionChanges()
+        changes.addOutdated(services, sent: session.sent, store, &directory)
+        guard !changes.delta.isEmpty else { return [] }
         session.managers = managers
-        return [next(&session, delta, node, at: now)]
+        record(changes, in: &session, of: node)
+        return [next(&session, changes.delta, node, at: now)]
     }
 
     /// Sends a node the tasks that have changed, without deriving its whole assignment.
@@ -187,36 +207,29 @@ package struct Dispatcher: Sendable {
         guard var session = sessions[node], !session.hasMore, session.managers == managers,
             session.removed == store.removedNodes
         else { return nil }
-        var tasks: [AssignmentItem] = []
+        var changes = SessionChanges()
+        changes.addOutdated(services.sorted(), sent: session.sent, store, &directory)
         for id in ids {
             guard let task = store.tasks[id], task.nodeID == node, task.status.state >= .assigned,
                 !task.status.state.isTerminal, task.dependencies.allSatisfy({ session.sent[$0] != nil })
             else { return nil }
-            guard session.sent.updateValue(task.version.index, forKey: .task(id)) != task.version.index else {
-                continue
-            }
-            tasks.append(.task(task))
+            guard session.sent[.task(id)] != task.version.index else { continue }
+            changes.add(.task(task), fingerprint: task.version.index)
         }
-        let delta = AssignmentDelta(changed: changedEndpoints(of: services.sorted(), &session, store) + tasks)
-        guard node == claim.nodeID || delta.size <= configuration.updateBytesMax else { return nil }
-        return delta.isEmpty ? [] : [next(&session, delta, node, at: now)]
+        guard fitsOneUpdate(changes.delta, for: node) else { return nil }
+        guard !changes.delta.isEmpty else { return [] }
+        record(changes, in: &session, of: node)
+        return [next(&session, changes.delta, node, at: now)]
     }
 
-    /// The services that the session holds in an outdated state. They are recorded in it as sent.
-    private mutating func changedEndpoints(
-        of services: [ObjectID], _ session: inout Session, _ store: ObjectStore
-    ) -> [AssignmentItem] {
-        var changed: [AssignmentItem] = []
-        for service in services {
-            let key = AssignmentKey.endpoints(service)
-            guard let held = session.sent[key],
-                let view = directory.view(service, in: store, on: { session.sent[.network($0)] != nil }),
-                held != view.fingerprint
-            else { continue }
-            changed.append(.endpoints(view.service))
-            session.sent[key] = view.fingerprint
-        }
-        return changed
+    private func fitsOneUpdate(_ delta: AssignmentDelta, for node: ObjectID) -> Bool {
+        node == claim.nodeID || delta.size <= configuration.updateBytesMax
+    }
+
+    /// Drops the stored session first, so that its fingerprints are not copied. `next` must follow and store it again.
+    private mutating func record(_ changes: SessionChanges, in session: inout Session, of node: ObjectID) {
+        sessions[node] = nil
+        changes.record(in: &session.sent)
     }
 
     private mutating func next(

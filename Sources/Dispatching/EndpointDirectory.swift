@@ -102,12 +102,8 @@ struct EndpointDirectory: Sendable {
     private mutating func services(on network: ObjectID, in store: ObjectStore) -> [ObjectID] {
         if let known = members[network] { return known }
         let isIngress = store.networks[network]?.spec.ingress == true
-        var found = store.services(onNetwork: network).filter { service in
-            // A service may still hold an address on a network that it has left.
-            isIngress
-                ? service.endpoint.ports?.isEmpty == false
-                : service.spec.attachments.contains { $0.target == network }
-        }.map(\.id)
+        var found = store.services(onNetwork: network).filter { $0.isListed(on: network, isIngress: isIngress) }
+            .map(\.id)
         var attached: Set<ObjectID> = []
         store.forEachTask(onNetwork: network) { task in
             if task.isAttachment { attached.insert(task.id) }
@@ -122,6 +118,16 @@ struct EndpointDirectory: Sendable {
     mutating func fingerprints(of assignment: Assignment, in store: ObjectStore) -> [AssignmentKey: UInt64] {
         let own = Set(assignment.networks.map(\.id))
         return assignment.fingerprints { view($0.id, in: store, on: own.contains)?.fingerprint }
+    }
+}
+
+extension Service {
+    /// Whether the nodes on a network receive the service. It may still hold an address on a network that it has left.
+    func isListed(on network: ObjectID, isIngress: Bool) -> Bool {
+        let isAttached = spec.attachments.contains { $0.target == network }
+        guard isIngress else { return isAttached }
+        let hasAddress = endpoint.virtualIPs?.contains { $0.networkID == network } == true
+        return endpoint.ports?.isEmpty == false && (isAttached || hasAddress)
     }
 }
 

@@ -338,7 +338,7 @@ private struct AffectedNodes {
     /// Who has a task on one of the service's networks knows it; what it publishes, every node does.
     private mutating func add(_ versions: [Service], _ store: ObjectStore) {
         reshaped.formUnion(versions.map(\.id))
-        if versions.contains(where: { $0.endpoint.ports?.isEmpty == false }) { all = true }
+        if versions.contains(where: { $0.endpoint.ports?.isEmpty == false }) { nodes.formUnion(store.nodes.ids) }
         guard !all else { return }
         for network in Set(versions.flatMap(\.spec.attachments).compactMap(\.target)) {
             store.forEachTask(onNetwork: network) { task in if let node = task.nodeID { nodes.insert(node) } }
