@@ -16,10 +16,11 @@ package final class AgentStateStore: Sendable {
     /// Between two attempts on a disk that is full.
     package static let retryPause: Duration = .seconds(5)
 
-    /// The endpoints of a service are written whole, so larger assignments are written less often: 2 ms of pause for
-    /// each endpoint, and at most 2 s.
-    package static func writePause(after assignment: Assignment) -> Duration {
-        let endpoints = assignment.services.reduce(0) { $0 + $1.endpoints.count }
+    /// The endpoints of a service are written whole, so larger services are written less often: 2 ms of pause for each
+    /// endpoint that was written, and at most 2 s.
+    package static func writePause(after delta: AssignmentDelta) -> Duration {
+        var endpoints = 0
+        for case .endpoints(let service) in delta.changed { endpoints += service.endpoints.count }
         return min(max(writePause, .milliseconds(2) * endpoints), .seconds(2))
     }
 
@@ -85,6 +86,8 @@ private actor AgentStateWorker {
     private var connection: SQLiteConnection?
     /// What the file has, once that is known.
     private var written: (head: Head, items: [AssignmentKey: UInt64])?
+    /// The assignment that `written` describes, if this process wrote it.
+    private var writtenAssignment: Assignment?
     private var hasWarned = false
     private var isClosed = false
 
@@ -109,7 +112,7 @@ private actor AgentStateWorker {
             guard let (head, items, fingerprints) = try read() else { return nil }
             var assignment = Assignment(nodeID: head.nodeID)
             assignment.apply(AssignmentDelta(changed: items))
-            written = (head, fingerprints)
+            (written, writtenAssignment) = ((head, fingerprints), nil)
             return HeldAssignment(epoch: head.epoch, assignment: assignment)
         } catch {
             warn(
@@ -169,9 +172,9 @@ private actor AgentStateWorker {
     func run() async {
         while !isClosed, let held = pending.take() {
             do throws(SwarmError) {
-                try write(held)
+                let delta = try write(held)
                 hasWarned = false
-                try? await Task.sleep(for: AgentStateStore.writePause(after: held.assignment))
+                try? await Task.sleep(for: AgentStateStore.writePause(after: delta))
             } catch {
                 if !hasWarned { warn(error) }
                 hasWarned = true
@@ -182,19 +185,36 @@ private actor AgentStateWorker {
         }
     }
 
-    private func write(_ held: HeldAssignment) throws(SwarmError) {
+    /// Returns what was written.
+    private func write(_ held: HeldAssignment) throws(SwarmError) -> AssignmentDelta {
         let connection = try open()
         var head = Head(nodeID: held.assignment.nodeID, epoch: held.epoch)
         // Equal versions mean equal items within one epoch only.
-        let known = written.flatMap { $0.head.nodeID == head.nodeID && $0.head.epoch == head.epoch ? $0.items : nil }
-        let fingerprints = held.assignment.fingerprints
+        let isKnown = written?.head.nodeID == head.nodeID && written?.head.epoch == head.epoch
+        var fingerprints: [AssignmentKey: UInt64] = [:]
+        if let former = written.take(), isKnown { (head, fingerprints) = former }
+        let former = isKnown ? writtenAssignment : nil
+        let delta = former.map(held.assignment.delta(since:)) ?? held.assignment.delta(from: fingerprints)
+        for key in delta.removed + delta.changed.map(\.key) {
+            if let fingerprint = fingerprints.removeValue(forKey: key) { head.digest &-= Self.digest(key, fingerprint) }
+        }
+        for item in delta.changed {
+            let fingerprint = item.fingerprint
+            fingerprints[item.key] = fingerprint
+            head.digest &+= Self.digest(item.key, fingerprint)
+        }
         head.count = fingerprints.count
-        for (key, fingerprint) in fingerprints { head.digest &+= Self.digest(key, fingerprint) }
-        guard known == nil || head != written?.head else { return }
-        let delta = held.assignment.delta(from: known ?? [:], to: fingerprints)
-        written = nil
+        if !isKnown || !delta.isEmpty { try commit(delta, fingerprints, head, replacesAll: !isKnown, to: connection) }
+        (written, writtenAssignment) = ((head, fingerprints), held.assignment)
+        return delta
+    }
+
+    private func commit(
+        _ delta: AssignmentDelta, _ fingerprints: [AssignmentKey: UInt64], _ head: Head, replacesAll: Bool,
+        to connection: SQLiteConnection
+    ) throws(SwarmError) {
         try connection.transaction { () throws(SwarmError) in
-            if known == nil { try connection.execute("DELETE FROM item") }
+            if replacesAll { try connection.execute("DELETE FROM item") }
             for key in delta.removed { try connection.execute("DELETE FROM item WHERE key = ?", [.text(key.text)]) }
             for item in delta.changed {
                 let fingerprint = fingerprints[item.key] ?? item.fingerprint
@@ -209,7 +229,6 @@ private actor AgentStateWorker {
             let record = seal.close(Self.encode(head), at: Self.headPlace)
             try connection.execute("INSERT OR REPLACE INTO held VALUES (1, ?)", [.blob(record)])
         }
-        written = (head, fingerprints)
     }
 
     private static func encode(_ item: AssignmentItem) -> [UInt8] {
@@ -250,7 +269,7 @@ private actor AgentStateWorker {
 
     func shutdown() {
         // What is lost here the next session brings.
-        if !isClosed, !hasWarned, let held = pending.take() { try? write(held) }
+        if !isClosed, !hasWarned, let held = pending.take() { _ = try? write(held) }
         (isClosed, connection) = (true, nil)
     }
 
@@ -260,7 +279,7 @@ private actor AgentStateWorker {
     }
 
     private func removeFile() {
-        (connection, written) = (nil, nil)
+        (connection, written, writtenAssignment) = (nil, nil, nil)
         SQLiteConnection.removeFile(path)
     }
 
