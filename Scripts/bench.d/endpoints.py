@@ -5,9 +5,9 @@ other SERVICES, all on one network. Each service has a virtual IP and an endpoin
 records for all of them.
 
 The endpoint that changes is a task on the worker. This program answers the task's HTTP readiness probe, and fails or
-passes it in turn. The time runs from that response to the nftables commit on the manager. It includes the status report,
-the Raft commit and the assignment. The CPU time is that of both daemons from one change to the next, so it also includes
-one probe, the planner and the worker's copy of its assignment.
+passes it in turn. The time runs from that response to the nftables commit on the manager. It includes the status
+report, the Raft commit and the assignment. The CPU time is that of both daemons from one change to the next, so it also
+includes one probe, the planner and the worker's copy of its assignment.
 
 A second measurement scales a service from 0 tasks to 1 and back, which adds the API request and address allocation.
 """
