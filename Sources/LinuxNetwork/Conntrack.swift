@@ -28,7 +28,7 @@ extension KernelNetwork {
         guard isChanged else { return }
         forget(.udp, in: networkPath(networkID)) { flow in
             let pool = new.ports[.init(transport: .udp, port: flow.targetPort)].flatMap { new.pools[$0] }
-            let isCurrent = pool.map { $0.backends.contains(flow.answerer) } ?? !flow.isRedirected
+            let isCurrent = pool.map { $0.allBackends.contains(flow.answerer) } ?? !flow.isRedirected
             return flow.target == new.uplink.networkAddress && !isCurrent
         }
     }
@@ -85,7 +85,7 @@ extension KernelNetwork {
 extension [PublishedPort.Key: GatewayTable.Pool] {
     /// Whether the pool with that key still has all tasks of the former one.
     fileprivate subscript(key: PublishedPort.Key, covers former: GatewayTable.Pool) -> Bool {
-        self[key].map { $0 == former || Set($0.backends).isSuperset(of: former.backends) } ?? false
+        self[key].map { $0 == former || Set($0.allBackends).isSuperset(of: former.allBackends) } ?? false
     }
 }
 

@@ -227,13 +227,23 @@ package actor KernelNetwork {
     /// The subnet of a network that exists in the kernel.
     package func subnet(ofNetwork id: String) -> IPv4Subnet? { observed.networks[id]?.gateway?.canonical }
 
+    /// By service: the new connections that this node has balanced since the canary's share last changed.
+    package func canaryConnections() throws(SwarmError) -> [String: CanaryConnections] {
+        var counts: [String: CanaryConnections] = [:]
+        for (id, network) in observed.networks
+        where network.balancer?.hasCanary == true || network.gatewayTable?.hasCanary == true {
+            CanaryCounter.add(try nftables.run("list counters", in: networkPath(id)), to: &counts)
+        }
+        return counts
+    }
+
     /// Closes all handles. With `removeEverything` no namespace, link, route, rule or mount of ours is left.
     package func shutdown(removeEverything: Bool) {
         if removeEverything {
             try? observe()
             var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
             applyIPv6(DesiredNetworking(), &report)
-            try? nftables.run(
+            _ = try? nftables.run(
                 "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n",
                 in: configuration.hostNamespace)
             for directory in ["/netns", "/networks", ""] {

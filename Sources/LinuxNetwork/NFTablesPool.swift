@@ -7,8 +7,8 @@ struct NFTablesPool {
     /// The most recently used one is last.
     private var contexts: [(namespace: String?, context: NFTablesContext)] = []
 
-    /// Runs commands as one transaction.
-    mutating func run(_ commands: String, in namespace: String?) throws(SwarmError) {
+    /// Runs commands as one transaction, and returns what they print.
+    @discardableResult mutating func run(_ commands: String, in namespace: String?) throws(SwarmError) -> String {
         let context: NFTablesContext
         if let index = contexts.firstIndex(where: { $0.namespace == namespace }) {
             context = contexts.remove(at: index).context
@@ -17,7 +17,7 @@ struct NFTablesPool {
         }
         if contexts.count >= Self.contextsMax { contexts.removeFirst() }
         contexts.append((namespace, context))
-        try context.run(commands)
+        return try context.run(commands)
     }
 
     /// A context keeps its namespace alive.

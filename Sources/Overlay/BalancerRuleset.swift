@@ -4,19 +4,13 @@ import SwarmCore
 extension BalancerTable {
     package static let tableName = "inet swarm"
 
-    private struct ClassKey: Hashable, Comparable {
+    struct ClassKey: Hashable, Comparable {
         var slots: UInt32
         var bucket: UInt32
+        init(_ entry: Entry) { (slots, bucket) = (UInt32(entry.slots.count), entry.bucket) }
         var mark: UInt32 { slots << 20 | bucket }
         var chain: String { "k\(slots)_\(bucket)" }
         static func < (left: ClassKey, right: ClassKey) -> Bool { left.mark < right.mark }
-    }
-
-    private var classes: [ClassKey] {
-        Set(
-            entries.values.filter { !$0.slots.isEmpty }
-                .map { ClassKey(slots: UInt32($0.slots.count), bucket: $0.bucket) }
-        ).sorted()
     }
 
     /// The slot travels in the conntrack mark, because nftables 1.0.2 refuses `numgen` in a concatenated key.
@@ -24,16 +18,10 @@ extension BalancerTable {
         ["ct mark set numgen inc mod \(key.slots) goto backend"]
     }
 
-    private var serviceElements: [String] {
-        entries.keys.sorted().compactMap { address in
-            entries[address].flatMap { $0.slots.isEmpty ? nil : "\(address) : \($0.mark)" }
-        }
-    }
-
-    private var backendElements: [String] {
-        entries.values.sorted { $0.number < $1.number }.flatMap { entry in
-            entry.slots.enumerated().map { "\(entry.number) . \($0.offset) : \($0.element)" }
-        }
+    /// The elements that make a task's connection to its own service come from the gateway.
+    private func selfElements(_ member: IPv4Address) -> [(set: String, key: String)] {
+        [("self4", "\(member) . \(member)")]
+            + (ipv6.map { [("self6", "\($0.address(for: member)) . \($0.address(for: member))")] } ?? [])
     }
 
     /// A conntrack zone, of which there are 65,535. The low half of the data-path address tells all nodes of one /16
@@ -59,30 +47,34 @@ extension BalancerTable {
     /// The whole table, replacing whatever was there in one transaction: established flows go on.
     package func replacement() -> String {
         var text = "table \(Self.tableName)\ndelete table \(Self.tableName)\ntable \(Self.tableName) {\n"
-        text += block("map svc4", "typeof ip daddr : meta mark", serviceElements)
-        text += block("map be4", "type mark . mark : ipv4_addr", backendElements)
-        let backend = ["meta mark set meta mark & 0x000fffff", "dnat ip to meta mark . ct mark map @be4", "drop"]
-        text += RuleChain(name: "backend", rules: backend).declaration
-        for key in classes {
-            text += "  chain \(key.chain) {\n"
-            text += Self.classRules(key).map { "    \($0)\n" }.joined() + "  }\n"
+        let services = entries.map { BalancerElements($0, ipv6: ipv6) }
+        let elements = Dictionary(grouping: services.flatMap { $0.entrances + $0.slots }, by: \.map)
+        let own = members.sorted().flatMap(selfElements)
+        func map(_ name: String, _ type: String) -> String {
+            block("map \(name)", type, (elements[name] ?? []).map { "\($0.key) : \($0.value)" })
         }
-        text += block(
-            "map classes", "type mark : verdict", classes.map { "\($0.mark) : goto \($0.chain)" })
-        text += block(
-            "set self4", "type ipv4_addr . ipv4_addr", members.sorted().map { "\($0) . \($0)" })
-        text += """
-              chain pre {
-                type nat hook prerouting priority dstnat; policy accept;
-                meta mark set ip daddr map @svc4
-                meta mark & 0xfff0000f vmap @classes
-              }
-              chain post {
-                type nat hook postrouting priority srcnat; policy accept;
-                ct status dnat ip saddr . ip daddr @self4 snat ip to \(gateway)
-              }
-
-            """
+        text += services.map(\.objects.declaration).joined()
+        var (pre, post): ([String], [String]) = ([], [])
+        var backend = ["meta mark set meta mark & 0x000fffff"]
+        var families: [(RuleFamily, String, String)] = [(.ip, "4", gateway.description)]
+        if let ipv6 { families.append((.ip6, "6", ipv6.address(for: gateway).description)) }
+        for (family, suffix, gateway) in families {
+            let type = family.addressType
+            text += map("svc\(suffix)", "typeof \(family) daddr : meta mark")
+            text += map("be\(suffix)", "type mark . mark : \(type)")
+            text += map("policies\(suffix)", "type \(type) : verdict")
+            text += block(
+                "set self\(suffix)", "type \(type) . \(type)", own.filter { $0.set == "self\(suffix)" }.map(\.key))
+            pre += ["\(family) daddr vmap @policies\(suffix)", "meta mark set \(family) daddr map @svc\(suffix)"]
+            backend.append("dnat \(family) to meta mark . ct mark map @be\(suffix)")
+            post.append("ct status dnat \(family) saddr . \(family) daddr @self\(suffix) snat \(family) to \(gateway)")
+        }
+        text += RuleChain(name: "backend", rules: backend + ["drop"]).declaration
+        for key in classes.sorted() { text += RuleChain(name: key.chain, rules: Self.classRules(key)).declaration }
+        text += block("map classes", "type mark : verdict", classes.sorted().map { "\($0.mark) : goto \($0.chain)" })
+        pre.append("meta mark & 0xfff0000f vmap @classes")
+        text += RuleChain(name: "pre", hook: "nat hook prerouting priority dstnat", rules: pre).declaration
+        text += RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: post).declaration
         if !doors.isEmpty { text += returnPath() }
         return text + "}\n"
     }
@@ -115,42 +107,27 @@ extension BalancerTable {
     /// Slots beyond a shrunken service go in the second transaction: a packet may have read the old count
     /// before the first.
     package func transactions(from old: BalancerTable) -> [String]? {
-        guard gateway == old.gateway, doors.isEmpty == old.doors.isEmpty else { return nil }
+        guard gateway == old.gateway, ipv6 == old.ipv6, doors.isEmpty == old.doors.isEmpty else { return nil }
         var first: [String] = []
         var second: [String] = []
         let name = Self.tableName
-        for key in Set(classes).subtracting(old.classes).sorted() {
+        for key in classes.subtracting(old.classes).sorted() {
             first.append("add chain \(name) \(key.chain)")
             first.append("flush chain \(name) \(key.chain)")
             first += Self.classRules(key).map { "add rule \(name) \(key.chain) \($0)" }
             first.append("add element \(name) classes { \(key.mark) : goto \(key.chain) }")
         }
-        for address in Set(entries.keys).union(old.entries.keys).sorted() {
-            let (before, after) = (old.entries[address], entries[address])
-            if before == after { continue }
-            let number = after?.number ?? before?.number ?? 0
-            let (oldSlots, newSlots) = (before?.slots ?? [], after?.slots ?? [])
-            for (index, backend) in newSlots.enumerated() {
-                let isPresent = index < oldSlots.count
-                if isPresent && oldSlots[index] == backend { continue }
-                if isPresent { first.append("delete element \(name) be4 { \(number) . \(index) }") }
-                first.append("add element \(name) be4 { \(number) . \(index) : \(backend) }")
-            }
-            if oldSlots.count != newSlots.count {
-                if !oldSlots.isEmpty { first.append("delete element \(name) svc4 { \(address) }") }
-                if let after, !newSlots.isEmpty {
-                    first.append("add element \(name) svc4 { \(address) : \(after.mark) }")
-                }
-            }
-            for index in oldSlots.indices.dropFirst(newSlots.count) {
-                second.append("delete element \(name) be4 { \(number) . \(index) }")
-            }
+        for change in entries.changes(since: old.entries) {
+            let commands = BalancerElements(change.new, ipv6: ipv6)
+                .changes(from: BalancerElements(change.old, ipv6: ipv6), in: name)
+            first += commands.updates
+            second += commands.deletions
         }
-        for member in members.subtracting(old.members).sorted() {
-            first.append("add element \(name) self4 { \(member) . \(member) }")
+        for element in members.subtracting(old.members).sorted().flatMap(selfElements) {
+            first.append("add element \(name) \(element.set) { \(element.key) }")
         }
-        for member in old.members.subtracting(members).sorted() {
-            first.append("delete element \(name) self4 { \(member) . \(member) }")
+        for element in old.members.subtracting(members).sorted().flatMap(selfElements) {
+            first.append("delete element \(name) \(element.set) { \(element.key) }")
         }
         for element in doors.subtracting(old.doors).sorted().flatMap(Self.doorElements) {
             first.append("add element \(name) \(element.map) { \(element.key) : \(element.value) }")

@@ -25,6 +25,8 @@ package struct BalancingPolicy: Sendable, Equatable {
         }
     }
 
+    /// Names the service's rules on the host. Empty for a service without options.
+    package var serviceID: String = ""
     package var hashesSource: Bool = false
     package var canary: Canary?
     /// For each client address.
@@ -36,6 +38,16 @@ package struct BalancingPolicy: Sendable, Equatable {
     package var clients: [IPSubnet] = []
 
     package init() {}
+
+    /// Whether round robin is all that a network's namespace has to do.
+    var isPlain: Bool { !hashesSource && canary == nil && rateLimit == nil && faults == nil }
+
+    /// Without what the host enforces for a published port.
+    var behindHost: BalancingPolicy {
+        var policy: BalancingPolicy = BalancingPolicy()
+        (policy.hashesSource, policy.canary, policy.faults) = (hashesSource, canary, faults)
+        return policy
+    }
 }
 
 /// New connections to a service with a canary, since its share last changed.

@@ -15,12 +15,19 @@ package struct GatewayTable: Sendable, Equatable {
         package var backends: [IPv4Address]
         /// Nil if several ports use the pool. Their target ports are in `targets`.
         package var targetPort: UInt16?
+        package var policy: BalancingPolicy
+        package var isDualStack: Bool
+
+        /// Canaries included.
+        package var allBackends: [IPv4Address] { backends + (policy.canary?.backends ?? []) }
     }
 
     package var uplink: Uplink
     package var translatesEgress: Bool
     /// The source that tasks see for clients that the host has masqueraded. Nil leaves the host's uplink address.
     package var nodeAddress: IPv4Address?
+    /// Nil unless the network is dual-stack.
+    package var ipv6: IPv6Mapping?
     /// By the port on the uplink's address: the key of its pool.
     package private(set) var ports: [PublishedPort.Key: PublishedPort.Key] = [:]
     /// By the first port that uses the pool.
@@ -35,12 +42,17 @@ package struct GatewayTable: Sendable, Equatable {
         (self.uplink, self.translatesEgress, self.nodeAddress) = (uplink, translatesEgress, nodeAddress)
         var start: Int = 0
         for (index, port) in forwarded.enumerated() {
-            if port.backends != forwarded[start].backends { start = index }
-            guard !port.backends.isEmpty else { continue }
-            let first: PublishedPort = forwarded[start + (index - start) % Self.poolsPerService]
+            let former: PublishedPort = forwarded[start]
+            if port.backends != former.backends || port.policy != former.policy { start = index }
+            guard !port.backends.isEmpty || port.policy.canary?.backends.isEmpty == false else { continue }
+            // A hash has no counter to share.
+            let count: Int = port.policy.hashesSource ? 1 : Self.poolsPerService
+            let first: PublishedPort = forwarded[start + (index - start) % count]
             ports[port.key] = first.key
             if first.key == port.key {
-                pools[port.key] = Pool(backends: port.backends, targetPort: port.targetPort)
+                pools[port.key] = Pool(
+                    backends: port.backends, targetPort: port.targetPort, policy: port.policy.behindHost,
+                    isDualStack: port.isDualStack)
             } else {
                 pools[first.key]?.targetPort = nil
                 (targets[first.key], targets[port.key]) = (first.targetPort, port.targetPort)
@@ -48,29 +60,39 @@ package struct GatewayTable: Sendable, Equatable {
         }
     }
 
+    package var hasCanary: Bool { pools.values.contains { $0.policy.canary != nil } }
+
     package func replacement() -> String {
-        let chains: [RuleChain] = pools.sorted { $0.key < $1.key }.map { Self.chain($0.key, $0.value) }
         let content: String =
-            targetMap.declaration + chains.map(\.declaration).joined() + portMap.declaration
+            targetMap.declaration + objects(of: Array(pools.keys)).declaration + portMap.declaration
             + baseChains.map(\.declaration).joined()
         return RuleText.replace(table: Self.tableName, with: content)
     }
 
     /// The commands from `old` to this table, as transactions to run in order.
-    ///
-    /// Unused chains are deleted in the second one: older kernels consider a chain busy in the transaction that
-    /// removes its last reference.
     package func transactions(from old: GatewayTable) -> [String] {
         let table: String = Self.tableName
-        var first: [String] = targetMap.changes(from: old.targetMap, in: table)
-        for (key, pool) in pools.filter({ old.pools[$0.key] != $0.value }).sorted(by: { $0.key < $1.key }) {
-            first += ["add chain \(table) \(key.chainName)"] + Self.chain(key, pool).rewrite(in: table)
+        // A canary's pools share their counters, so all of them are compared.
+        let changed: [PublishedPort.Key] = Array(Set(pools.keys).union(old.pools.keys)).filter {
+            ipv6 != old.ipv6 || pools[$0] != old.pools[$0] || pools[$0]?.policy.canary != nil
         }
+        let chains = objects(of: changed).changes(from: old.objects(of: changed), in: table)
+        var first: [String] = targetMap.changes(from: old.targetMap, in: table) + chains.updates
         first += portMap.changes(from: old.portMap, in: table)
         for (new, former) in zip(baseChains, old.baseChains) where new != former { first += new.rewrite(in: table) }
-        let unused: [String] = old.pools.keys.filter { pools[$0] == nil }.sorted().map(\.chainName)
-        first += unused.map { "flush chain \(table) \($0)" }
-        return RuleText.transactions(first, unused.map { "delete chain \(table) \($0)" })
+        return RuleText.transactions(first, chains.deletions)
+    }
+
+    private func objects(of keys: [PublishedPort.Key]) -> RuleObjects {
+        var objects: RuleObjects = RuleObjects()
+        for key in keys.sorted() {
+            guard let pool = pools[key] else { continue }
+            let rules: PolicyRules = PolicyRules(
+                name: key.chainName, backends: pool.backends, policy: pool.policy, ipv6: pool.isDualStack ? ipv6 : nil,
+                port: pool.targetPort.map { String($0) } ?? "\(RuleText.port) map @targets")
+            objects += rules.objects
+        }
+        return objects
     }
 
     private var portMap: RuleMap<PublishedPort.Key, PublishedPort.Key> {
@@ -85,29 +107,29 @@ package struct GatewayTable: Sendable, Equatable {
             value: { String($0) })
     }
 
-    private static func chain(_ key: PublishedPort.Key, _ pool: Pool) -> RuleChain {
-        let slots: [String] = pool.backends.enumerated().map { "\($0.offset) : \($0.element)" }
-        let address: String =
-            slots.count == 1 ? "\(pool.backends[0])" : "numgen inc mod \(slots.count) map \(RuleText.set(slots))"
-        let port: String = pool.targetPort.map { String($0) } ?? "\(RuleText.port) map @targets"
-        return RuleChain(name: key.chainName, rules: ["\(RuleText.hasPorts) dnat ip to \(address) : \(port)"])
-    }
-
     private var baseChains: [RuleChain] {
-        let (link, address): (String, IPv4Address) = ("\"\(Uplink.innerName)\"", uplink.networkAddress)
-        let local: [String] =
-            nodeAddress.map { ["ip saddr \(uplink.hostAddress) ct status dnat snat ip to \($0)"] } ?? []
+        let link: String = "\"\(Uplink.innerName)\""
+        var families: [(family: RuleFamily, own: String, host: String, node: String?)] = [
+            (.ip, "\(uplink.networkAddress)", "\(uplink.hostAddress)", nodeAddress?.description)
+        ]
+        if let ipv6 {
+            let node: String? = nodeAddress.map { ipv6.address(for: $0).description }
+            families.append((.ip6, "\(uplink.networkAddress6)", "\(uplink.hostAddress6)", node))
+        }
+        var (pre, post): ([String], [String]) = ([], [])
+        for (family, own, host, node) in families {
+            pre.append("iifname \(link) \(family) daddr \(own) \(RuleText.port) vmap @ports")
+            // First, because a port may lead to an endpoint outside the swarm.
+            if translatesEgress { post.append("oifname \(link) \(family.condition) snat \(family) to \(own)") }
+            if let node { post.append("\(family) saddr \(host) ct status dnat snat \(family) to \(node)") }
+        }
         return [
-            RuleChain(
-                name: "pre", hook: "nat hook prerouting priority dstnat",
-                rules: ["iifname \(link) ip daddr \(address) \(RuleText.port) vmap @ports"]),
-            RuleChain(
-                name: "post", hook: "nat hook postrouting priority srcnat",
-                rules: local + (translatesEgress ? ["oifname \(link) meta nfproto ipv4 snat ip to \(address)"] : [])),
+            RuleChain(name: "pre", hook: "nat hook prerouting priority dstnat", rules: pre),
+            RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: post),
             // NAT skips invalid packets, which would leave with a task's address.
             RuleChain(
                 name: "forward", hook: "filter hook forward priority filter",
-                rules: translatesEgress ? ["oifname \(link) ct state invalid drop"] : []),
+                rules: translatesEgress ? ["ct state invalid oifname \(link) drop"] : []),
         ]
     }
 }

@@ -15,6 +15,7 @@ struct HostPlanner {
         plan.operations += wanted.subtracting(observed.reservedPorts).sorted().map { .reservePort($0) }
 
         var ruleset: HostRuleset = frame()
+        ruleset.admission = PortAdmission(ports)
         var afterwards: [NetworkOperation] = []
         let ingress: Int? = connections.firstIndex(where: \.network.isIngress)
         let portsByConnection: [Int?: [PublishedPort]] = Dictionary(grouping: ports) {
@@ -30,6 +31,7 @@ struct HostPlanner {
             var table: GatewayTable = GatewayTable(
                 uplink: connection.uplink, translatesEgress: !connection.isRouted,
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
+            table.ipv6 = network.ipv6
             if connection.hasStaleRoute {
                 // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
                 afterwards += [.setGateway(networkID: network.id, table), .removeHostRoute(network)]

@@ -20,6 +20,7 @@ package struct HostRuleset: Sendable, Equatable {
     package var subnets: [IPv4Subnet] = []
     /// Also those that are open for IPv6 only, which get their rules in ``IPv6HostRuleset``.
     package var ports: [PublishedPort.Key: Target] = [:]
+    package var admission: PortAdmission = PortAdmission()
     package var tunnel: DesiredTunnel?
     /// The links that forward packets only because swarmd needs it. They forward to uplinks and nowhere else.
     package var restrictedLinks: [ObservedHost.Link] = []
@@ -35,14 +36,14 @@ package struct HostRuleset: Sendable, Equatable {
         let elements: String = peers.isEmpty ? "" : "    elements = { \(peers.joined(separator: ",\n      ")) }\n"
         let content: String =
             "  set members {\n    type ipv4_addr\n\(elements)  }\n" + maps.map(\.declaration).joined()
-            + chains(prefix).map(\.declaration).joined()
+            + chains(prefix).map(\.declaration).joined() + admission.declaration
         return RuleText.replace(table: Self.tableName, with: content)
     }
 
     /// The commands from `old` to this content, as transactions to run in order.
     package func transactions(from old: HostRuleset, prefix: String) -> [String] {
         let name: String = Self.tableName
-        var commands: [String] = []
+        var (commands, deletions) = admission.changes(from: old.admission, in: name)
         if ports != old.ports { commands += zip(maps, old.maps).flatMap { $0.changes(from: $1, in: name) } }
         for (new, former) in zip(chains(prefix), old.chains(prefix)) where new != former {
             commands += new.rewrite(in: name)
@@ -50,7 +51,7 @@ package struct HostRuleset: Sendable, Equatable {
         let (was, now) = (old.tunnel?.peers ?? [], tunnel?.peers ?? [])
         commands += now.subtracting(was).sorted().map { "add element \(name) members { \($0) }" }
         commands += was.subtracting(now).sorted().map { "delete element \(name) members { \($0) }" }
-        return RuleText.transactions(commands)
+        return RuleText.transactions(commands, deletions)
     }
 
     /// A port on all addresses keeps its number on the uplink. Addresses and ports are in separate maps, because old
@@ -76,7 +77,10 @@ package struct HostRuleset: Sendable, Equatable {
                     "\(RuleText.hasPorts) dnat ip to \(bound) map @bound_addresses : \(bound) map @bound_ports",
                     "\(RuleText.hasPorts) dnat ip to \(RuleText.port) map @ports",
                 ]),
-            RuleChain(name: "guard", hook: "filter hook prerouting priority raw", rules: guardRules(uplink)),
+            RuleChain(name: "from_uplink", rules: guardRules),
+            RuleChain(
+                name: "guard", hook: "filter hook prerouting priority raw",
+                rules: ["iifname \(uplink) goto from_uplink"]),
             RuleChain(
                 name: "pre", hook: "nat hook prerouting priority dstnat",
                 rules: ["ip daddr != 127.0.0.0/8 fib daddr type local goto publish"]),
@@ -95,9 +99,9 @@ package struct HostRuleset: Sendable, Equatable {
 
     /// Uplinks carry loopback addresses for the host's own clients, which a container must not abuse. Nor may it take
     /// a member's address, unless it is that member: nodes may run in containers.
-    private func guardRules(_ uplink: String) -> [String] {
-        ["iifname \(uplink) ip daddr 127.0.0.0/8 drop", "iifname \(uplink) ip saddr 127.0.0.0/8 drop"]
-            + (tunnel.map { ["iifname \(uplink) udp dport \($0.port) fib saddr . iif oif missing drop"] } ?? [])
+    private var guardRules: [String] {
+        ["ip daddr 127.0.0.0/8 drop", "ip saddr 127.0.0.0/8 drop"]
+            + (tunnel.map { ["udp dport \($0.port) fib saddr . iif oif missing drop"] } ?? [])
     }
 
     /// A client keeps its address unless the task's reply would not come back this way: loopback, this node's own
@@ -107,8 +111,8 @@ package struct HostRuleset: Sendable, Equatable {
         let own: [IPv4Subnet] = uplinks.map { IPv4Subnet($0, prefixLength: 32) }
         let loopback: IPv4Subnet = IPv4Subnet(IPv4Address(127 << 24), prefixLength: 8)
         return [
-            "oifname \(uplink) ct status dnat ip saddr \(Self.set([loopback] + own + subnets)) masquerade",
-            "oifname != \(uplink) ip saddr \(Self.set(own + routedSubnets)) masquerade",
+            "oifname \(uplink) ct status dnat ip saddr \(RuleText.intervals([loopback] + own + subnets)) masquerade",
+            "oifname != \(uplink) ip saddr \(RuleText.intervals(own + routedSubnets)) masquerade",
         ]
     }
 
@@ -130,15 +134,5 @@ package struct HostRuleset: Sendable, Equatable {
             rules.append("meta nfproto ipv4 iifname \(RuleText.set(restrictedLinks.map { quoted($0.name) })) drop")
         }
         return rules
-    }
-
-    /// Leaves out subnets that lie in others, because nftables may refuse overlapping intervals.
-    private static func set(_ subnets: [IPv4Subnet]) -> String {
-        var kept: [IPv4Subnet] = []
-        for subnet in subnets.sorted(by: { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) })
-        where kept.last?.overlaps(subnet) != true {
-            kept.append(subnet)
-        }
-        return RuleText.set(kept)
     }
 }

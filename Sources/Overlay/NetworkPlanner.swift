@@ -212,7 +212,8 @@ package enum NetworkPlanner {
         if network.isIngress, let own = doorNumber(network, tunnel) {
             table.doors = (tunnel?.peers ?? []).union([own])
         }
-        table.setServices(Array(network.services))
+        table.ipv6 = network.ipv6
+        table.setServices(network.services)
         if table != found?.balancer { plan.operations.append(.setBalancer(networkID: network.id, table)) }
         for address in (found?.virtualIPs ?? []).subtracting(virtualIPs).sorted() {
             plan.operations.append(.removeVirtualIP(networkID: network.id, address))

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// One nftables chain, as text for a new table or as commands that change an existing one.
 struct RuleChain: Sendable, Equatable {
     var name: String
@@ -50,6 +52,30 @@ enum RuleText {
     static func set(_ elements: [some CustomStringConvertible]) -> String {
         "{ " + elements.map(\.description).joined(separator: ", ") + " }"
     }
+
+    /// Leaves out subnets that lie in others, because nftables may refuse overlapping intervals.
+    static func intervals(_ subnets: [IPv4Subnet]) -> String {
+        set(
+            outermost(subnets.sorted { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) }) {
+                $0.overlaps($1)
+            })
+    }
+
+    static func intervals(_ subnets: [IPv6Subnet]) -> String {
+        set(
+            outermost(subnets.sorted { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) }) {
+                $0.overlaps($1)
+            })
+    }
+
+    private static func outermost<Subnet>(_ sorted: [Subnet], overlap: (Subnet, Subnet) -> Bool) -> [Subnet] {
+        var kept: [Subnet] = []
+        for subnet in sorted where kept.last.map({ overlap($0, subnet) }) != true { kept.append(subnet) }
+        return kept
+    }
+
+    /// The letters and digits of an object's identifier, for the names of its chains and counters.
+    static func identifier(_ id: String) -> String { id.filter { $0.isASCII && ($0.isLetter || $0.isNumber) } }
 
     /// Joins each list of commands into one transaction and leaves out the empty ones.
     static func transactions(_ lists: [String]...) -> [String] {

@@ -41,6 +41,10 @@ struct KernelContainerNetwork: ContainerNetwork {
         try await connections.busyConnections(of: .processes(pids))
     }
 
+    func canaryConnections() async throws(SwarmError) -> [String: CanaryConnections] {
+        try await kernel.canaryConnections()
+    }
+
     func droppedQueries() -> (malformed: Int, refused: Int) {
         let counters = server.counters
         return (counters.malformed, counters.refused)

@@ -117,6 +117,8 @@ protocol ContainerNetwork: Sendable {
     func busyConnections(inNamespace path: String) async throws(SwarmError) -> Int
     /// The same for processes on the host's network.
     func busyConnections(ofProcesses pids: [Int]) async throws(SwarmError) -> Int
+    /// By service: the new connections that this node has balanced since the canary's share last changed.
+    func canaryConnections() async throws(SwarmError) -> [String: CanaryConnections]
     func hostRoutes() -> [IPv4Subnet]
     func hostResolver() -> ResolverConfiguration
     /// How many DNS queries so far were malformed, or refused because of load.

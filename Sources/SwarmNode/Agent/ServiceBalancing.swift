@@ -25,6 +25,7 @@ struct ServiceBalancing {
         stable = side(isCanary: false)
         canaries = (service.canaryShare ?? .zero) == .zero ? [] : side(isCanary: true)
         guard let options else { return }
+        basePolicy.serviceID = service.id
         basePolicy.hashesSource = options.lbPolicy == .sourceHash
         basePolicy.rateLimit = options.lbRateLimit
         if let expiry = service.faultExpiry, options.faultReset != .zero || options.faultDrop != .zero {
@@ -50,6 +51,8 @@ struct ServiceBalancing {
         if service.optionLabels != nil {
             (policy.addresses, policy.clients) = (service.options.publishAddress, service.options.publishFrom)
         }
+        let all: [TaskEndpoint] = stable + canaries
+        let isDualStack: Bool = !all.isEmpty && all.allSatisfy { $0.isDualStack == true }
         return service.ports.compactMap { port in
             guard !port.isHostMode, let target = port.targetPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
@@ -57,7 +60,7 @@ struct ServiceBalancing {
             else { return nil }
             var published: PublishedPort = PublishedPort(
                 transport: transport, publishedPort: number, targetPort: target, mode: .ingress, backends: backends)
-            published.policy = policy
+            (published.policy, published.isDualStack) = (policy, isDualStack)
             return published
         }
     }

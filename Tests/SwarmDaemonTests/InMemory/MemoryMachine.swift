@@ -24,6 +24,7 @@ final class MemoryNetwork: ContainerNetwork {
     func makeParent(_ link: String) {}
     func busyConnections(inNamespace path: String) -> Int { 0 }
     func busyConnections(ofProcesses pids: [Int]) -> Int { 0 }
+    func canaryConnections() -> [String: CanaryConnections] { [:] }
     func hostRoutes() -> [IPv4Subnet] { [] }
     func hostResolver() -> ResolverConfiguration { ResolverConfiguration(parsing: "") }
     func droppedQueries() -> (malformed: Int, refused: Int) { (0, 0) }
