@@ -64,10 +64,12 @@ extension NetworkPlanner {
     /// loses its old way at once.
     static func forwardingSteps(
         _ network: DesiredNetwork, _ members: Set<IPv4Address>, _ tunnel: DesiredTunnel?,
-        _ observed: ObservedNetworking
+        _ observed: ObservedNetworking, since applied: AppliedNetwork?
     ) -> (early: [ForwardingChange], late: [ForwardingChange]) {
-        let old = kept(network, tunnel, observed)
-        let wanted = forwarding(network, members, tunnel)
+        let keepsDevice = observed.networks[network.id]?.tunnel == wantedTunnel(network, tunnel, observed)
+        let (old, wanted) =
+            (keepsDevice ? applied : nil)?.forwardingTables(for: network, members: members, tunnel: tunnel)
+            ?? (kept(network, tunnel, observed), forwarding(network, members, tunnel))
         guard wanted != old else { return ([], []) }
         let removals = wanted.removals(from: old)
         let early = removals.filter { $0.concerns(members) } + wanted.additions(to: old)

@@ -11,8 +11,8 @@ package enum NetworkPlanner {
         package var refusals: [NetworkOperation.Subject: String] = [:]
     }
 
-    /// - Parameter applied: a desired state that `observed` matches completely. Containers that it has in the same form
-    ///   are not looked at.
+    /// - Parameter applied: a desired state that `observed` matches completely. Containers and endpoints that it has in
+    ///   the same form are not looked at.
     package static func plan(
         _ desired: DesiredNetworking, from observed: ObservedNetworking, applied: DesiredNetworking? = nil
     ) -> Plan {
@@ -32,7 +32,8 @@ package enum NetworkPlanner {
         for network in networks {
             planNetwork(network, desired.tunnel, observed, &uplinks, &plan)
             let own = members[network.id] ?? []
-            let steps = forwardingSteps(network, own, desired.tunnel, observed)
+            let former = AppliedNetwork(network.id, of: applied, scope: scope, observed: observed)
+            let steps = forwardingSteps(network, own, desired.tunnel, observed, since: former)
             if !steps.early.isEmpty { plan.operations.append(.setForwarding(networkID: network.id, steps.early)) }
             if !steps.late.isEmpty { forgetting[network.id] = steps.late }
         }
@@ -46,7 +47,8 @@ package enum NetworkPlanner {
         }
         for network in networks {
             if scope.isEverything { planMTU(network, desired, observed, &plan) }
-            planServices(network, members[network.id] ?? [], desired.tunnel, observed, &plan)
+            let former = AppliedNetwork(network.id, of: applied, scope: scope, observed: observed)
+            planServices(network, members[network.id] ?? [], desired.tunnel, observed, since: former, &plan)
             if let changes = forgetting[network.id] {
                 plan.operations.append(.setForwarding(networkID: network.id, changes))
             }
@@ -197,12 +199,16 @@ package enum NetworkPlanner {
 
     private static func planServices(
         _ network: DesiredNetwork, _ members: Set<IPv4Address>, _ tunnel: DesiredTunnel?,
-        _ observed: ObservedNetworking, _ plan: inout Plan
+        _ observed: ObservedNetworking, since applied: AppliedNetwork?, _ plan: inout Plan
     ) {
         let found = observed.networks[network.id]
-        // The bridge answers ARP for the node's ingress address as for a virtual one.
-        let virtualIPs = Set(network.services.map(\.virtualIP) + [network.nodeAddress].compactMap(\.self))
-        for address in virtualIPs.subtracting(found?.virtualIPs ?? []).sorted() {
+        var (virtualIPs, present): (Set<IPv4Address>, Set<IPv4Address>) = ([], [])
+        if applied?.hasSameVirtualIPs(as: network) != true {
+            // The bridge answers ARP for the node's ingress address as for a virtual one.
+            virtualIPs = Set(network.services.map(\.virtualIP) + [network.nodeAddress].compactMap(\.self))
+            present = found?.virtualIPs ?? []
+        }
+        for address in virtualIPs.subtracting(present).sorted() {
             plan.operations.append(.addVirtualIP(networkID: network.id, address))
         }
         var table = found?.balancer ?? BalancerTable(gateway: network.gateway)
@@ -215,7 +221,7 @@ package enum NetworkPlanner {
         table.ipv6 = network.ipv6
         table.setServices(network.services)
         if table != found?.balancer { plan.operations.append(.setBalancer(networkID: network.id, table)) }
-        for address in (found?.virtualIPs ?? []).subtracting(virtualIPs).sorted() {
+        for address in present.subtracting(virtualIPs).sorted() {
             plan.operations.append(.removeVirtualIP(networkID: network.id, address))
         }
     }
