@@ -27,8 +27,10 @@ final class TestCluster {
     let count: Int
     private(set) var networks: [KernelNetwork] = []
     private var servers: [String] = []
+    private let usesIPv6LinkForwarding: Bool
 
-    init(nodes count: Int) {
+    init(nodes count: Int, usesIPv6LinkForwarding: Bool = true) {
+        self.usesIPv6LinkForwarding = usesIPv6LinkForwarding
         name = "sc\(getpid() % 10_000)\(Int.random(in: 100...999))"
         directory = "/tmp/swarm-network-\(name)"
         self.count = count
@@ -52,9 +54,10 @@ final class TestCluster {
     }
 
     private func makeNetwork(_ number: Int) -> KernelNetwork {
-        KernelNetwork(
-            configuration: .init(runDirectory: "\(directory)/\(number)", hostNamespace: "/run/netns/\(name)n\(number)"),
-            logger: Logger(label: "node\(number)"))
+        var configuration = KernelNetwork.Configuration(
+            runDirectory: "\(directory)/\(number)", hostNamespace: "/run/netns/\(name)n\(number)")
+        configuration.usesIPv6LinkForwarding = usesIPv6LinkForwarding
+        return KernelNetwork(configuration: configuration, logger: Logger(label: "node\(number)"))
     }
 
     /// As after `kill -9` of the daemon.

@@ -43,6 +43,8 @@ import Testing
     static let lines = [
         Line("--expose 90-91/udp -p 8080:80", "ExposedPorts", #"{"80/tcp":{},"90/udp":{},"91/udp":{}}"#),
         Line("-p 127.0.0.1:8080:80", "HostConfig.PortBindings", #"{"80/tcp":[{"HostIp":"127.0.0.1","HostPort":"8080"}]}"#),
+        Line("-p [::1]:8080:80", "HostConfig.PortBindings", #"{"80/tcp":[{"HostIp":"::1","HostPort":"8080"}]}"#),
+        Line("--network app --ip6 fd00::5", "NetworkingConfig.EndpointsConfig.app.IPAMConfig", #"{"IPv6Address":"fd00::5"}"#),
         Line("-v /data -v vol:/v:ro", "Volumes", #"{"/data":{}}"#),
         Line("-v /data -v vol:/v:ro -v ./a/../b:/b", "HostConfig.Binds", #"["vol:/v:ro","/home/me/b:/b"]"#),
         Line("--network app --ip 10.1.2.3 --network-alias x", "NetworkingConfig.EndpointsConfig.app",
