@@ -15,6 +15,7 @@ install_packages() {
   local metric
   for metric in "${metrics[@]}"; do
     case $metric in dns) wanted+=(dnsperf unbound) ;; vip) wanted+=(wrk nginx-light) ;;
+      balancer) wanted+=(python3 wrk nginx-light haproxy bind9-dnsutils) ;;
       backup) wanted+=(python3) ;;
       pull) wanted+=(python3 docker-registry skopeo) ;;
       scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac

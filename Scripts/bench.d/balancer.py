@@ -1,0 +1,177 @@
+"""Measures the load balancer's packet paths with nginx and wrk, on a test bed of two nodes: `Scripts/bench balancer`.
+
+Every round measures each path with new and with kept connections, in an order that alternates. A ratio is the median
+of the rounds' ratios. Each path has a server port of its own, because two paths to one port would collide in
+conntrack. The servers run on the first core and wrk on the last. haproxy may use either.
+"""
+
+import argparse
+import json
+import os
+import re
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+CLUSTER: str = str(Path(__file__).resolve().parent.parent / "cluster")
+NODE1: str = "198.18.0.11"
+NODE2: str = "198.18.0.12"
+KINDS: tuple[str, str] = ("new", "kept")
+# The title, the path, its baseline, and the goals for new and kept connections.
+RATIOS: list[tuple[str, str, str, tuple[float, float]]] = [
+    ("VIP against the task's own address", "vip", "direct", (0.95, 0.95)),
+    ("published port, task on the same node, against a server on the host", "local", "host", (0.85, 0.85)),
+    ("the same against haproxy in TCP mode", "local", "haproxy", (1.1, 2.0)),
+    ("published port through another node, against a server on the host", "remote", "host", (0.6, 0.6)),
+]
+# Closed connections leave the tables after a second, so that no round meets those of the round before.
+SETTINGS: str = (
+    "cd /proc/sys/net; echo 10240 65535 >ipv4/ip_local_port_range; echo 1 >netfilter/nf_conntrack_tcp_timeout_time_wait"
+)
+
+
+@dataclass
+class Route:
+    """The command prefix that enters the client's namespace, and where the client connects."""
+
+    enter: list[str]
+    address: str
+    port: int
+
+
+def run(*command: str, check: bool = True) -> str:
+    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False)
+    if check and result.returncode != 0:
+        sys.exit(f"bench: {' '.join(command)} failed: {result.stderr.strip() or result.stdout.strip()}")
+    return result.stdout
+
+
+def ctl(*arguments: str) -> str:
+    return run(CLUSTER, "ctl", "1", *arguments)
+
+
+class Bed:
+    """The cluster and the servers beside it."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory: Path = directory
+        self.servers: list[subprocess.Popen[bytes]] = []
+
+    def start(self) -> dict[str, Route]:
+        run(CLUSTER, "up", "2", "--managers", "1")
+        ctl("network", "create", "--driver", "overlay", "bench")
+        for name, ports in (("web", ["-p", "8101:8101", "-p", "8102:8102"]), ("asker", [])):
+            ctl(
+                *("service", "create", "-q", "--name", name, "--network", "bench", "--no-resolve-image", *ports),
+                *("--constraint", "node.role==manager", "busybox:latest", "sleep", "1000000"),
+            )
+        web, asker = [CLUSTER, "enter", "1", "web.1"], [CLUSTER, "enter", "1", "asker.1"]
+        host, client = [CLUSTER, "run", "1"], [CLUSTER, "client"]
+        for enter in (web, asker, host, client, [CLUSTER, "run", "2"]):
+            run(*enter, "sh", "-c", SETTINGS)
+        for pid in run("pgrep", "-f", f"swarmd .*{os.environ['CLUSTER_DIR']}/").split():
+            for namespace in Path(f"/proc/{pid}/root/run/swarmd/network/networks").glob("*"):
+                run("nsenter", f"--net={namespace}", "sh", "-c", SETTINGS)
+        self.nginx("task", web, [8101, 8102, 8103, 8104])
+        self.nginx("host", host, [8105, 8107])
+        configuration = self.directory / "haproxy.cfg"
+        configuration.write_text(
+            "global\n nbthread 1\n maxconn 1000\ndefaults\n mode tcp\n timeout connect 5s\n timeout client 30s\n"
+            " timeout server 30s\nlisten bench\n bind :8106\n server nginx 127.0.0.1:8107\n"
+        )
+        self.serve([*host, "haproxy", "-db", "-f", str(configuration)])
+        direct, vip = (run(*asker, "dig", "+short", "@127.0.0.11", name).strip() for name in ("tasks.web", "web"))
+        routes = {
+            "direct": Route(asker, direct, 8104),
+            "vip": Route(asker, vip, 8103),
+            "host": Route(client, NODE1, 8105),
+            "local": Route(client, NODE1, 8101),
+            "haproxy": Route(client, NODE1, 8106),
+            "remote": Route(client, NODE2, 8102),
+        }
+        for name, route in routes.items():
+            deadline = time.monotonic() + 20
+            while run(*route.enter, "curl", "-s", "-m", "2", f"{route.address}:{route.port}", check=False) != "ok":
+                if time.monotonic() > deadline:
+                    sys.exit(f"bench: the path '{name}' did not answer within 20 s")
+                time.sleep(0.1)
+        return routes
+
+    def nginx(self, name: str, enter: list[str], ports: list[int]) -> None:
+        base = self.directory / name
+        listens = " ".join(f"listen {port} backlog=4096;" for port in ports)
+        base.with_suffix(".conf").write_text(
+            f"master_process off; daemon off; pid {base}.pid; error_log {base}.log;\n"
+            "events { worker_connections 4096; }\n"
+            f"http {{ access_log off; keepalive_requests 100000000; server {{ {listens} return 200 ok; }} }}\n"
+        )
+        self.serve([*enter, "taskset", "-c", "0", "nginx", "-p", str(self.directory), "-c", f"{base}.conf"])
+
+    def serve(self, command: list[str]) -> None:
+        self.servers.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True))
+
+    def stop(self) -> None:
+        for server in self.servers:
+            if server.poll() is None:
+                os.killpg(server.pid, signal.SIGKILL)
+            server.wait()
+        run(CLUSTER, "down", check=False)
+        shutil.rmtree(self.directory)
+
+
+def requests_per_second(route: Route, kind: str, seconds: int) -> float:
+    header = ["-H", "Connection: close"] if kind == "new" else []
+    output = run(
+        *(*route.enter, "taskset", "-c", str(max(os.sched_getaffinity(0))), "wrk", "-t", "1", "-c", "16"),
+        *("-d", f"{seconds}s", *header, f"http://{route.address}:{route.port}/"),
+    )
+    rate = re.search(r"Requests/sec:\s+([\d.]+)", output)
+    if rate is None or "Non-2xx" in output:
+        sys.exit(f"bench: wrong answers from port {route.port}:\n{output}")
+    for line in re.findall(r"Socket errors.*", output):
+        print(f"bench: port {route.port}, {kind} connections: {line}", file=sys.stderr)
+    return float(rate[1])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="Scripts/bench balancer", description=__doc__)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--seconds", type=int, default=2, help="of each measurement")
+    parser.add_argument("--raw", type=Path, help="write every sample to this file, as JSON")
+    arguments = parser.parse_args()
+    directory = Path(tempfile.mkdtemp(prefix="swarm-bench-"))
+    os.environ.update(CLUSTER_NAME="lbbench", CLUSTER_DIR=str(directory / "cluster"))
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    bed = Bed(directory)
+    samples: dict[str, dict[str, list[float]]] = {}
+    try:
+        routes = bed.start()
+        for number in range(arguments.rounds):
+            for kind in KINDS:
+                for name in list(routes)[:: -1 if number % 2 else 1]:
+                    rate = requests_per_second(routes[name], kind, arguments.seconds)
+                    samples.setdefault(name, {}).setdefault(kind, []).append(rate)
+    finally:
+        bed.stop()
+    if arguments.raw:
+        arguments.raw.write_text(json.dumps(samples))
+    print(f"{'':68} {'':5} {'requests/s':>10} {'baseline':>9} {'ratio':>6} {'range':>10} {'goal':>5}")
+    for title, name, baseline, goals in RATIOS:
+        for kind, goal in zip(KINDS, goals):
+            ours, floor = samples[name][kind], samples[baseline][kind]
+            ratios = [first / second for first, second in zip(ours, floor)]
+            ratio = statistics.median(ratios)
+            print(
+                f"{title:68} {kind:5} {statistics.median(ours):10.0f} {statistics.median(floor):9.0f} {ratio:6.2f} "
+                f"{min(ratios):5.2f}-{max(ratios):4.2f} {goal:5.2f} {'pass' if ratio >= goal else 'FAIL'}"
+            )
+
+
+if __name__ == "__main__":
+    main()
