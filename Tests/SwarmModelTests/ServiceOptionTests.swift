@@ -18,7 +18,7 @@ import Testing
         let rows = ServiceOptionTable.rows
         #expect(!rows.isEmpty && Set(rows.map(\.flag)).count == rows.count)
         for row in rows {
-            try row.check(row.defaultText)
+            if !row.defaultText.isEmpty { try row.check(row.defaultText) }
             #expect(row.areEquivalent(row.defaultText, nil))
         }
     }

@@ -1,0 +1,43 @@
+import SwarmCore
+import Testing
+
+@testable import Overlay
+
+@Suite struct BalancingTests {
+    private func addresses(_ range: Range<UInt32>) -> [IPv4Address] { range.map { IPv4Address(0x0a00_0000 + $0) } }
+
+    @Test(arguments: [2, 10, 50] as [UInt32])
+    func `source hash is even, and only buckets of a task that comes or goes move`(count: UInt32) {
+        let (fewer, more) = (addresses(2..<count + 1), addresses(2..<count + 2))
+        let (before, after) = (SourceHash.assignment(of: fewer), SourceHash.assignment(of: more))
+        #expect(Set(zip(before, after).filter { $0 != $1 }.map(\.1)) == Set(more.suffix(1)))
+        #expect(SourceHash.assignment(of: more.reversed()) == after)
+        let fair = SourceHash.buckets / Int(count)
+        for task in more { #expect((fair / 2...fair * 3 / 2).contains(after.count { $0 == task })) }
+    }
+
+    @Test func `one more task changes three elements, however many services there are`() {
+        var services = KeyedList(
+            addresses(1000..<3000).map { VirtualService(id: "s\($0)", virtualIP: $0, backends: addresses(2..<3)) })
+        services.put(VirtualService(id: "two", virtualIP: IPv4Address(1), backends: addresses(2..<4)))
+        var table = BalancerTable(gateway: IPv4Address(9))
+        table.setServices(services)
+        let old = table
+        // Its number has the same round-robin counter as that of the last service.
+        var first = services[0]
+        first.backends = addresses(2..<4)
+        services.put(first)
+        table.setServices(services)
+        #expect(table.transactions(from: old)?.joined().split(separator: "\n").count == 3)
+    }
+
+    @Test func `an address that two services claim passes to the second when the first goes`() {
+        let first = VirtualService(id: "a", virtualIP: IPv4Address(1), backends: addresses(2..<3))
+        let second = VirtualService(id: "b", virtualIP: IPv4Address(1), backends: addresses(3..<4))
+        var table = BalancerTable(gateway: IPv4Address(9))
+        table.setServices([first, second])
+        #expect(table.entries.map(\.slots) == [first.backends])
+        table.setServices([second])
+        #expect(table.entries.map(\.slots) == [second.backends])
+    }
+}
