@@ -12,7 +12,7 @@ import Testing
     @Test func `a service cannot mount twice at one path, however the path is spelled`() {
         var spec = ContainerSpec(image: "busybox")
         spec.mounts = [Mount(type: "volume", source: "a", target: "/db"), Mount(type: "tmpfs", target: "/x/..//db/")]
-        let error = #expect(throws: SwarmError.self) { try spec.validate() }
+        let error = #expect(throws: SwarmError.self) { try spec.validate(needsImage: true) }
         #expect(error?.message.contains("duplicate mount point: /x/..//db/") == true)
     }
 
