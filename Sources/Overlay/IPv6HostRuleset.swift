@@ -129,8 +129,8 @@ package struct IPv6HostRuleset: Sendable, Equatable {
         let loopback: IPv6Subnet = IPv6Subnet(IPv6Address(high: 0, low: 1), prefixLength: 128)
         return [
             translated,
-            "oifname \(uplink) ct status dnat ip6 saddr \(Self.set([loopback] + own + subnets)) masquerade",
-            "oifname != \(uplink) ip6 saddr \(Self.set(own + routedSubnets)) masquerade",
+            "oifname \(uplink) ct status dnat ip6 saddr \(RuleText.intervals([loopback] + own + subnets)) masquerade",
+            "oifname != \(uplink) ip6 saddr \(RuleText.intervals(own + routedSubnets)) masquerade",
         ]
     }
 
@@ -138,7 +138,7 @@ package struct IPv6HostRuleset: Sendable, Equatable {
         // While an uplink is missing, its traffic would follow the default route.
         let own: [IPv6Subnet] = [IPv6Subnet(Uplink.ipv6Address(for: IPv4Address(0)), prefixLength: 96)]
         var rules: [String] = [
-            "oifname != \(uplink) ip6 daddr \(Self.set(own + [IPv6Translator.prefix])) drop",
+            "oifname != \(uplink) ip6 daddr \(RuleText.intervals(own + [IPv6Translator.prefix])) drop",
             "ct state established,related accept", "ct status dnat accept", "oifname \(uplink) drop",
         ]
         if !bridges.isEmpty {
@@ -151,15 +151,5 @@ package struct IPv6HostRuleset: Sendable, Equatable {
         case .links: break
         }
         return rules
-    }
-
-    /// Leaves out subnets that lie in others, because nftables may refuse overlapping intervals.
-    private static func set(_ subnets: [IPv6Subnet]) -> String {
-        var kept: [IPv6Subnet] = []
-        for subnet in subnets.sorted(by: { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) })
-        where kept.last?.overlaps(subnet) != true {
-            kept.append(subnet)
-        }
-        return RuleText.set(kept)
     }
 }
