@@ -3,15 +3,16 @@ struct ExpectedTable: Sendable {
     struct Row: Sendable {
         enum Match: Sendable {
             case exact
-            /// At least one of the values, if there are any.
+            /// At least one of the required values, if there are any.
             case nonEmptySubset
-            case subset
             case anything
         }
 
         /// What the key means to a user, such as "service web".
         var subject: String
         var values: [String]
+        /// Those of the values that may be missing.
+        var optional: Set<String> = []
         var match = Match.exact
     }
 
@@ -30,9 +31,9 @@ struct ExpectedTable: Sendable {
     private(set) var digest: TableDigest
 
     init(_ id: TableID, _ rows: [String: Row]) {
-        self.rows = rows.mapValues { Row(subject: $0.subject, values: $0.values.sorted(), match: $0.match) }
+        self.rows = rows
         digest = TableDigest(id, bucketCount: rows.count / TableDigest.rowsPerBucket)
-        for (key, row) in self.rows { digest.add(key, row.values) }
+        for (key, row) in rows { digest.add(key, row.values) }
     }
 
     /// The table for a node that has no values under these keys. The rows are shared, not copied.
@@ -54,11 +55,11 @@ struct ExpectedTable: Sendable {
     private func mismatch(of key: String, _ found: [String]) -> Mismatch? {
         let row = rows[key]
         let expected = Set(emptiedKeys.contains(key) ? [] : row?.values ?? [])
-        var missing = expected.subtracting(found)
+        let required = expected.subtracting(row?.optional ?? [])
+        var missing = required.subtracting(found)
         switch row?.match ?? .exact {
         case .exact: break
-        case .nonEmptySubset: if missing.count < expected.count { missing = [] }
-        case .subset: missing = []
+        case .nonEmptySubset: if missing.count < required.count { missing = [] }
         case .anything: return nil
         }
         let unexpected = Set(found).subtracting(expected)

@@ -1,10 +1,11 @@
+import Dispatching
 import Store
 import SwarmCore
 import SwarmModel
 
 /// What every node on one overlay network should hold.
 ///
-/// It is derived from the store without the dispatcher's or the agent's code, so that their mistakes show.
+/// It is derived from the store by rules of its own, not from assignments, so that their mistakes show.
 struct NetworkExpectation: Sendable {
     private typealias Rows = [String: ExpectedTable.Row]
 
@@ -55,12 +56,12 @@ struct NetworkExpectation: Sendable {
             let addresses = (serving[service.id] ?? []).compactMap(address) + external.map(\.description)
             endpoints[ObservedTable.key(.service, service.id)] = .init(subject: "service \(name)", values: addresses)
 
-            // Each node probes outside addresses itself. One side of a canary may have no share.
+            // Canary tasks may have no share. Each node probes outside addresses itself.
             var listed = ExpectedTable.Row(subject: "", values: addresses)
-            if !options.canarySteps.isEmpty, Self.isUpdating(service) { listed.match = .nonEmptySubset }
-            if !external.isEmpty, options.hasReadinessProbe { listed.match = .subset }
+            listed.optional = Set((serving[service.id] ?? []).filter(service.routesAsCanary).compactMap(address))
+            if options.hasReadinessProbe { listed.optional.formUnion(external.map(\.description)) }
             var balanced = listed
-            if options.lbPolicy == .preferLocal, listed.match == .exact { balanced.match = .nonEmptySubset }
+            if options.lbPolicy == .preferLocal { balanced.match = .nonEmptySubset }
 
             let virtualIP = service.endpoint.virtualIPs?.first { $0.networkID == network.id }?.addr?.address
             if isIngress {
@@ -120,10 +121,6 @@ struct NetworkExpectation: Sendable {
     private static func isServing(_ task: SwarmTask, _ store: ObjectStore) -> Bool {
         task.status.state == .running && task.desiredState <= .running && !task.status.isWithdrawn
             && task.status.isNotReady != true && store.isUp(task.nodeID ?? "")
-    }
-
-    private static func isUpdating(_ service: Service) -> Bool {
-        ["updating", "paused", "rollback_started", "rollback_paused"].contains(service.updateStatus?.state ?? "")
     }
 }
 

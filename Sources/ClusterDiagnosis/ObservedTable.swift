@@ -1,7 +1,7 @@
 import SwarmCore
 package import SwarmModel
 
-/// Names one kind of state that a node holds. Each is a table from keys to sorted lists of values.
+/// Names one kind of state that a node holds. Each is a table from keys to lists of values.
 package struct TableID: Sendable, Hashable, Codable {
     package enum Kind: String, Sendable, Codable {
         /// A manager's objects, with their versions and digests.
@@ -46,7 +46,7 @@ package struct TableDigest: Sendable, Equatable, Codable {
 
     /// A row without values counts as no row.
     private static func hash(_ key: String, _ values: [String]) -> UInt64 {
-        values.isEmpty ? 0 : hash(key + "\n" + values.joined(separator: "\n"))
+        values.isEmpty ? 0 : hash(key + "\n" + values.sorted().joined(separator: "\n"))
     }
 
     private static func hash(_ text: String) -> UInt64 { Packed.digest(of: Array(text.utf8)[...]) }
@@ -71,7 +71,7 @@ package struct ObservedTable: Sendable, Equatable {
         var digest = TableDigest(expected.id, bucketCount: expected.buckets.count)
         var keys: [Int: [String]] = [:]
         for (key, values) in rows where !values.isEmpty {
-            digest.add(key, values.sorted())
+            digest.add(key, values)
             keys[digest.bucket(of: key), default: []].append(key)
         }
         for (bucket, sum) in expected.buckets.enumerated() where digest.buckets[bucket] != sum {

@@ -15,7 +15,7 @@ struct SampleSwarm {
     static func ingress(_ host: UInt32) -> IPv4Address { IPv4Address(0x0a00_0000 + host) }
     static func dataPath(_ node: UInt32) -> IPv4Address { IPv4Address(0xc000_0200 + node) }
 
-    init(options: [String: String] = [:], updateState: String? = nil) {
+    init(options: [String: String] = [:]) {
         let networks = [("app", Self.app(0)), ("ingress", Self.ingress(0))].map { name, address in
             Network(
                 id: name, spec: NetworkSpec(name: name, ingress: name == "ingress"),
@@ -30,8 +30,7 @@ struct SampleSwarm {
                 EndpointVirtualIP(networkID: $0.id, addr: IPv4Subnet($1, prefixLength: 24))
             })
         let service = Service(
-            id: "s", spec: ServiceSpec(name: "web", labels: labels, taskTemplate: template), endpoint: endpoint,
-            updateStatus: updateState.map { UpdateStatus(state: $0) })
+            id: "s", spec: ServiceSpec(name: "web", labels: labels, taskTemplate: template), endpoint: endpoint)
         apply(networks.map { .create(.network($0)) } + [.create(.service(service))])
         for number: UInt32 in 1...3 {
             let node = Node(

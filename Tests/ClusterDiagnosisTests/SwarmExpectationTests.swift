@@ -57,17 +57,19 @@ struct SwarmExpectationTests {
         #expect(swarm.messages(.forwarding, on: "app", ObservedTable(ForwardingTable(remotes: remotes))).isEmpty)
     }
 
-    @Test(arguments: [["lb.policy": "prefer-local"], ["canary.steps": "100%:manual"]])
-    func `prefer-local and a canary may use some of the tasks, but not none`(options: [String: String]) {
-        let swarm = SampleSwarm(options: options, updateState: "updating")
+    @Test func `prefer-local may use some of the tasks, but not none`() {
+        let swarm = SampleSwarm(options: ["lb.policy": "prefer-local"])
         #expect(swarm.messages(backends: 12).isEmpty)
         #expect(swarm.messages().count == 3)
         #expect(swarm.messages(backends: 12, 99).count == 1)
     }
 
-    @Test func `a finished canary needs all tasks`() {
-        let swarm = SampleSwarm(options: ["canary.steps": "100%:manual"], updateState: "completed")
-        #expect(swarm.messages(backends: 12).count == 2)
+    @Test func `a canary task may be missing, but no stable one`() {
+        var swarm = SampleSwarm()
+        swarm.changeTask("t3") { $0.isCanary = true }
+        #expect(swarm.messages(backends: 11, 12).isEmpty)
+        #expect(swarm.messages(backends: 11, 12, 13).isEmpty)
+        #expect(swarm.messages(backends: 12, 13) == ["\(vip) does not lead to task web.1 on node1 (10.0.1.11)"])
     }
 
     @Test func `a node may leave out an outside address only if it probes it`() {

@@ -80,7 +80,9 @@ actor NodeInspector {
             case .assignment: return ObservedTable(assignment)
             case .endpoints: return ObservedTable(endpointsIn: assignment, on: id.network)
             case .dns: return network.flatMap { resolve(on: $0, snapshot) }
-            case .virtualIPs, .ports: return nil
+            case .virtualIPs:
+                return ObservedTable(virtualIPs: KernelBalancers(listing: try reader.ruleset()).virtualIPs)
+            case .ports: return ObservedTable(ports: KernelBalancers(listing: try reader.ruleset()).ports, assignment)
             case .forwarding: return snapshot.hasTunnel ? ObservedTable(try reader.forwarding()) : nil
             }
         } catch { return ObservedTable(error: error.description) }
