@@ -22,8 +22,10 @@ package final class ResolverClient {
 
     deinit { close(descriptor) }
 
-    /// Returns each name's IPv4 addresses. It leaves out invalid names and truncated responses, and stops after the
-    /// first batch with a query that gets no response. Throws if no query gets one.
+    /// Returns each name's IPv4 addresses, and leaves out invalid names and truncated responses.
+    ///
+    /// An unknown name may wait for an upstream server. A query without a response therefore counts as one without
+    /// addresses, and its batch is the last. Throws if no query gets a response.
     package func addresses(of names: [String]) throws(SwarmError) -> [String: [IPv4Address]] {
         var results: [String: [IPv4Address]] = [:]
         var hasResponded = false
@@ -44,6 +46,7 @@ package final class ResolverClient {
                 }
             }
             guard !pending.isEmpty else { continue }
+            for name in pending.values { results[name] = [] }
             if hasResponded { break }
             throw SwarmError(.deadlineExceeded, "\(ResolverSockets.address) does not respond")
         }
