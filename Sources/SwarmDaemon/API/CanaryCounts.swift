@@ -14,6 +14,12 @@ enum CanaryCounts {
         var service: ObjectID
     }
 
+    @NodeLoop static func answer(_ calls: NodeCalls, from network: any ContainerNetwork) {
+        calls.register(call) { question throws(SwarmError) in
+            try await network.canaryConnections()[question.service] ?? CanaryConnections()
+        }
+    }
+
     static func collect(of service: ObjectID, on nodes: [ObjectID], _ calls: NodeCalls) async -> CanaryMeasurement {
         let results: [ObjectID: Result<CanaryConnections, SwarmError>] = await calls.callAll(
             call, on: nodes, timeout: timeout, totalTimeout: totalTimeout

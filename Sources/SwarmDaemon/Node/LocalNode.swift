@@ -63,6 +63,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
         opener.calls.certificates = certificates
         opener.calls.nodeCalls = nodeCalls
+        CanaryCounts.answer(nodeCalls, from: context.ports.network)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
