@@ -86,7 +86,7 @@ import Testing
         web.pass(3600)
         try web.crash("v2")
         web.pass(5)
-        #expect(web.message.hasPrefix("rollback completed: canary task web.1 ended on node node-1"))
+        #expect(web.message.hasPrefix("rollback completed: canary task web.1 ended on node n1"))
         #expect(web.wanted.map(\.id) == stable)
         #expect(
             try trafficHistory(of: web).suffix(2) == [

@@ -83,7 +83,7 @@ import Testing
         web.setReady("v1", false)
         web.pass(35)
         #expect(web.state == "rollback_paused")
-        #expect(web.message.hasSuffix("fails its readiness probe on node node-1 (not ready: status 503)"))
+        #expect(web.message.hasSuffix("fails its readiness probe on node n1 (not ready: status 503)"))
         #expect(web.wanted.map(\.image) == ["v2"])
     }
 
@@ -124,7 +124,7 @@ import Testing
         web.pass(80)
         #expect(web.state == "updating")
         web.pass(20)
-        #expect(web.message.hasSuffix("task web.1 has not passed its health check on node node-1"))
+        #expect(web.message.hasSuffix("task web.1 has not passed its health check on node n1"))
         #expect(web.wanted.map(\.image) == ["v2"])
     }
 
