@@ -77,7 +77,7 @@ final class ReadinessMonitor {
 
     private func report(_ id: ObjectID, _ target: ProbeTarget, isReady: Bool, _ reason: String) {
         var metadata: Logger.Metadata = ["service.id": "\(target.serviceID)"]
-        if !isReady { metadata["reason"] = "\(reason)" }
+        if !isReady { metadata["reason"] = "\(reason.debugDescription)" }
         let subject: String
         if case .external(let address) = target.location {
             subject = "outside address"
