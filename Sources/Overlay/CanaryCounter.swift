@@ -7,15 +7,17 @@ package struct CanaryCounter {
     var side: Side
     var serviceID: String
     var share: Share
+    /// The chain that it belongs to and goes with.
+    var chain: String
 
-    var name: String { "\(side)_\(RuleText.identifier(serviceID))_\(share.hundredths)" }
+    var name: String { "\(side)_\(RuleText.identifier(serviceID))_\(share.hundredths)_\(chain)" }
 
     /// Adds the output of `nft list counters` to the counts by service.
     package static func add(_ listing: String, to counts: inout [String: CanaryConnections]) {
         let words: [Substring] = listing.split(whereSeparator: \.isWhitespace)
         for index in words.indices.dropLast(4) where words[index] == "counter" && words[index + 3] == "packets" {
             let parts: [String] = words[index + 1].split(separator: "_").map(String.init)
-            guard parts.count == 3, let side = Side(rawValue: parts[0]), let count = UInt64(words[index + 4]) else {
+            guard parts.count > 3, let side = Side(rawValue: parts[0]), let count = UInt64(words[index + 4]) else {
                 continue
             }
             switch side {

@@ -72,9 +72,8 @@ package struct GatewayTable: Sendable, Equatable {
     /// The commands from `old` to this table, as transactions to run in order.
     package func transactions(from old: GatewayTable) -> [String] {
         let table: String = Self.tableName
-        // A canary's pools share their counters, so all of them are compared.
         let changed: [PublishedPort.Key] = Array(Set(pools.keys).union(old.pools.keys)).filter {
-            ipv6 != old.ipv6 || pools[$0] != old.pools[$0] || pools[$0]?.policy.canary != nil
+            ipv6 != old.ipv6 || pools[$0] != old.pools[$0]
         }
         let chains = objects(of: changed).changes(from: old.objects(of: changed), in: table)
         var first: [String] = targetMap.changes(from: old.targetMap, in: table) + chains.updates

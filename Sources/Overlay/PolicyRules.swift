@@ -30,7 +30,9 @@ struct PolicyRules {
         if let faults = policy.faults { rules += faultRules(faults, refusal: refusal) }
         if let canary = policy.canary {
             for (side, addresses) in [(CanaryCounter.Side.stable, backends), (.canary, canary.backends)] {
-                let counter: String = CanaryCounter(side: side, serviceID: canary.serviceID, share: canary.share).name
+                let counter: String = CanaryCounter(
+                    side: side, serviceID: canary.serviceID, share: canary.share, chain: name
+                ).name
                 objects.stateful.append(.init(kind: "counter", name: counter, body: ""))
                 let counting: [String] = addresses.isEmpty ? [] : ["counter name \"\(counter)\""]
                 objects.chains.append(RuleChain(name: "\(name)_\(side)", rules: counting + translation(to: addresses)))

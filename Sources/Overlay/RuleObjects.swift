@@ -17,7 +17,7 @@ struct RuleObjects: Sendable, Equatable {
     }
 
     var declaration: String {
-        Self.unique(stateful).map { "  \($0.kind) \($0.name) { \($0.body) }\n" }.joined()
+        stateful.map { "  \($0.kind) \($0.name) { \($0.body) }\n" }.joined()
             + chains.map(\.declaration).joined()
     }
 
@@ -28,7 +28,7 @@ struct RuleObjects: Sendable, Equatable {
     func changes(from old: RuleObjects, in table: String) -> (updates: [String], deletions: [String]) {
         let former: [String: RuleChain] = Dictionary(old.chains.map { ($0.name, $0) }) { first, _ in first }
         let (names, kept, known) = (Set(chains.map(\.name)), Set(stateful), Set(old.stateful))
-        var updates: [String] = Self.unique(stateful).filter { !known.contains($0) }
+        var updates: [String] = stateful.filter { !known.contains($0) }
             .map { "add \($0.kind) \(table) \($0.name) { \($0.body) }" }
         for chain in chains where former[chain.name] != chain {
             updates += ["add chain \(table) \(chain.name)"] + chain.rewrite(in: table)
@@ -37,12 +37,7 @@ struct RuleObjects: Sendable, Equatable {
         updates += unused.map { "flush chain \(table) \($0)" }
         let deletions: [String] =
             unused.map { "delete chain \(table) \($0)" }
-            + Self.unique(old.stateful).filter { !kept.contains($0) }.map { "delete \($0.kind) \(table) \($0.name)" }
+            + old.stateful.filter { !kept.contains($0) }.map { "delete \($0.kind) \(table) \($0.name)" }
         return (updates, deletions)
-    }
-
-    private static func unique(_ objects: [Stateful]) -> [Stateful] {
-        var seen: Set<Stateful> = []
-        return objects.filter { seen.insert($0).inserted }
     }
 }

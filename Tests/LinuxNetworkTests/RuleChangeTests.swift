@@ -85,7 +85,12 @@ import Testing
             if step % 10 == 9 {
                 commands += [balancer.replacement(), gateway.replacement(), host.replacement(prefix: "swm-")]
             }
-            for command in commands { try kernel.run(command) }
+            for command in commands {
+                do { try kernel.run(command) } catch {
+                    Issue.record("step \(step): \(error)\n\(command.prefix(3000))")
+                    return
+                }
+            }
 
             let found = KernelBalancers(listing: try kernel.run("list ruleset"))
             let vips = services.map { ($0.virtualIP, Set($0.backends + ($0.policy.canary?.backends ?? []))) }

@@ -122,7 +122,7 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         let steps = table([port(80, [])]).transactions(from: table([port(80, ["10.0.0.2"])]))
         #expect(
             steps == [
-                "delete element inet swarm_gateway ports { tcp . 80 }\nflush chain inet swarm_gateway tcp_80\n",
+                "flush chain inet swarm_gateway tcp_80\ndelete element inet swarm_gateway ports { tcp . 80 }\n",
                 "delete chain inet swarm_gateway tcp_80\n",
             ])
     }
