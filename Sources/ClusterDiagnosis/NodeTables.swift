@@ -60,7 +60,7 @@ extension ObservedTable {
         }
     }
 
-    static func key(_ kind: ObjectKind, _ id: ObjectID) -> String { "\(kind) \(id)" }
+    static func key(_ kind: ObjectKind, _ id: ObjectID) -> String { "\(kind.rawValue) \(id)" }
     static func key(_ port: PortConfig) -> String { "\(port.publishedPort ?? 0)/\(port.effectiveProtocol)" }
     static func key(node address: IPv4Address) -> String { "node \(address)" }
     static func value(_ version: ObjectVersion) -> String { "version \(version.index)" }
@@ -119,7 +119,7 @@ extension StoreObject {
         case .cluster: "the swarm's settings"
         case .node(let node): "node \(node.description.hostname ?? id)"
         case .task(let task): "task \(task.containerName)"
-        case .service, .network, .secret, .config, .resource: "\(kind) \(uniqueName ?? id)"
+        case .service, .network, .secret, .config, .resource: "\(kind.rawValue) \(uniqueName ?? id)"
         }
     }
 }

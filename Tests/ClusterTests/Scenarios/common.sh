@@ -37,6 +37,12 @@ eventually() {
 # running SERVICE: how many of its tasks run and are wanted.
 running() { docker service ps --filter desired-state=running --format '{{.CurrentState}}' "$1" 2>/dev/null | grep -c '^Running' || true; }
 runs() { [ "$(running "$1")" = "$2" ]; }
+# is_consistent [MANAGER]: `doctor --cluster` finds no problem. All nodes of the swarm must be up. Only a difference
+# that does not go away takes the whole wait.
+is_consistent() {
+  local report
+  report=$(cluster ctl "${1:-1}" doctor --cluster --wait 25s 2>&1) || fail "doctor --cluster: $report"
+}
 # pids: the process ids of all containers, sorted.
 pids() { docker ps -q | xargs -r "$root/Scripts/cluster" docker 1 inspect --format '{{.State.Pid}}' | sort; }
 # A server that says its host name and its client's address.
