@@ -99,7 +99,7 @@ class Balancer:
     """Receives the nftables notifications of one network's namespace."""
 
     def __init__(self, node: Node, network: str) -> None:
-        path = f"/proc/{node.pid}/root/run/swarmd/networks/{network}"
+        path = f"/proc/{node.pid}/root/run/swarmd/network/networks/{network}"
         self.events = in_namespace(path, lambda: socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER))
         self.events.bind((0, 1 << (NFNLGRP_NFTABLES - 1)))
 

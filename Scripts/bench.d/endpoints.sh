@@ -3,6 +3,7 @@
 # manager and a worker, and runs endpoints.py on them. BENCH_SERVICES replaces the 5,000, and BENCH_ROUNDS the 5 rounds.
 measure_endpoints() (
   scripts=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+  export DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
   work=$(mktemp -d "${TMPDIR:-/tmp}/swarm-bench-XXXXXX")
   cluster() { CLUSTER_NAME=bep$1 CLUSTER_DIR=$work/$1 "$scripts/cluster" "${@:2}"; }
   trap 'cluster a down; cluster b down; rm -rf "$work"' EXIT
