@@ -244,6 +244,17 @@ said 'no such file or directory'
 status 0 "two stacks removed" stack rm --wait half never
 gone half && gone never || fail "left: $(left half) $(left never)"
 
+echo "== two stacks on a shared network"
+docker network create -d overlay shared >/dev/null
+for name in aa zz; do
+  NODE=$(docker info -f '{{.Name}}') status 0 "$name: deploy" \
+    stack deploy -c "$here/stacks/names.yml" --resolve-image never --wait --timeout 60s $name
+done
+for name in aa zz; do
+  is "$name: a short name" "$(ask ${name}_db.1 ${name}_db)" "$(ask ${name}_db.1 db)"
+  is "$name: a named port" "0 1 5432 ${name}_db.shared." "$(ask ${name}_db.1 SRV _sql._tcp.db)"
+done
+
 # Its file has nothing to vary; the cluster's end removes it.
 status 0 "web: deploy" stack deploy -c "$root/Compose/web.yml" --resolve-image never --wait --timeout 60s web
 eventually 5 "web.yml to answer" cluster client curl -fsS -m 2 http://198.18.0.12:8082/hostname
