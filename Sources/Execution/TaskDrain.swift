@@ -115,14 +115,13 @@ package struct TaskDrain: Sendable, Equatable {
         guard now >= deadline else { return [] }
         let count: [Operation] = isCounting ? [] : [.countConnections]
         isCounting = true
-        let subject: String =
-            connections.map { $0 == 1 ? "1 open connection" : "\($0) open connections" } ?? "open connections"
+        let subject: String? = connections.map { $0 == 1 ? "1 open connection" : "\($0) open connections" }
         return count + wait(upTo: settings.timeout, for: subject, at: now)
     }
 
-    private mutating func wait(upTo limit: Duration, for subject: String, at now: Instant) -> [Operation] {
+    private mutating func wait(upTo limit: Duration, for subject: String?, at now: Instant) -> [Operation] {
         deadline = min(phaseStartedAt + limit, now + Self.pollInterval)
-        guard now >= nextReportAt else { return [] }
+        guard let subject, now >= nextReportAt else { return [] }
         let operations: [Operation] = report("draining: waiting for \(subject)")
         if !operations.isEmpty { nextReportAt = now + Self.reportInterval }
         return operations

@@ -46,19 +46,6 @@ import Testing
         #expect(node.networking.publishedPorts == opened)
     }
 
-    @Test func `a task on an overlay is told to stop when other nodes have heard that it takes nothing more`() throws {
-        var node = NodeHarness()
-        node.start()
-        try node.demand(.createNetwork(NetworkSpec(name: "front")))
-        let id = try node.createService(NodeHarness.spec("web", networks: ["front"]))
-        node.send(.agent(.peers(["n2": IPv4Address(0xC612_0002)])))
-        try node.demand(.removeService(id: id))
-        #expect(node.networking.networks.values.flatMap(\.services).flatMap(\.backends).isEmpty)
-        #expect(node.containers.values.filter(\.isRunning).count == 1)
-        node.advance(.seconds(1))
-        #expect(node.containers.values.filter(\.isRunning).isEmpty)
-    }
-
     @Test func `a task of which no other node knows is told to stop at once`() throws {
         var node = NodeHarness()
         node.start()

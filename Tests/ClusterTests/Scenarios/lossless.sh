@@ -9,6 +9,8 @@ leader=$(ctl node ls --format '{{.Hostname}} {{.ManagerStatus}}' | awk '$2 == "L
 manager=$((leader % 3 + 1)) living=()
 for node in 1 2 3 4; do [ "$node" = "$leader" ] || living+=("198.18.0.1$node"); done
 ctl() { cluster ctl "$manager" "$@"; }
+# change ARGS...: repeats a request that meets an election.
+change() { eventually 60 "swarmctl $*" ctl "$@"; }
 api() { curl -sf --max-time 10 --unix-socket "$CLUSTER_DIR/n$manager/swarmd.sock" "http://swarmd$1"; }
 # tasks EXPRESSION: prints a Python expression for each task t that runs.
 tasks() {
@@ -18,9 +20,17 @@ for t in json.load(sys.stdin):
     if t['ServiceID'] and t['Status']['State'] == 'running': print($1)"
 }
 # serves COUNT: so many tasks run, and none is stopping.
-serves() { [ "$(tasks 't["DesiredState"]' | xargs)" = "$(yes running | head -n "$1" | xargs)" ]; }
+serves() {
+  local states
+  states=$(tasks 't["DesiredState"]') && [ "$states" = "$(yes running | head -n "$1")" ]
+}
 is_stopping() { tasks 't["DesiredState"]' | finds -v running; }
-is_replaced() { serves 4 && ! tasks 't["ID"]' | finds -F "$1"; }
+old=
+note_tasks() { old=$(tasks 't["ID"]'); }
+is_replaced() {
+  local ids
+  ids=$(tasks 't["ID"]') && ! finds -F "$old" <<<"$ids" && serves 4
+}
 answers() { for address; do cluster client curl -sf --max-time 2 "http://$address/" || return; done; }
 # serve NAME PORT FLAGS...
 serve() {
@@ -51,25 +61,27 @@ cluster enter "$manager" box $python "$tools/traffic.py" --pause 0.1 80 "$vip" \
 inside=$!
 exec 8>"$CLUSTER_DIR/input"
 
-old=$(tasks 't["ID"]')
-ctl service update --detach --force --update-order start-first web >/dev/null
+eventually 60 "the list of tasks" note_tasks
+change service update --detach --force --update-order start-first web
 eventually 60 "the first old task to drain" is_stopping
 cluster kill "$leader" 8>&-
-eventually 120 "the start-first update" is_replaced "$old"
+eventually 120 "the start-first update" is_replaced
+cluster start "$leader" 8>&- >/dev/null
 
-old=$(tasks 't["ID"]')
-ctl service update --detach --force --update-order stop-first web >/dev/null
+eventually 60 "the list of tasks" note_tasks
+change service update --detach --force --update-order stop-first web
 eventually 60 "the first old task to drain" is_stopping
 cluster stop 4 TERM
 cluster start 4 8>&- >/dev/null
-eventually 120 "the stop-first update" is_replaced "$old"
+eventually 120 "the stop-first update" is_replaced
 
 # Node 4 has one of the four tasks at least. Their replacements start first, although the order is stop-first.
-ctl node update --availability drain --wait --wait-timeout 150s node4 >/dev/null
+change node update --availability drain node4
+ctl node update --wait --wait-timeout 150s node4 >/dev/null
 is "the containers of the drained node" "" "$(cluster ctl 4 ps -q)"
 serves 4 || fail "--wait returned before the replacements ran: $(ctl service ps web)"
 
-ctl service scale --detach web=1 >/dev/null
+change service scale --detach web=1
 eventually 90 "the scale-down" serves 1
 
 exec 8>&-
@@ -91,7 +103,8 @@ for address in 198.18.0.14/8080 "198.18.0.1$manager/8081"; do
   held+=($!)
   eventually 30 "a connection to $address" test -e "$name.open"
 done
-ctl service rm web direct >/dev/null
+is_removed() { ctl service rm web direct || [ "$(api /services)" = "[]" ]; }
+eventually 60 "the services' removal" is_removed
 both_wait() { [ "$(tasks 't["Status"]["Message"]' | grep -c '^draining: waiting for 1 open connection$')" = 2 ]; }
 eventually 60 "both tasks to report their connection" both_wait
 touch "$CLUSTER_DIR"/held-808{0,1}.go
