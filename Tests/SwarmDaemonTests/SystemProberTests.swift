@@ -37,10 +37,10 @@ import Testing
     private static let task = ProbeTarget.Location.container(id: "c", namespace: nil, addresses: [])
     private let prober = SystemProber(
         runCommand: { command, _ in
-            switch command {
-            case ["/bin/sh", "-c", "pass"]: CommandResult(exitCode: 0, output: "fine")
-            case ["/bin/sh", "-c", "fail"]: CommandResult(exitCode: 3, output: "cold cache")
-            case ["/bin/sh", "-c", "paused"]: throw SwarmError(.conflict, "paused")
+            switch command.last?.split(separator: " ").last {
+            case "pass": CommandResult(exitCode: 0, output: "fine")
+            case "fail": CommandResult(exitCode: 3, output: "cold cache")
+            case "paused": throw SwarmError(.conflict, "paused")
             default: throw SwarmError(.unavailable, "no containerd")
             }
         }, hostAddresses: { ["127.0.0.2"] })

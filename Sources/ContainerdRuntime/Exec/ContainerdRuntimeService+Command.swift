@@ -1,3 +1,4 @@
+import Glibc
 import Ports
 package import SwarmCore
 
@@ -13,9 +14,12 @@ package struct CommandResult: Sendable, Equatable {
 }
 
 extension ContainerdRuntimeService {
+    /// The time between SIGTERM and SIGKILL, in which a shell can collect its children.
+    private static let commandGracePeriod: Duration = .milliseconds(500)
+
     /// Runs a command of swarmd's own, such as a readiness probe, and returns when it has ended. It causes no event.
     ///
-    /// Cancelling the calling task kills the command. The call throws if the command could not be started.
+    /// Cancelling the calling task ends the command and its children. The call throws if the command cannot start.
     package func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult {
         let execID = try await exec(containerID, ExecRequest(command: command))
         execs[execID]?.causesEvent = false
@@ -36,7 +40,22 @@ extension ContainerdRuntimeService {
         return await withTaskCancellationHandler {
             await result.value
         } onCancel: {
-            if let info { Task { await self.killExec(info) } }
+            if let info { Task { await self.terminate(info) } }
         }
+    }
+
+    /// The runtime gives each exec a process group. Children that were left would pile up with every probe.
+    private func terminate(_ info: ExecInfo) async {
+        func signalGroup(_ number: Int32) -> Bool {
+            guard execs[info.id]?.info.isRunning == true, let pid = info.pid.flatMap(pid_t.init(exactly:)), pid > 1,
+                ContainerProcess(pid: Int(pid), containerID: info.containerID).signal(0), getpgid(pid) == pid
+            else { return false }
+            return killpg(pid, number) == 0
+        }
+        if signalGroup(SIGTERM) {
+            try? await Task.sleep(for: Self.commandGracePeriod)
+            _ = signalGroup(SIGKILL)
+        }
+        if execs[info.id]?.info.isRunning == true { await killExec(info) }
     }
 }

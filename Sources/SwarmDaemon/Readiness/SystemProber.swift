@@ -51,7 +51,10 @@ struct SystemProber: Prober {
 
     private func run(_ command: String, in containerID: String) async -> ProbeOutcome {
         do {
-            let result: CommandResult = try await runCommand(["/bin/sh", "-c", command], containerID)
+            // With the trap, a shell that times out waits for its child. Otherwise the child would become a zombie of
+            // the container's first process, which may never collect it.
+            let script: String = "trap 'exit 143' TERM; " + command
+            let result: CommandResult = try await runCommand(["/bin/sh", "-c", script], containerID)
             guard result.exitCode != 0 else { return .passed }
             let isSilent: Bool = result.output.allSatisfy(\.isWhitespace)
             return .failed("exit code \(result.exitCode)" + (isSilent ? "" : ": \(result.output)"))

@@ -48,7 +48,7 @@ eventually 20 "only task 1 to serve" served_by slot1 1
 shows ready '^ready.2 Running .*"not ready: http 80: status 404"' || fail "service ps does not show the reason"
 cluster logs 2 | finds 'status 404.*task is not ready' || fail "the node did not log the reason"
 # The new probe passes in no task, and takes so long that only a kept verdict can explain what follows.
-change --ready-http "" --ready-cmd 'touch /probed; exec sleep 500' --ready-timeout 10m ready
+change --ready-http "" --ready-cmd 'touch /probed; sleep 500; true' --ready-timeout 10m ready
 eventually 20 "the command to run" in_slot 1 rm /probed
 eventually 20 "the command to run" in_slot 2 rm /probed
 cluster stop 2 TERM
@@ -59,6 +59,9 @@ eventually 20 "only task 1 to serve after the restart" served_by slot1 1
 echo "== readiness: changed labels reach the running tasks"
 change --ready-cmd "" ready
 eventually 20 "both tasks to serve without a probe" served_by "slot1 slot2" 2
+# The command that the previous swarmd started may remain.
+command_ended() { [ "$(in_slot 1 ps -o comm | grep -c sleep)" -le 1 ]; }
+eventually 20 "the cancelled command's child to end" command_ended
 change --ready-cmd 'test -e /www/ready || { echo "cache is cold"; exit 3; }' --ready-interval 1s --ready-failures 1 ready
 eventually 30 "the command's output" shows ready '^ready.2 Running .*not ready: cmd: exit code 3: cache is cold'
 eventually 20 "only task 1 to serve" served_by slot1 1
