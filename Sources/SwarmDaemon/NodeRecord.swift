@@ -47,8 +47,8 @@ struct NodeRecord: Codable, Sendable, Equatable {
     var askedListen: AskedAddress?
     var askedAdvertise: AskedAddress?
     var askedDataPath: AskedAddress?
-    /// The outside endpoints whose probes fail, so that a restart does not send them traffic.
-    var excludedEndpoints: [String]?
+    /// The outside endpoints that get traffic from this node. After a restart they do not wait for their probes.
+    var servingEndpoints: [String]?
 
     static func load(from path: String) throws(SwarmError) -> NodeRecord? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }

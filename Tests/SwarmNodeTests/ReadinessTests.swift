@@ -154,7 +154,7 @@ import Testing
         #expect(try backends(id) == ["192.0.2.5", "192.0.2.6"] && node.probes.isEmpty)
         try update(id) { $0.labels?[Self.tcp] = "80" }
         try node.demand(.removeService(id: id))
-        #expect(node.probes.isEmpty && node.machine.excludedExternalEndpoints.isEmpty)
+        #expect(node.probes.isEmpty && node.machine.servingExternalEndpoints == [])
     }
 
     @Test(arguments: [

@@ -178,7 +178,7 @@ struct SessionOpener {
             dataPathAddress: IPv4Address(record.dataPathAddress), dataPathPort: record.dataPathPort)
         agentFacts.localSubnet = standalone.machine.bridge.subnet
         agentFacts.formerDataPaths = record.peerDataPaths
-        agentFacts.formerlyExcluded = Set(record.excludedEndpoints ?? [])
+        agentFacts.servingExternalEndpoints = Set(record.servingEndpoints ?? [])
         var setup = ClusterSetup()
         // Without its log a founder would start another swarm.
         setup.isFounder = record.isFounder && hasLog

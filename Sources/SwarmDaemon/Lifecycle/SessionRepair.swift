@@ -33,9 +33,8 @@ final class SessionRepair {
         let peers = Array(machine.knownPeers.prefix(NodeRecord.peersMax))
         // A node that sees nobody keeps the peers that it knew last.
         if !peers.isEmpty, peers != session.record.peers { session.updateRecord { $0.peers = peers } }
-        let excluded = machine.excludedExternalEndpoints
-        if excluded != session.record.excludedEndpoints ?? [] {
-            session.updateRecord { $0.excludedEndpoints = excluded.isEmpty ? nil : excluded }
+        if let serving = machine.servingExternalEndpoints, serving != session.record.servingEndpoints ?? [] {
+            session.updateRecord { $0.servingEndpoints = serving.isEmpty ? nil : serving }
         }
         if session.record.isForced, machine.isLeader,
             machine.store.nodes.sorted.allSatisfy({ $0.id == machine.nodeID || $0.spec.role == "worker" })

@@ -103,11 +103,12 @@ package struct AgentMachine: Sendable {
     /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
     private var hasUncheckedAddresses = false
     private var probes = TaskProbes()
-    private(set) var external = ExternalEndpoints()
+    private(set) var external: ExternalEndpoints
 
     package init(facts: AgentFacts, seed: UInt64) {
         (self.facts, peers) = (facts, facts.formerDataPaths)
         generator = SeededGenerator(seed: seed)
+        external = ExternalEndpoints(formerlyServing: facts.servingExternalEndpoints)
     }
 
     package mutating func receive(_ event: AgentEvent, at time: Timestamp) -> [AgentEffect] {
@@ -140,7 +141,6 @@ package struct AgentMachine: Sendable {
             }
         case .restored(let assignment):
             guard self.assignment == nil, !isLeaving else { return [] }
-            external.restore(assignment.services, excluded: facts.formerlyExcluded)
             hold(assignment)
             isProvisional = true
             effects += resume(at: time)

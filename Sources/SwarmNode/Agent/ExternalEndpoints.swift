@@ -14,16 +14,13 @@ struct ExternalEndpoints: Sendable {
     private var endpoints: [ObjectID: Set<ObjectID>] = [:]
     private var targets: [ObjectID: ProbeTarget] = [:]
     private var changes: [ProbeChange] = []
+    /// The endpoints that had traffic before the restart and have not been seen since.
+    private var formerlyServing: Set<ObjectID>
 
-    /// Continues with the services that the node had before its restart, and with the endpoints that it excluded then.
-    mutating func restore(_ services: some Collection<ServiceEndpoints>, excluded former: Set<ObjectID>) {
-        for service in services {
-            let ids = Set(service.endpoints.lazy.filter(\.isExternal).map(\.taskID))
-            guard !ids.isEmpty else { continue }
-            endpoints[service.id] = ids
-            excluded.formUnion(ids.intersection(former))
-        }
-    }
+    init(formerlyServing: Set<ObjectID>) { self.formerlyServing = formerlyServing }
+
+    /// The identifiers of the endpoints that get traffic from this node.
+    var serving: [ObjectID] { endpoints.values.joined().filter { !excluded.contains($0) }.sorted() }
 
     /// Replaces one service, or removes it for nil.
     mutating func update(_ id: ObjectID, to service: ServiceEndpoints?) {
@@ -34,6 +31,7 @@ struct ExternalEndpoints: Sendable {
         endpoints[id] = current.isEmpty ? nil : Set(current.map(\.taskID))
         for removed in known.subtracting(endpoints[id] ?? []).sorted() { stopProbing(removed) }
         for endpoint in current {
+            let isNew: Bool = formerlyServing.remove(endpoint.taskID) == nil && !known.contains(endpoint.taskID)
             guard let settings, let address = endpoint.addresses.values.first else {
                 stopProbing(endpoint.taskID)
                 continue
@@ -42,7 +40,7 @@ struct ExternalEndpoints: Sendable {
                 name: endpoint.taskName, serviceID: id, location: .external(address), settings: settings)
             guard targets.updateValue(target, forKey: endpoint.taskID) != target else { continue }
             var readiness: Readiness = excluded.contains(endpoint.taskID) ? .notReady : .ready
-            if !known.contains(endpoint.taskID) {
+            if isNew {
                 excluded.insert(endpoint.taskID)
                 readiness = .starting
             }
@@ -68,6 +66,6 @@ struct ExternalEndpoints: Sendable {
 }
 
 extension NodeMachine {
-    /// For ``AgentFacts/formerlyExcluded`` after a restart.
-    package var excludedExternalEndpoints: [String] { agent.external.excluded.sorted() }
+    /// For ``AgentFacts/servingExternalEndpoints`` after a restart; nil until the node has an assignment.
+    package var servingExternalEndpoints: [String]? { agent.assignment == nil ? nil : agent.external.serving }
 }

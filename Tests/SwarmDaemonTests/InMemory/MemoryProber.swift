@@ -5,16 +5,9 @@ import Synchronization
 
 /// Answers every check at once, as the test decides.
 final class MemoryProber: Prober {
-    private let state = Mutex<(outcome: ProbeOutcome, runs: Int)>((.passed, 0))
+    private let outcome = Mutex(ProbeOutcome.passed)
 
-    var runs: Int { state.withLock { $0.runs } }
+    func answer(_ new: ProbeOutcome) { outcome.withLock { $0 = new } }
 
-    func answer(_ outcome: ProbeOutcome) { state.withLock { $0.outcome = outcome } }
-
-    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) -> ProbeOutcome {
-        state.withLock {
-            $0.runs += 1
-            return $0.outcome
-        }
-    }
+    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) -> ProbeOutcome { outcome.withLock { $0 } }
 }

@@ -41,4 +41,5 @@ eventually 20 "each node's verdict" verdict '198.18.0.200  not ready (.*) on nod
 cluster run 1 ip route del unreachable 198.18.0.200
 is "tasks" "" "$(ctl service ps -q db direct outside_db)"
 is "the listing" "external 0/0 (2 addresses)" "$(ctl service ls --filter name=db --format '{{.Mode}} {{.Replicas}}')"
+is_consistent
 ctl service rm db direct outside_db box >/dev/null
