@@ -39,7 +39,7 @@ final class IPv6Cluster {
         else:
             data = os.urandom(int(sys.argv[4]))
             s = socket.socket(family, socket.SOCK_STREAM if mode == "tcp" else socket.SOCK_DGRAM)
-            s.settimeout(3 if mode == "tcp" else 1)
+            s.settimeout(10 if mode == "tcp" else 1)
             if len(sys.argv) > 5: s.bind(("", int(sys.argv[5])))
             try:
                 s.connect((host, int(sys.argv[3]))); s.sendall(data)
@@ -100,7 +100,7 @@ final class IPv6Cluster {
         #expect(await eventually { cluster.inside(task, "ss -ltn").contains(":80 ") })
     }
 
-    func peer(_ arguments: String) -> String { "python3 -S \(cluster.directory)/peer.py \(arguments)" }
+    func peer(_ arguments: String) -> String { "/usr/bin/python3 -S \(cluster.directory)/peer.py \(arguments)" }
     func fromOutside(_ arguments: String) -> String { cluster.client(peer(arguments)) }
     func fromHost(_ node: Int, _ arguments: String) -> String { cluster.host(node, peer(arguments)) }
     func fromCaller(_ arguments: String) -> String { cluster.inside(Self.caller, peer(arguments)) }

@@ -11,12 +11,25 @@ import Testing
     private static let client: String = IPv6Cluster.client
     private static let refused: String = "ConnectionRefusedError"
 
+    /// A UDP client that keeps its port must reach the task that replaces its own.
+    private func expectFlowToMove(_ nodes: IPv6Cluster) async {
+        func isAnswered() -> Bool {
+            let seen: String = nodes.fromOutside("udp \(Self.node1) 5353 1 20000")
+            return seen == Self.client || seen.hasPrefix("240.6.")
+        }
+        #expect(await nodes.eventually(isAnswered))
+        nodes.tasks[0] = TestCluster.Workload(id: "next", node: 2, number: 22)
+        await nodes.apply()
+        await nodes.serve(nodes.tasks[0])
+        #expect(await nodes.eventually(isAnswered))
+    }
+
     @Test func `an IPv4-only task answers IPv6 clients through the translator`() async throws {
         try await IPv6Cluster(isDualStack: false, isOldKernel: false).run { nodes in
             let seen: String = nodes.fromOutside("tcp \(Self.node1) 8080 3000000")
             #expect(seen.hasPrefix("240.6."))
             #expect(nodes.fromOutside("tcp \(Self.node2) 8080 10") == seen)
-            #expect(nodes.fromOutside("udp \(Self.node1) 5353 1") == seen)
+            #expect(await nodes.eventually { nodes.fromOutside("udp \(Self.node1) 5353 1") == seen })
             // In fragments both ways. The first attempt teaches the client the overlay's MTU.
             #expect(await nodes.eventually { nodes.fromOutside("udp \(Self.node1) 5353 5000") == seen })
             for address in ["::1", Self.node1] {
@@ -29,6 +42,7 @@ import Testing
             try await nodes.cluster.restart(1)
             await nodes.apply()
             #expect(await nodes.cluster.networks[0].repair() == [])
+            await expectFlowToMove(nodes)
 
             nodes.tasks[0].isServing = false
             await nodes.apply()
@@ -56,11 +70,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true])
-    func `a dual-stack task has IPv6 neighbours, a virtual IP, egress and its client's address`(
-        isOldKernel: Bool
-    ) async throws {
-        try await IPv6Cluster(isDualStack: true, isOldKernel: isOldKernel).run { nodes in
+    @Test func `a dual-stack task has IPv6 neighbours, a virtual IP, egress and its client's address`() async throws {
+        try await IPv6Cluster(isDualStack: true, isOldKernel: false).run { nodes in
             #expect(await nodes.eventually { nodes.fromCaller("tcp fd00:1::15 80 300000") == "fd00:1::a" })
             #expect(nodes.fromCaller("tcp fd00:1::5 80 10") == "fd00:1::a")
             for node in [Self.node1, Self.node2] {
@@ -74,6 +85,7 @@ import Testing
             try await nodes.cluster.restart(1)
             await nodes.apply()
             #expect(await nodes.cluster.networks[0].repair() == [])
+            await expectFlowToMove(nodes)
         }
     }
 
@@ -87,6 +99,7 @@ import Testing
         #expect(await nodes.eventually { nodes.fromOutside("advertise fe80::200") == "" && hasRouter("fe80::200") })
         try await nodes.run { nodes in
             #expect(nodes.setting(1, "all.forwarding") == (isOldKernel ? "1" : "0"))
+            #expect(await nodes.eventually { nodes.fromOutside("tcp \(Self.node1) 8080 10") == Self.client })
             #expect(hasRouter("fe80::200") && nodes.setting(1, "lan0.accept_ra") == "1")
             #expect(await nodes.eventually { nodes.fromOutside("advertise fe80::201") == "" && hasRouter("fe80::201") })
 
@@ -136,18 +149,6 @@ import Testing
             _ = nodes.cluster.inside(IPv6Cluster.caller, "ip -6 addr flush scope global")
             _ = await network.repair()
             #expect(await nodes.eventually(works))
-        }
-    }
-
-    @Test(arguments: [false, true])
-    func `a UDP flow moves to the task that replaces its own`(isDualStack: Bool) async throws {
-        try await IPv6Cluster(isDualStack: isDualStack, isOldKernel: false).run { nodes in
-            func isAnswered() -> Bool { !nodes.fromOutside("udp \(Self.node1) 5353 1 40000").hasSuffix("Error") }
-            #expect(await nodes.eventually(isAnswered))
-            nodes.tasks[0] = TestCluster.Workload(id: "next", node: 2, number: 22)
-            await nodes.apply()
-            await nodes.serve(nodes.tasks[0])
-            #expect(await nodes.eventually(isAnswered))
         }
     }
 

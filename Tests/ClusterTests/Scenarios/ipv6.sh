@@ -58,7 +58,6 @@ is_refused() {
   cluster client curl -gs -m 5 "$1" || status=$?
   is "curl's status for $1" 7 $status
 }
-# Where the kernel cannot forward for single links, a dual-stack network makes both nodes translate anyway.
 check_paths() {
   local node
   for node in 11 12; do
@@ -81,7 +80,7 @@ resolves() { vip=$(ask caller AAAA dual) && [[ $vip == fd00:77::* ]]; }
 eventually 30 "the service's AAAA record" resolves
 check_paths
 is "the IPv6 egress of the bridge" "$lan:11" "$(docker exec web wget -qO- "http://[$lan:12]:8082/cgi-bin/who")"
-! ctl stack plan -c "$CLUSTER_DIR/stack.yml" s | finds 'cannot be changed' || fail "the plan finds the network changed"
+is "the plan for the same file" "Nothing to change in stack s." "$(ctl stack plan -c "$CLUSTER_DIR/stack.yml" s)"
 
 cluster stop 1
 cluster stop 2
