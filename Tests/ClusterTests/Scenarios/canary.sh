@@ -26,10 +26,13 @@ for node in 1 2 3; do
   ((count >= 20 && count <= 85)) || fail "node $node sent $count of 200 connections to the canary"
   total=$((total + count))
 done
-report=$(cluster ctl 3 service inspect --pretty web)
-[[ $report =~ of\ new\ connections\ \(([0-9]+)\ of\ ([0-9]+)\)$'\n' ]] || fail "no complete measurement: $report"
-# The connections that waited for the rules count, too.
-((BASH_REMATCH[1] >= total && BASH_REMATCH[2] >= 600)) || fail "counted $total of 600, but the report says: $report"
+# Every node has answered if the line ends after the counts. They include the connections that waited for the rules.
+measured() {
+  [[ $(cluster ctl 3 service inspect --pretty web) =~ of\ new\ connections\ \(([0-9]+)\ of\ ([0-9]+)\)$'\n' ]]
+}
+eventually 20 "a measurement from every node" measured
+canary=${BASH_REMATCH[1]} all=${BASH_REMATCH[2]}
+((canary >= total && all >= 600 && canary * 2 < all)) || fail "counted $total of 600, but measured $canary of $all"
 
 echo "== another leader"
 leader=$(ctl node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^node\(.\) Leader$/\1/p')
@@ -69,3 +72,4 @@ is "revisions" "5 completed rollback to 3|4 rolled back Env[VERSION], ContainerL
 cluster ctl "$leader" service rollback -d --to 1 web >/dev/null
 eventually 30 "the rollback to the first revision" says '^rollback completed$'
 eventually 10 "only the first version" only 1 1
+is_consistent 1
