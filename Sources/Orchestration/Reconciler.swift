@@ -109,8 +109,9 @@ extension Workspace {
                 }
                 want(.shutdown, of: task)
                 let hasSuccessor = slot.current.contains { $0.id != task.id && !$0.isStopped }
-                guard !hasSuccessor, RestartDecision.shouldRestart(task, in: slot, spec: service.spec),
-                    isOpen(slot.key)
+                // With start-first, a slot's old and new task can end together. They get one replacement.
+                guard !hasSuccessor, task.id == slot.current.last?.id,
+                    RestartDecision.shouldRestart(task, in: slot, spec: service.spec), isOpen(slot.key)
                 else { continue }
                 // A lost task is replaced without the policy's delay: nothing is gained by waiting.
                 let backoff = mustLeaveNode(task) ? nil : RestartBackoff.delay(after: task, spec: service.spec)

@@ -116,6 +116,19 @@ import Testing
         #expect(status?.message == "canary step 1 of 1 (25%): starting tasks")
     }
 
+    @Test mutating func `a slot whose old and new task fail together gets one replacement`() throws {
+        try create(isGlobal: false, steps: "25%:manual")
+        run()
+        try update { $0.set("do", "promote") }
+        run(starting: false)
+        let pair: [SwarmTask] = wanted.filter { $0.slot == 2 }
+        try #require(pair.count == 2)
+        let failed: TaskStatus = TaskStatus(timestamp: time, state: .failed)
+        commit(StatusUpdate.statusActions(store, updates: pair.map { (taskID: $0.id, status: failed) }, at: time))
+        run()
+        #expect(wanted.count { $0.slot == 2 } == 1)
+    }
+
     @Test mutating func `a global canary that fits no node is rolled back`() throws {
         try create(isGlobal: true, steps: "25%:manual")
         try update { spec in
