@@ -24,7 +24,9 @@ def swarmctl(ground: Ground, *words: object) -> None:
 def update(ground: Ground, order: str) -> None:
     """Replaces every task, and returns when the old ones have stopped."""
     old = {task["ID"] for task in ground.tasks("web")}
-    swarmctl(ground, "service", "update", "--detach", "--force", "--update-order", order, "web")
+    command = ["service", "update", "--detach", "--force", "--update-order", order, "web"]
+    # The end of the previous update may change the service between the client's read and its write.
+    wait_for(30, "the update to be accepted", lambda: ground.ctl(1, *command)[0] == 0)
 
     def is_done() -> bool:
         tasks = ground.ask(lambda api: api.get("/tasks", service="web"))

@@ -89,6 +89,7 @@ wait $outside || fail "requests to the published port: $(<"$CLUSTER_DIR/outside"
 wait $inside || fail "requests to the virtual IP: $(<"$CLUSTER_DIR/inside")"
 cat "$CLUSTER_DIR/outside" "$CLUSTER_DIR/inside"
 ctl service logs --raw web 2>/dev/null | finds pre-stop || fail "no pre-stop command ran"
+is_consistent "$manager"
 
 # A removed service finishes the requests that it has begun, through another node and on the host's network.
 serve direct 8081 --network host --constraint "node.hostname==node$manager"
