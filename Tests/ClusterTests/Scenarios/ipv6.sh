@@ -82,6 +82,7 @@ check_paths
 is "the IPv6 egress of the bridge" "$lan:11" "$(docker exec web wget -qO- "http://[$lan:12]:8082/cgi-bin/who")"
 is "the plan for the same file" "Nothing to change in stack s." "$(ctl stack plan -c "$CLUSTER_DIR/stack.yml" s)"
 
+is_consistent 1
 cluster stop 1
 cluster stop 2
 check_paths
