@@ -13,8 +13,8 @@ package struct StreamPosition: Sendable, Equatable {
 /// Finds out on the leader when all nodes have added a task to their balancers and DNS records, or removed it.
 ///
 /// Nodes confirm a position of their assignment stream, not single tasks, so one answer covers every change before it.
-/// A node has one request outstanding at most, and gets none if it has been sent nothing since its last answer. Only the
-/// result is stored, in the task. A new leader finds the tasks without a result and asks again.
+/// A node has one request outstanding at most, and gets none if it has been sent nothing since its last answer.
+/// Only the result is stored, in the task. A new leader finds the tasks without a result and asks again.
 package struct RouteTracker: Sendable {
     /// What the leader can expect of a node.
     package enum Peer: Sendable {
@@ -118,7 +118,7 @@ package struct RouteTracker: Sendable {
         answered.insert(node)
     }
 
-    /// Asks the nodes that are missing, and ends the waits that are over. The dispatcher must be up to date with `store`.
+    /// Asks the nodes that are missing, and ends the waits that are over. The dispatcher must have seen `store`.
     package mutating func advance(
         _ store: ObjectStore, _ dispatcher: Dispatcher, at now: Instant, peer: (ObjectID) -> Peer
     ) -> Outcome {

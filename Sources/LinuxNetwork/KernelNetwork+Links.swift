@@ -69,7 +69,8 @@ extension KernelNetwork {
             guard let routes = observed.networks[id]?.uplink?.routes, routes.contains(where: { $0.prefixLength == 32 }),
                 let used = try? addressesWithDirectConnections(in: network.subnet)
             else { continue }
-            let tasks = Set(desired.sandboxes.values.flatMap(\.interfaces).map(\.address)).union(network.remotes.nodesByAddress.keys)
+            let tasks = Set(desired.sandboxes.values.flatMap(\.interfaces).map(\.address))
+                .union(network.remotes.nodesByAddress.keys)
             let kept = used.intersection(tasks)
             try? setHostRoutes(id, routes.filter { $0.prefixLength < 32 || kept.contains($0.address) })
         }

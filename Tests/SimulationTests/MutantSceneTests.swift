@@ -7,7 +7,8 @@ import Testing
     static let scenes: [(Mutant, String)] = [
         (.grantsNoGrace, "although nothing is wrong with it"), (.appliesStalePlans, "belongs to"),
         (.keepsOldAddresses, "come to rest"), (.resendsUnansweredRequests, "nobody asked for last"),
-        (.obeysStaleSessions, "node-4 holds another assignment"), (.waitsForNoConfirmation, "node-4 still routes to it"),
+        (.obeysStaleSessions, "node-4 holds another assignment"),
+        (.waitsForNoConfirmation, "node-4 still routes to it"),
     ]
 
     @Test(arguments: scenes)
