@@ -2,7 +2,7 @@ package import SwarmCore
 
 /// The IPv4 backends that a network's rules really lead to, read from the output of `nft list ruleset`.
 ///
-/// Canaries are included, and so are stable tasks whose share is zero. Addresses and ports without a backend are absent.
+/// Canaries are included, and so are stable tasks whose share is zero. What has no backend is absent.
 package struct KernelBalancers: Sendable, Equatable {
     package var virtualIPs: [IPv4Address: Set<IPv4Address>] = [:]
     /// By the port on the uplink, which for an ingress port is the published one.

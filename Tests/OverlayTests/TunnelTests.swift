@@ -143,7 +143,7 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         let text = try #require(new.transactions(from: old, prefix: "swm-").first)
         #expect(text.contains("tunnels udp dport 4790 ip saddr != @members drop"))
         #expect(text.contains("forward udp dport 4790 ip daddr @members ip saddr != @members drop"))
-        #expect(text.contains("guard iifname \"swm-*\" udp dport 4790 fib saddr . iif oif missing drop"))
+        #expect(text.contains("from_uplink udp dport 4790 fib saddr . iif oif missing drop"))
     }
 
     @Test func `a door more is three elements`() throws {

@@ -86,7 +86,7 @@ import Testing
         restart("n2", at: .base)
         _ = try leader.createService(Self.gated("other"))
         #expect(leader.sent.isEmpty)
-        #expect(leader.store.featureLevel == .newest && leader.store.nodes["n2"]?.status.state == "down")
+        #expect(leader.store.featureLevel == .extensions && leader.store.nodes["n2"]?.status.state == "down")
         #expect(leader.store.nodes["n2"]?.status.message?.contains("upgrade it") == true)
 
         restart("n2", at: .newest)

@@ -34,7 +34,7 @@ extension RequestHandler {
         }
         if let present { return Outcome(actions: [], response: .created(present.id)) }
         var wish = wish
-        if let wanted = wish.ipv6Address {
+        if let wanted = wish.ipv6Address, network.ipv6Mapping != nil {
             wish.address = try DualStack.ipv4Address(
                 for: wanted, beside: wish.address, on: network.spec.name, mapping: network.ipv6Mapping)
         }

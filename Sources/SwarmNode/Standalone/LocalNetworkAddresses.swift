@@ -42,9 +42,9 @@ extension LocalNetwork {
 }
 
 extension StandaloneEndpoint {
-    /// The IPv4 address that `--ip` or `--ip6` asks for.
+    /// The IPv4 address that `--ip` or `--ip6` asks for. A network without IPv6 ignores `--ip6`.
     func requiredAddress(on network: LocalNetwork) throws(SwarmError) -> IPv4Address? {
-        guard let wantedIPv6Address else { return wantedAddress }
+        guard let wantedIPv6Address, network.ipv6Mapping != nil else { return wantedAddress }
         return try DualStack.ipv4Address(
             for: wantedIPv6Address, beside: wantedAddress, on: network.name, mapping: network.ipv6Mapping)
     }
