@@ -163,9 +163,9 @@ def main() -> None:
         arguments.raw.write_text(json.dumps(samples))
     print(f"{'':68} {'':5} {'requests/s':>10} {'baseline':>9} {'ratio':>6} {'range':>10} {'goal':>5}")
     for title, name, baseline, goals in RATIOS:
-        for kind, goal in zip(KINDS, goals):
+        for kind, goal in zip(KINDS, goals, strict=True):
             ours, floor = samples[name][kind], samples[baseline][kind]
-            ratios = [first / second for first, second in zip(ours, floor)]
+            ratios = [first / second for first, second in zip(ours, floor, strict=True)]
             ratio = statistics.median(ratios)
             print(
                 f"{title:68} {kind:5} {statistics.median(ours):10.0f} {statistics.median(floor):9.0f} {ratio:6.2f} "

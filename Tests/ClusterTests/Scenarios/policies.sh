@@ -69,7 +69,7 @@ refused "dnsrr" ctl service create -d --name rr --endpoint-mode dnsrr --lb-polic
 is "the service's version" "$version" "$(ctl service inspect -f '{{.Version.Index}}' web)"
 is "the services" "box web" "$(ctl service ls --format '{{.Name}}' | sort | xargs)"
 is "the tasks, which no policy replaces" "$tasks" "$(ctl service ps -q --filter desired-state=running web | sort)"
-is_consistent
+is_consistent 1
 
 echo "== faults end by themselves, also without the daemon"
 update --fault-for 3s
