@@ -41,6 +41,46 @@ for i in 1 2 3 4 5; do
   [ "$(awk '{print $1}' <<<"$seen" | sort -u | wc -l)" -ge 3 ] || fail "node $i reaches too few tasks: $seen"
 done
 
+echo "== doctor --cluster"
+report=$(on 2 doctor --cluster --wait 25s) || fail "a healthy swarm has problems: $report"
+# reported WORDS...: the latest report has all the words.
+reported() { local words; for words in "$@"; do grep -qF -e "$words" <<<"$report" || return 1; done; }
+reported "the same on 2 other managers" "resolve as in the store on 5 nodes" "packet arrives on 20 paths" \
+  "backends are as in the store on 5 nodes" "entries are as in the store on 5 nodes" || fail "checks are missing: $report"
+on 4 doctor --cluster 2>/dev/null && fail "a worker checks the swarm"
+# Faults between the nodes, which no node's own firewall shows.
+in_lan() { nsenter --net="/run/netns/$CLUSTER_NAME-lan" "$@"; }
+in_lan nft -f - <<'RULES'
+table bridge faults {
+  chain forward {
+    type filter hook forward priority 0; policy accept;
+    ip saddr 198.18.0.11 ip daddr 198.18.0.14 udp dport 4789 drop
+    ip daddr 198.18.0.13 udp dport 4789 ip length > 1400 drop
+  }
+}
+RULES
+app=$(on 1 network inspect -f '{{.Id}}' app)
+address=$(cluster enter 1 "${probes[1]}" ip -4 -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }')
+entry=("$(printf '02:42:%02x:%02x:%02x:%02x' ${address//./ })" dev vx0 dst 198.18.0.11 self permanent)
+fdb() { on_host 2 nsenter --net="/run/swarmd/network/networks/$app" bridge fdb "$@"; }
+cluster stop 5 KILL
+# The periodic repair may restore the entry before the doctor has seen it twice.
+diagnosed() {
+  fdb del "${entry[@]}" || true
+  ! report=$(on 1 doctor --cluster --wait 0s) && reported "node1: VXLAN traffic does not reach node4 (198.18.0.14, 4789/udp)" \
+    "overlay packets of 1450 bytes do not reach node3; the largest that arrived had 1350" "node5: no response" \
+    "node2: network app has no VXLAN forwarding entry to 198.18.0.11 for task probe."
+}
+diagnosed || diagnosed || diagnosed || fail "faults are missing: $report"
+cluster start 5
+fdb replace "${entry[@]}"
+in_lan nft delete table bridge faults
+is_consistent 3
+# On a slow machine, node 5 may have been away for long enough to lose its tasks.
+eventually 40 "web" runs web 5
+eventually 40 "probe" runs probe 5
+probes[5]=$(probe 5)
+
 echo "== the leader dies"
 leader() { local i; for i in 2 3 1; do on $i node ls --format '{{.Hostname}} {{.ManagerStatus}}' 2>/dev/null | awk '$2 == "Leader" {print substr($1, 5)}' | grep . && return; done; }
 old=$(leader)
@@ -145,6 +185,7 @@ eventually 5 "an answer through it" answered
 cluster run 5 ip addr del 198.18.0.115/24 dev eth0
 eventually 20 "the tunnel to the address that is left" tunnelled 198.18.0.15
 eventually 5 "an answer through that" answered
+is_consistent
 on 1 service rm web probe after >/dev/null
 empty() { local i; for i in 1 2 3 4 5; do [ "$(cluster docker $i ps -q | wc -l)" = 0 ] || return 1; done; }
 eventually 60 "all containers to be gone" empty

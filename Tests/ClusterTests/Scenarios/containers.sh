@@ -377,4 +377,5 @@ none() { [ -z "$(left one; left two)" ]; }
 eventually 10 "containers to be gone, that their clients have left" none
 same() { [ "$(cluster run 1 ip -o link | grep -c swm-)" = "$links" ]; }
 eventually 10 "the links of the networks to go" same
+is_consistent
 echo "ok"

@@ -114,3 +114,4 @@ eventually 60 "six failed tasks" failures
 last_run=$(curl -sS --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" -G http://d/tasks --data-urlencode 'filters={"service":["backoff"]}' |
   jq -r 'max_by(.CreatedAt) | .CreatedAt, .Status.Timestamp' | date -f - +%s%3N | paste -sd' ')
 [ $((${last_run#* } - ${last_run% *})) -ge 3000 ] || fail "the last restart did not wait 3.2 s: $last_run"
+is_consistent

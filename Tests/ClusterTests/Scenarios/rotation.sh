@@ -113,3 +113,4 @@ eventually 30 "4 steady tasks in the end" runs steady 4
 read -r made failed <"$CLUSTER_DIR/created"
 [ "$made" -ge 20 ] || fail "only $made configs were created"
 is "refused creates ($(sort -u "$CLUSTER_DIR/creates" | head -3))" 0 "$failed"
+is_consistent

@@ -258,3 +258,4 @@ done
 # Its file has nothing to vary; the cluster's end removes it.
 status 0 "web: deploy" stack deploy -c "$root/Compose/web.yml" --resolve-image never --wait --timeout 60s web
 eventually 5 "web.yml to answer" cluster client curl -fsS -m 2 http://198.18.0.12:8082/hostname
+is_consistent
