@@ -110,7 +110,9 @@ eventually 30 "its probe to see five tasks" again
 echo "== a daemon is killed and comes back: its machine lives, so nothing is replaced"
 before=$(survivors)
 cluster stop 5 KILL
-for n in $(seq 30); do
+# Longer than a dead machine keeps its tasks, and on a slow machine still shorter than a silent daemon does.
+until=$((SECONDS + 7))
+while [ $SECONDS -lt $until ]; do
   [ "$(names 4 tasks.web | wc -w)" = 5 ] || fail "the silent daemon's tasks left the names"
   cluster client curl -sS -m 2 -o /dev/null http://198.18.0.15:8080/ || fail "the silent daemon's node serves no more"
   sleep 0.1
