@@ -71,6 +71,27 @@ import Testing
         commit([.update(.node(node))])
     }
 
+    @Test(arguments: [(1, "data", true), (4, "data", false), (4, "data-{{.Task.Slot}}", true)])
+    mutating func `a canary gives a volume no second writer, unless the update order allows it`(
+        replicas: Int, volume: String, isRefused: Bool
+    ) throws {
+        var spec: ServiceSpec = NodeHarness.spec("web", replicas: 1, image: "v1")
+        spec.mode.replicated?.replicas = UInt64(replicas)
+        spec.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: volume, target: "/data")]
+        spec.set("canary.steps", "10%:manual")
+        try submit(.createService(spec, registryAuth: nil))
+        run(seconds: 5)
+        var message: String = ""
+        do { try update { $0.taskTemplate.containerSpec?.image = "v2" } } catch { message = "\(error)" }
+        #expect(message.contains("both versions would write to \(volume)") == isRefused)
+        try update {
+            $0.taskTemplate.containerSpec?.image = "v2"
+            $0.updateConfig = UpdateConfig(order: "start-first")
+        }
+        run(seconds: 5)
+        #expect(canaries.count == 1)
+    }
+
     @Test(arguments: [1, 500])
     mutating func `a global service gets canaries on a share of its nodes`(maximumActions: Int) throws {
         try create(isGlobal: true, steps: "50%:manual")

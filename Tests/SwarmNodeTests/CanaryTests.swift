@@ -173,7 +173,7 @@ import Testing
         let both: String = web.refusal { web in
             try web.update { ($0.endpointSpec, $0.taskTemplate.forceUpdate) = (ports, 1) }
         }
-        #expect(both.hasPrefix("cannot change the ports or endpoint mode of service web with a canary"))
+        #expect(both.hasPrefix("cannot change the ports or endpoint mode of service web together with a canary"))
         try web.deploy("v2")
         #expect(web.refusal { try $0.update { $0.taskTemplate.networks = nil } }.hasSuffix("the canary first"))
         let promotion: String = web.refusal { web in

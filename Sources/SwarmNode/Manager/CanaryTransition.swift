@@ -35,6 +35,7 @@ struct CanaryTransition {
         }
         guard isNewVersion, canStartCanary(of: spec) else { return service }
         try checkConnections(of: spec, beside: stable)
+        try Self.checkStorage(of: spec)
         service.canary = CanaryProgress(at: time)
         service.describeCanary(at: time)
         return service
@@ -83,8 +84,24 @@ struct CanaryTransition {
             old.stableSpec == nil ? "Change them in an update of their own" : "Promote or roll back the canary first"
         throw SwarmError(
             .invalidArgument,
-            "cannot change the \(hasSameNetworks ? "ports or endpoint mode" : "networks") of service \(spec.name) with "
-                + "a canary: both versions share them. \(remedy)")
+            "cannot change the \(hasSameNetworks ? "ports or endpoint mode" : "networks") of service \(spec.name) "
+                + "together with a canary: both versions share them. \(remedy)")
+    }
+
+    /// A canary runs beside the stable task of its slot. Storage that had one writer would get two.
+    private static func checkStorage(of spec: ServiceSpec) throws(SwarmError) {
+        let isSingle: Bool = !spec.isGlobal && spec.replicas == 1
+        let exclusive: Mount? = spec.taskTemplate.containerSpec?.mounts?.first { mount in
+            guard mount.readOnly != true, let source = mount.source, !source.isEmpty else { return false }
+            return !source.hasSuffix(".sock") && !source.contains(".Task.ID")
+                && (isSingle || source.contains(".Task.Slot"))
+        }
+        guard let exclusive, !spec.update.isStartFirst else { return }
+        throw SwarmError(
+            .invalidArgument,
+            "cannot start a canary of service \(spec.name): both versions would write to \(exclusive.source ?? ""). "
+                + "Remove \(ServiceOptionTable.prefix)canary.steps, or set the update order to start-first if "
+                + "two tasks may share it")
     }
 
     /// Whether the specifications differ at most in where tasks run and how they are connected.
