@@ -15,7 +15,9 @@ docker service create -q -d --name full --network app -p mode=host,target=80,pub
 docker service create -q -d --name everywhere --mode global -p mode=host,target=80,published=82 --log-driver none busybox:latest sleep 100 >/dev/null 2>&1
 docker service update -q -d --env-add X=Y everywhere >/dev/null 2>&1
 docker node update --label-add b=2 --label-add a=1 node1 >/dev/null
-same() { diff <(docker "$@" 2>&1) <(ctl "$@" 2>&1) || fail "docker's and ours differ: $*"; }
+# The two clients may look at the clock in different seconds.
+ageless() { "$@" 2>&1 | sed -E 's/(Less than a second|[0-9]+ seconds?|About a minute)( ago)?$/AGE\2/'; }
+same() { diff <(ageless docker "$@") <(ageless ctl "$@") || fail "docker's and ours differ: $*"; }
 same service inspect --pretty full
 same service inspect --pretty full everywhere
 same node inspect --pretty node1
