@@ -46,7 +46,9 @@ enum ConvergenceWait {
                 console.flush()
             }
             switch outcome {
-            case .converged: return
+            case .converged:
+                if service.spec.options.hasReadinessProbe { try checkReadiness(of: tasks, name: name, console) }
+                return
             case .held(let message):
                 return console.print("The update of \(name) is not finished: \(message)")
             case .failed(let message): throw CommandFailure(message)
@@ -59,5 +61,15 @@ enum ConvergenceWait {
             }
             try await Task.sleep(for: .milliseconds(pollMilliseconds))
         }
+    }
+
+    /// A changed probe replaces no task, so the service converges even if its tasks now fail the probe.
+    private static func checkReadiness(of tasks: [SwarmTask], name: String, _ console: Console) throws {
+        let running = tasks.filter { $0.desiredState == .running && $0.status.state == .running }
+        let reasons = running.compactMap(\.status.err)
+        guard let reason = reasons.first else { return }
+        let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason)"
+        guard reasons.count == running.count else { return console.complain("Warning: " + text) }
+        throw CommandFailure(text + "\nCorrect the probe, or undo the update with `swarmctl service rollback \(name)`.")
     }
 }

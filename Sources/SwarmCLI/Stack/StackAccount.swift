@@ -24,7 +24,9 @@ package struct StackAccount: Sendable {
         lines += done.map { "  \($0)" }
         lines.append("Deploying again goes on from here.")
         if let revision, revision > 1 {
-            lines.append("`swarmctl stack rollback \(stack)` goes back to what was before.")
+            lines.append(
+                "`swarmctl stack rollback \(stack)` deploys revision \(revision - 1) again, even if that one "
+                    + "failed too. `--to` chooses another from `swarmctl stack history \(stack)`.")
         }
         return lines.joined(separator: "\n")
     }

@@ -286,7 +286,7 @@ struct StackDeployment {
         let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
         return StackRequest(
             key: key, spec: spec, old: old, isReplaced: isReplaced, auth: auth, client: client,
-            console: invocation.console)
+            console: invocation.console, skipsCanary: intent.skipsCanaries)
     }
 
     // MARK: What no file names
@@ -320,6 +320,7 @@ struct StackRequest: Sendable {
     var auth: String?
     var client: EngineClient
     var console: Console
+    var skipsCanary = false
 
     var name: String { spec.name }
     var line: String {
@@ -334,6 +335,7 @@ struct StackRequest: Sendable {
             if isReplaced { try await client.removeService(old?.id ?? name) }
             if let old, !isReplaced {
                 try await update(old)
+                if skipsCanary { try await RolloutVerbs.skipNewCanary(after: old, client) }
             } else {
                 for warning in try await client.createService(spec, registryAuth: auth).warnings {
                     console.complain(warning)

@@ -11,6 +11,8 @@ struct StackIntent {
     var plan: StackPlan
     /// What `stack history` says it came from.
     var origin: String
+    /// A rollback does not wait for the steps of a canary.
+    var skipsCanaries = false
 
     static let flags: [Flag] = [
         Flag(

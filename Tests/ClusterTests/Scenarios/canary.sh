@@ -72,4 +72,34 @@ is "revisions" "5 completed rollback to 3|4 rolled back Env[VERSION], ContainerL
 cluster ctl "$leader" service rollback -d --to 1 web >/dev/null
 eventually 30 "the rollback to the first revision" says '^rollback completed$'
 eventually 10 "only the first version" only 1 1
+
+echo "== a probe that no task passes fails the command"
+ctl service update -d --ready-tcp 81 --ready-interval 100ms web >/dev/null
+unready() { [ "$(ctl service ps -f desired-state=running --no-trunc --format '{{.Error}}' web | grep -c 'not ready')" = 2 ]; }
+eventually 20 "both tasks to fail the probe" unready
+output=$(ctl service update -q --ready-failures 1 web 2>&1) && fail "the update succeeded without a ready task"
+finds "2 of 2 running tasks of web get no traffic" <<<"$output" || fail "the update reported: $output"
+ctl service rm web >/dev/null
+
+echo "== a stack's rollback skips the steps"
+stack=$CLUSTER_DIR/stack.yml
+cat >"$stack" <<'STACK'
+services:
+  web:
+    image: busybox:latest
+    command: [sh, -c, "echo $VERSION >/www/version; exec httpd -f -p 80 -h /www"]
+    ports: ["8080:80"]
+    stop_grace_period: 0s
+    deploy: {update_config: {monitor: 1ms}}
+    x-swarmd: {canary: {steps: "50%:manual"}}
+STACK
+VERSION=a ctl stack deploy --resolve-image never -c "$stack" s >/dev/null
+eventually 30 "the stack's first version" only 1 a
+VERSION=b ctl stack deploy --resolve-image never -c "$stack" s >/dev/null
+eventually 10 "the promotion" ctl service promote s_web
+eventually 30 "the stack's second version" only 1 b
+completed() { [ "$(ctl service inspect --format '{{.UpdateStatus.State}}' s_web)" = completed ]; }
+eventually 30 "the promotion to complete" completed
+ctl stack rollback s >/dev/null
+eventually 30 "the stack's first version again" only 1 a
 is_consistent 1

@@ -47,6 +47,15 @@ enum RolloutVerbs {
         }
     }
 
+    /// Skips the steps of a canary that an update of `old` has just started. One that ran before is left alone.
+    static func skipNewCanary(after old: Service, _ client: EngineClient) async throws(SwarmError) {
+        let service: Service = try await client.service(old.id)
+        guard !service.spec.options.canarySteps.isEmpty, service.updateStatus?.describesCanary == true,
+            service.spec.taskTemplate.containerSpec != old.spec.taskTemplate.containerSpec
+        else { return }
+        _ = try await client.bytes(.post, path(service, "promote"), ["all": "true"])
+    }
+
     /// The lines about a canary and about injected faults; none if the service has neither.
     static func description(of service: Service, _ client: EngineClient) async throws -> [String] {
         try await report(on: service, client).map { RolloutDescription.lines($0, now: now) } ?? []

@@ -83,8 +83,9 @@ extension StackVerbs {
                 "revision \(wanted) of stack \(stack) cannot be deployed: it needs \(missing.joined(separator: ", ")), "
                     + "which somebody has removed")
         }
-        let intent = try StackIntent.make(
+        var intent = try StackIntent.make(
             revision.specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
+        intent.skipsCanaries = true
         try await StackPreflight.run(intent, invocation)
         guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
