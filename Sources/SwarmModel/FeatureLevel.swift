@@ -10,8 +10,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let extensions = FeatureLevel(rawValue: 2)
     /// Acknowledged drains, readiness, canaries, balancing policies, outside endpoints and dual-stack networks.
     package static let balancing = FeatureLevel(rawValue: 3)
+    /// Tokens, admission policies, network policy, quarantine and encrypted overlays.
+    package static let security = FeatureLevel(rawValue: 4)
     /// The level of this build.
-    package static let newest = balancing
+    package static let newest = security
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

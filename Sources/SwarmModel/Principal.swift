@@ -36,14 +36,44 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
         case daemon
     }
 
+    /// What gave the caller its role, if not the connection alone.
+    package enum Credential: Sendable, Hashable, Codable {
+        /// A bearer token, by its public ID and its name.
+        case token(id: String, name: String)
+        /// The API socket of a service that has a role.
+        case service(name: String)
+    }
+
+    /// Where the request came from.
     package var identity: Identity
     package var role: Role
+    package var credential: Credential?
+    /// The stacks that the caller is limited to, sorted; nil if it has no such limit.
+    package var stacks: [String]?
 
-    package init(_ identity: Identity, role: Role) { (self.identity, self.role) = (identity, role) }
+    package init(_ identity: Identity, role: Role, credential: Credential? = nil, stacks: [String]? = nil) {
+        (self.identity, self.role) = (identity, role)
+        (self.credential, self.stacks) = (credential, stacks?.sorted())
+    }
+
+    /// Whether the caller's rights extend to an object of this stack. Nil stands for an object outside any stack.
+    package func covers(stack: String?) -> Bool {
+        guard let stacks else { return true }
+        return stack.map(stacks.contains) ?? false
+    }
 
     package static let daemon = Principal(.daemon, role: .admin)
 
     package var description: String {
+        switch credential {
+        case .token(_, let name): "token \(name)"
+        case .service(let name): "service \(name)"
+        case nil: origin
+        }
+    }
+
+    /// The identity in words.
+    package var origin: String {
         switch identity {
         case .unix(let uid, _, let pid): "user \(uid) (process \(pid))"
         case .certificate(let name, let address): "certificate \(name.debugDescription) at \(address)"
