@@ -1,19 +1,43 @@
 import NIOHTTP1
 package import SwarmModel
 
-/// The least role that may call a route.
+/// The right that a route, or a part of its work, needs. Each role has the rights of the roles below it.
 package enum AccessLevel: Sendable, CaseIterable {
     /// Every client that can connect.
     case open
-    case viewer, deployer, `operator`, admin
+    case viewer
+    /// Reading what containers write.
+    case logs
+    /// Reading environment values, the data of configs, and the options of log and volume drivers.
+    case environment
+    case deployer
+    /// Running commands in containers, and reading or writing their files.
+    case exec
+    case `operator`
+    case admin
 
+    /// The least role that has the right.
     package var requiredRole: Role? {
         switch self {
         case .open: nil
         case .viewer: .viewer
-        case .deployer: .deployer
-        case .operator: .operator
+        case .logs, .environment, .deployer: .deployer
+        case .exec, .operator: .operator
         case .admin: .admin
+        }
+    }
+
+    /// The name in refusals and in the manual.
+    package var right: String {
+        switch self {
+        case .open: "none"
+        case .viewer: "view"
+        case .logs: "logs"
+        case .environment: "environment"
+        case .deployer: "deploy"
+        case .exec: "exec"
+        case .operator: "operate"
+        case .admin: "administer"
         }
     }
 
@@ -22,7 +46,51 @@ package enum AccessLevel: Sendable, CaseIterable {
         guard let required = requiredRole, principal.role < required else { return }
         throw APIError(
             .forbidden,
-            "\(operation()) needs the role \(required.rawValue), and \(principal) has the role "
-                + principal.role.rawValue)
+            "permission denied: \(operation()) needs the right \"\(right)\" (role \(required.rawValue)), and "
+                + "\(principal) has the role \(principal.role.rawValue)")
+    }
+}
+
+/// What a route does for a caller that is limited to some stacks.
+package enum StackScope: Sendable {
+    /// The router answers with status 403.
+    case refused
+    /// The route concerns no stack's objects, so it is the same for every caller.
+    case shared
+    /// The handler shows and changes only what belongs to the caller's stacks.
+    case filtered
+}
+
+extension Principal {
+    package func has(_ right: AccessLevel) -> Bool { right.requiredRole.map { role >= $0 } ?? true }
+
+    /// Throws status 403 if the principal is limited to some stacks.
+    func checkAllStacks(operation: @autoclosure () -> String) throws(APIError) {
+        guard let stacks else { return }
+        throw APIError(
+            .forbidden,
+            "permission denied: \(operation()) needs the right \"all stacks\", and \(self) is limited to the "
+                + "\(stacks.count == 1 ? "stack" : "stacks") \(stacks.joined(separator: ", "))")
+    }
+}
+
+extension Router.Declaration {
+    /// Throws status 403 unless the principal may call the route.
+    package func check(_ principal: Principal) throws(APIError) {
+        try access.check(principal, operation: "\(method.rawValue) \(pattern)")
+        guard stacks == .refused, access != .open else { return }
+        try principal.checkAllStacks(operation: "\(method.rawValue) \(pattern)")
+    }
+}
+
+extension Request {
+    /// Throws status 403 unless the caller has the right. `action` follows "to", as in "change a node's role".
+    package func require(_ right: AccessLevel, to action: @autoclosure () -> String) throws(APIError) {
+        try right.check(principal, operation: "a request to \(action())")
+    }
+
+    /// Throws status 403 if the caller is limited to some stacks.
+    package func requireAllStacks(to action: @autoclosure () -> String) throws(APIError) {
+        try principal.checkAllStacks(operation: "a request to \(action())")
     }
 }

@@ -16,6 +16,7 @@ package struct Router: Sendable {
         package let method: HTTPMethod
         package let pattern: String
         package let access: AccessLevel
+        package let stacks: StackScope
     }
 
     private enum Piece: Sendable {
@@ -59,8 +60,8 @@ package struct Router: Sendable {
     ///
     /// A handler that never waits for a disk may pass `mayBlock: false`, and then runs on its connection's event loop.
     package mutating func on(
-        _ method: HTTPMethod, _ pattern: String, access: AccessLevel, mayBlock: Bool = true,
-        _ handler: @escaping Handler
+        _ method: HTTPMethod, _ pattern: String, access: AccessLevel, stacks: StackScope = .refused,
+        mayBlock: Bool = true, _ handler: @escaping Handler
     ) {
         let pieces = pattern.split(separator: "/").map { text -> Piece in
             guard text.hasPrefix("{"), text.hasSuffix("}") else { return .literal(String(text)) }
@@ -71,7 +72,7 @@ package struct Router: Sendable {
             preconditionFailure("pattern needs a literal start")
         }
         let placed = mayBlock ? Self.offLoop(handler) : handler
-        let declaration = Declaration(method: method, pattern: pattern, access: access)
+        let declaration = Declaration(method: method, pattern: pattern, access: access, stacks: stacks)
         routes[first, default: []].append(Route(declaration: declaration, pieces: pieces, handler: placed))
     }
 
@@ -139,7 +140,7 @@ package struct Router: Sendable {
             matched = declaration
             do {
                 let principal = try await authenticate(identity, head)
-                try declaration.access.check(principal, operation: "\(head.method.rawValue) \(declaration.pattern)")
+                try declaration.check(principal)
                 return try await route.handler(
                     Request(
                         method: head.method, segments: decoded, query: query, version: version, head: head, body: body,

@@ -169,6 +169,8 @@ package struct SwarmEvent: Sendable, Equatable {
     /// `swarm` or `local`.
     package var scope: String
     package var time: Timestamp
+    /// The stack of a service, network, secret or config. It decides who receives the event, and is not sent.
+    package var stack: String?
 
     package init(
         type: String, action: String, actorID: String, attributes: [String: String], scope: String,

@@ -22,9 +22,9 @@ import Testing
             let (status, body) = await api.call(route.method, path)
             if let required = route.access.requiredRole, role < required {
                 #expect(status == 403, "\(route.pattern)")
-                #expect(body.contains("\(route.pattern) needs the role \(required.rawValue)"))
+                #expect(body.contains("\(route.pattern) needs the right") && body.contains("role \(required)"))
             } else {
-                #expect(!body.contains("needs the role") && !body.contains("page not found"), "\(route.pattern)")
+                #expect(!body.contains("needs the right") && !body.contains("page not found"), "\(route.pattern)")
             }
         }
     }

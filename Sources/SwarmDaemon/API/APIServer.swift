@@ -18,17 +18,25 @@ struct APIServer: Service {
             ("Api-Version", EngineRoutes.maximumVersion.description), ("Ostype", "linux"),
             ("Server", "Docker/\(MachineFacts.version) (linux)"), ("Docker-Experimental", "false"),
         ]
-        var router = EngineRoutes.router(api)
-        DoctorRoute.add(to: &router, api)
-        FeatureRoute.add(to: &router, api)
-        ExternalEndpointsRoute.add(to: &router, api)
-        BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
+        let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)
         let metrics = try configured.metrics(MetricsRoutes.router(api), logger)
         let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }
         listeners =
             try configured.make(router, headers, logger, group: group) + [forContainers, metrics].compactMap(\.self)
         self.onReady = onReady
+    }
+
+    /// Every route of the API. The test of roles and the manual's table of rights are made from its declarations.
+    static func router(
+        _ api: NodeAPI, authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin
+    ) -> Router {
+        var router = EngineRoutes.router(api, authenticate: authenticate)
+        DoctorRoute.add(to: &router, api)
+        FeatureRoute.add(to: &router, api)
+        ExternalEndpointsRoute.add(to: &router, api)
+        BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
+        return router
     }
 
     func run() async throws { try await cancelWhenGracefulShutdown { try await serve() } }
