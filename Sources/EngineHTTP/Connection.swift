@@ -95,8 +95,10 @@ struct Connection: Sendable {
             let parts = PartReader(inbound)
             var posted = 0
             var known: Principal.Identity?
-            while !presence.isDraining, let head = try await parts.nextHead() {
+            var authorization = KeptAuthorization()
+            while !presence.isDraining, var head = try await parts.nextHead() {
                 patience?.cancel()
+                authorization.apply(to: &head)
                 if let refusal = guardian.refusal(of: head) {
                     let answer = Response.error(.forbidden, refusal)
                     guard try await send(answer, to: head, parts, outbound, &posted) else { break }

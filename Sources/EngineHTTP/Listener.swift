@@ -29,6 +29,8 @@ package struct Listener: Sendable {
     let router: Router
     let encoder: ResponseEncoder
     let logger: Logger
+    /// Lowers the ``ClientLimit`` for this address.
+    package var maximumClients = Int.max
 
     package init(
         _ address: Address, tls: NIOSSLContext? = nil, guardian: Guardian = .none, router: Router,
@@ -81,7 +83,7 @@ package struct Listener: Sendable {
         let acceptor = Task.detached {
             await withDiscardingTaskGroup { group in
                 var isFull = false
-                let limit = ClientLimit.current
+                let limit = min(ClientLimit.current, maximumClients)
                 let refused = Connections()
                 do {
                     try await server.executeThenClose { accepted in

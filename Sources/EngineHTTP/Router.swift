@@ -36,8 +36,11 @@ package struct Router: Sendable {
     package let versions: ClosedRange<APIVersion>
 
     private let describe: @Sendable (any Error) -> APIError
-    private let authenticate: Authenticator
     private let observe: Observer
+    /// Each listener has its own copy of the router, and may give it another authenticator.
+    package var authenticate: Authenticator
+    package var revocation: (any RevocationCheck)?
+    package var auditor: (any RequestAuditor)?
 
     /// - Parameters:
     ///   - authenticate: runs before the handler of every matched request.
@@ -138,21 +141,51 @@ package struct Router: Sendable {
             guard let captures = Self.match(route.pieces[...], decoded[...]) else { continue }
             let declaration = route.declaration
             matched = declaration
-            do {
-                let principal = try await authenticate(identity, head)
-                try declaration.check(principal)
-                return try await route.handler(
+            func serve() async -> RequestOutcome {
+                await self.serve(route, head, body, identity) { principal, body in
                     Request(
                         method: head.method, segments: decoded, query: query, version: version, head: head, body: body,
-                        principal: principal, captures: captures))
-            } catch let error as APIError {
-                return .error(error.status, error.message)
-            } catch {
-                let described = describe(error)
-                return .error(described.status, described.message)
+                        principal: principal, captures: captures)
+                }
             }
+            guard let auditor else { return await serve().response }
+            return await auditor.audit(
+                RequestAttempt(route: declaration, identity: identity, captures: captures, query: query), serve)
         }
         return .error(.notFound, "page not found")
+    }
+
+    /// Authenticates the caller, checks its rights and runs the handler.
+    private func serve(
+        _ route: Route, _ head: HTTPRequestHead, _ body: RequestBody, _ identity: Principal.Identity,
+        _ makeRequest: (Principal, RequestBody) -> Request
+    ) async -> RequestOutcome {
+        let declaration = route.declaration
+        var caller: Principal?
+        do {
+            let principal = try await principal(identity, head, for: declaration)
+            caller = principal
+            try declaration.access.check(principal, operation: "\(head.method.rawValue) \(declaration.pattern)")
+            let check = revocation?.applies(to: principal) == true ? revocation : nil
+            var response = try await route.handler(makeRequest(principal, check?.checking(body, of: principal) ?? body))
+            if let check { response.body = check.checking(response.body, of: principal) }
+            return RequestOutcome(response: response, principal: principal)
+        } catch {
+            let failure = error as? APIError ?? describe(error)
+            var response = Response.error(failure.status, failure.message)
+            if failure.status == .unauthorized { response.headers.add(name: "WWW-Authenticate", value: "Bearer") }
+            if failure.status == .tooManyRequests { response.headers.add(name: "Retry-After", value: "1") }
+            return RequestOutcome(response: response, principal: caller, error: failure.message)
+        }
+    }
+
+    private func principal(
+        _ identity: Principal.Identity, _ head: HTTPRequestHead, for declaration: Declaration
+    ) async throws -> Principal {
+        do { return try await authenticate(identity, head) } catch let missing as MissingCredentials {
+            guard declaration.access == .open else { throw missing.refusal }
+            return Principal(identity, role: .viewer, stacks: [])
+        }
     }
 
     private static func match(_ pieces: ArraySlice<Piece>, _ segments: ArraySlice<String>) -> [String:
