@@ -1,4 +1,5 @@
 package import SwarmCore
+package import SwarmModel
 
 /// What a standalone container has in common with this machine or with another container, and its share of the
 /// machine beyond the limits that tasks know, too.
@@ -56,6 +57,8 @@ package struct HostSettings: Sendable, Equatable, Codable {
     package var consoleSize: [Int]?
     /// True for a privileged task. A standalone container has ``StandaloneContainer/isPrivileged`` instead.
     package var isPrivileged: Bool?
+    /// A task's rights on a mounted API socket; nil gives it the admin's socket.
+    package var apiGrant: APIGrant?
 
     package static let sharedMemoryBytesDefault: Int64 = 64 << 20
 

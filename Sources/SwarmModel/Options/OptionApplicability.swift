@@ -11,6 +11,9 @@ enum OptionApplicability {
                 "\(ServiceOptionTable.prefix)ready.* cannot be used: a job's tasks run to completion and get no "
                     + "traffic. Remove the labels")
         }
+        if options.apiRole == nil, !options.apiStacks.isEmpty {
+            problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
+        }
         if let obstacle = obstacleToBalancing(spec) {
             for row in options.differingRows(from: ServiceOptions(labels: nil)) where needsBalancer(row) {
                 problems.append("\(row.label) cannot be used: \(obstacle.reason). Remove the label\(obstacle.remedy)")

@@ -86,6 +86,14 @@ package struct ServiceOptionTable: Sendable {
         "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing,
         help: "Run no tasks, and use these addresses outside the swarm as the endpoints")
 
+    package let apiRole = ServiceOption<Role?>(
+        "api.role", .optional(.choice()), default: nil, since: .security, replacesTasks: true,
+        help: "Role of the tasks on a mounted API socket: viewer, deployer, operator or admin (default admin)")
+
+    package let apiStacks = ServiceOption<[String]>(
+        "api.stacks", .stackNames, default: [], since: .security, replacesTasks: true,
+        help: "Limit the role on a mounted API socket to these stacks")
+
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
         help: "Double the restart delay after each short run, up to this limit")

@@ -34,7 +34,7 @@ extension AgentMachine {
             id: containerID, name: task.containerName, image: spec.image ?? "", spec: spec,
             limits: task.spec.resources?.limits, reservations: task.spec.resources?.reservations,
             labels: labels(of: task, containerID), network: mode)
-        request.taskHost = HostSettings(task.options)
+        request.taskHost = try HostSettings(task)
         request.hosts = hosts(of: task, containerID, spec)
         if mode != .host {
             request.resolvConf = (spec.dnsConfig ?? DNSConfig()).resolverFile(

@@ -1,10 +1,13 @@
 import Ports
+import SwarmCore
 import SwarmModel
 
 extension HostSettings {
-    /// The settings that a task's `container.*` options ask for; nil if they all have their defaults.
-    init?(_ options: ServiceOptions) {
+    /// The settings that a task's `container.*` and `api.*` options ask for; nil if they all have their defaults.
+    init?(_ task: SwarmTask) throws(SwarmError) {
         self.init()
+        let options = task.options
+        apiGrant = try APIGrant(service: task.serviceName ?? "", options)
         if options.containerPrivileged { isPrivileged = true }
         if options.containerShmSize != Self.sharedMemoryBytesDefault { sharedMemoryBytes = options.containerShmSize }
         devices = options.containerDevices.map {
