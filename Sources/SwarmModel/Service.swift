@@ -288,6 +288,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var canary: CanaryProgress?
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
     package var revisionLog: PackedValue?
+    package var quarantine: Quarantine?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -318,7 +319,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog"
+            revisionLog = "RevisionLog", quarantine = "Quarantine"
     }
 
     package var uniqueName: String? { spec.name }

@@ -163,6 +163,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var missedDeadline: Bool?
     /// When the leader learned that the running task is not ready; nil while it is ready.
     package var notReadySince: Timestamp?
+    package var quarantine: Quarantine?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -207,7 +208,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
-            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince"
+            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine"
     }
 
     package var uniqueName: String? { nil }

@@ -70,6 +70,10 @@ package struct ServiceOptionTable: Sendable {
         "publish.from", .list("addresses or subnets", maximum: 1024), default: [], since: .balancing,
         help: "Accept connections to published ports only from these addresses or subnets")
 
+    package let allowFrom = ServiceOption<[AllowRule]?>(
+        "allow.from", .optional(.allowRules), default: nil, since: .security,
+        help: "Accept connections only from these services, such as web:5432,monitoring/*:9187, or from none")
+
     package let faultReset = ServiceOption<Share>(
         "fault.reset", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing,
         help: "Reset this share of new connections")

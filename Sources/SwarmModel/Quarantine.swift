@@ -1,0 +1,23 @@
+package import SwarmCore
+
+/// Marks a service or a task that is cut off from all networks and kept for inspection.
+package struct Quarantine: Sendable, Hashable, Codable {
+    /// The kind of resource that requests name. No such resource is stored: the leader marks the object itself.
+    package static let kind = "quarantine"
+
+    package var since: Timestamp
+    package var reason: String?
+    /// True on a task that is quarantined only because its service is.
+    package var isInherited: Bool?
+
+    package init(since: Timestamp, reason: String? = nil) { (self.since, self.reason) = (since, reason) }
+
+    /// The mark that the tasks of a quarantined service get.
+    package var inherited: Quarantine {
+        var copy = self
+        copy.isInherited = true
+        return copy
+    }
+
+    enum CodingKeys: String, CodingKey { case since = "Since", reason = "Reason", isInherited = "Inherited" }
+}
