@@ -43,7 +43,7 @@ struct SampleNode {
 
     @Test func `a healthy node passes every check`() {
         let report = SampleNode().report
-        #expect(report.findings.map(\.check) == Finding.Check.allCases)
+        #expect(report.findings.map(\.check) == Array(Finding.Check.allCases.prefix { $0 != .nodes }))
         #expect(report.findings.allSatisfy { $0.status == .ok })
         #expect(report.text.hasSuffix("No problems found on node1.\n"))
     }

@@ -61,7 +61,12 @@ import Testing
 
     @Test func `what is written is read back, whatever is in it`() throws {
         func check<Value: Codable & Equatable>(_ type: Value.Type, _ seed: UInt64) throws {
-            let value = try MadeUp.value(type, seed: seed)
+            var value = try MadeUp.value(type, seed: seed)
+            if var status = value as? TaskStatus {
+                // This field is private, so the API does not write it.
+                status.isNotReady = nil
+                value = try #require(status as? Value)
+            }
             let data = Data(try OrderedJSON.encode(value))
             try #require(try JSONDecoder().decode(type, from: data) == value, "\(type), seed \(seed)")
         }

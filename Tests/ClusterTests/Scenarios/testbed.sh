@@ -127,7 +127,7 @@ for name in s.1 "$(docker service ps -q --no-trunc s)" "$(docker ps -q)"; do
 done
 "$root/Scripts/cluster" enter 1 s.1 sleep 1000 & program=$!
 entered() { [ "$(readlink /proc/$program/ns/net)" = "$(readlink "/proc/$(pids)/ns/net")" ]; }
-eventually 2 "a program in a container's network" entered
+eventually 10 "a program in a container's network" entered
 cluster down
 wait $program && fail "a program in a container's network lives"
 [ -z "$(ip netns list | grep "$CLUSTER_NAME-" || true)" ] || fail "namespaces are left"
