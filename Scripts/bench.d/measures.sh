@@ -198,7 +198,7 @@ measure_dns() {
     api "$engine" DELETE /services/web >/dev/null; remove "$engine" asker
   done
   row "DNS, internal name, one core" "queries/s" "$(median dns ours)" "$(median dns docker)" "$(median dns floor)" higher 2
-  row "  against unbound" "queries/s" "$(median dns ours)" - "$(median dns floor)" of-floor 0.95
+  row "  against unbound" "queries/s" "$(median dns ours)" - "$(median dns floor)" of-floor 1.0
   row "  server's CPU a query" "us" "$(median dns-us ours)" "$(median dns-us docker)" "$(median dns-us floor)" less 0
   row "  server's core in use" "%" "$(median dns-busy ours)" "$(median dns-busy docker)" "$(median dns-busy floor)" less 0
 }
