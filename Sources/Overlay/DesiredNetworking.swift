@@ -69,6 +69,8 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var parent: DesiredParent?
     /// Nil unless the network is dual-stack.
     package var ipv6: IPv6Mapping?
+    /// Whether its traffic between nodes goes through WireGuard; see ``EncryptedTunnel``.
+    package var isEncrypted = false
 
     package init(
         id: String, name: String, subnet: IPv4Subnet, gateway: IPv4Address, mtu: Int, vni: UInt32?,

@@ -3,7 +3,7 @@ import SwarmCore
 /// How networks reach across nodes.
 extension NetworkPlanner {
     /// What every IPv4 host must take (RFC 791).
-    static let smallestMTU = 576
+    package static let smallestMTU = 576
     /// Of the underlay, when the data-path address is on no link, or on the loopback link.
     static let defaultMTU = 1500
 
@@ -36,6 +36,9 @@ extension NetworkPlanner {
         _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking
     ) -> ObservedTunnel? {
         guard let vni = network.vni, let tunnel else { return nil }
+        if network.isEncrypted {
+            return ObservedTunnel(vni: vni, port: EncryptedTunnel.port, address: nil, isBridged: true)
+        }
         let source = observed.linkMTUs[tunnel.address] == nil ? nil : tunnel.address
         return ObservedTunnel(vni: vni, port: tunnel.port, address: source, isBridged: true)
     }

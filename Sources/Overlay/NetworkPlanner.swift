@@ -76,7 +76,7 @@ package enum NetworkPlanner {
         for id in desired.networks.keys.sorted() {
             guard var network = desired.networks[id] else { continue }
             if network.vni != nil, desired.tunnel != nil {
-                network.mtu = min(network.mtu, max(carried - DesiredTunnel.overhead, smallestMTU))
+                network.mtu = min(network.mtu, max(carried - network.tunnelOverhead, smallestMTU))
             }
             if !network.subnet.contains(network.gateway) {
                 plan.refusals[.network(id)] =

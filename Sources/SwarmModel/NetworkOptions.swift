@@ -23,6 +23,9 @@ extension NetworkSpec {
 
     private func option(_ key: String) -> String? { driverConfiguration?.options?[key] }
 
+    /// Whether traffic between nodes is encrypted. As in Docker, the option counts with any value, even `false`.
+    package var isEncrypted: Bool { option("encrypted") != nil }
+
     /// The underlay's packet size, in bytes, of which the network loses what the tunnel adds; the nearest that can be.
     package var askedPacketSize: Int? {
         option(Self.packetSizeKey).flatMap { Int($0) }.map {

@@ -113,6 +113,7 @@ extension AgentMachine {
             if facts.dataPathAddress != nil { desired.remotes = services.remotes[network.id] ?? [:] }
             desired.lost = services.lost(on: network.id)
             desired.ipv6 = network.ipv6Mapping
+            desired.isEncrypted = network.spec.isEncrypted
             if isIngress, desired.ipv6 == nil,
                 services.publishesDualStackTask || assignment.networks.contains(where: { $0.ipv6Subnet != nil })
             {
@@ -151,7 +152,8 @@ extension AgentMachine {
 
     /// Docker's option names the underlay's packet size, of which an overlay loses what the tunnel adds.
     private func mtu(of network: Network) -> Int {
-        let asked = network.spec.askedPacketSize.map { $0 - DesiredTunnel.overhead }
+        let overhead = network.spec.isEncrypted ? EncryptedTunnel.overhead : DesiredTunnel.overhead
+        let asked = network.spec.askedPacketSize.map { max($0 - overhead, NetworkPlanner.smallestMTU) }
         guard facts.dataPathAddress != nil else { return min(asked ?? facts.mtu, facts.mtu) }
         return asked ?? 65_535 - DesiredTunnel.overhead
     }
