@@ -31,7 +31,7 @@ extension World {
         case .readable(let ticket, let result):
             try checker.checkRead(clients.takeRead(ticket), result)
             if case .success(let store) = result { clients.readServed(at: store.index) }
-        case .committed, .routesUnconfirmed: break
+        case .committed, .replayed, .routesUnconfirmed: break
         case .agent(let effect): try perform(effect, of: node)
         case .send(let message, let route): send(message, from: node, to: route)
         case .gossip(let effect): gossip(effect, of: node)

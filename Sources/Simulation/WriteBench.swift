@@ -148,7 +148,7 @@ package struct WriteBench {
                 guard let target = Int(route.nodeID.dropFirst(5)) else { continue }
                 queue.append((target, .peer(message, from: machines[node].nodeID)))
             case .readable, .committed, .agent, .gossip, .askHost, .eraseLog, .removedFromCluster, .fatal,
-                .routesUnconfirmed:
+                .routesUnconfirmed, .replayed:
                 break
             }
         }

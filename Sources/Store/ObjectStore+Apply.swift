@@ -13,6 +13,7 @@ extension ObjectStore {
     /// are made on snapshots, and one stale decision must not undo the rest.
     package mutating func apply(_ transaction: Transaction, at index: UInt64) -> Commit {
         var commit = Commit(index: index, time: transaction.time)
+        (commit.previousIndex, commit.author) = (self.index, transaction.author)
         self.index = index
         for action in transaction.actions {
             if let change = perform(action, at: index, time: transaction.time) {

@@ -23,6 +23,8 @@ package enum StoreAction: Sendable, Equatable {
 package struct Transaction: Sendable, Equatable, Codable {
     package var actions: [StoreAction]
     package var time: Timestamp
+    /// Who asked for the writes, for the audit log. The store only passes it on, and older releases ignore it.
+    package var author: PackedValue?
 
     package init(actions: [StoreAction] = [], time: Timestamp) { (self.actions, self.time) = (actions, time) }
 }
@@ -42,6 +44,10 @@ package struct Commit: Sendable {
     package var changes: [StoreChange]
     /// Actions that were refused because what they were based on has changed; the rest took effect.
     package var rejected: [StoreAction]
+    /// The store's index before this commit. No transaction lies between the two.
+    package var previousIndex: UInt64 = 0
+    /// See ``Transaction/author``.
+    package var author: PackedValue?
 
     package init(index: UInt64, time: Timestamp, changes: [StoreChange] = [], rejected: [StoreAction] = []) {
         (self.index, self.time, self.changes, self.rejected) = (index, time, changes, rejected)

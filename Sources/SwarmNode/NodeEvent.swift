@@ -59,6 +59,8 @@ package indirect enum NodeEffect: Sendable {
     /// The store is linearizable now, or why it cannot be known.
     case readable(ticket: UInt64, Result<ObjectStore, SwarmError>)
     case committed(Commit)
+    /// A commit that was in the log at the start. It may have been reported before the restart.
+    case replayed(Commit)
     case agent(AgentEffect)
     case send(PeerMessage, to: PeerRoute)
     /// What gossip wants sent or answered, and who is back, for the transport; verdicts are followed by the machine

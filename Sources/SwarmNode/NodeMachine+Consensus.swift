@@ -226,7 +226,7 @@ extension NodeMachine {
             manager?.pipeline.rebase(on: store)
         }
         // What was in the log at the start is not news.
-        if applied.entry.index > recoveredIndex { effects.append(.committed(commit)) }
+        effects.append(applied.entry.index > recoveredIndex ? .committed(commit) : .replayed(commit))
         return effects
     }
 

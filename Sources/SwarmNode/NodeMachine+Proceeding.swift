@@ -207,9 +207,10 @@ extension NodeMachine {
             do throws(SwarmError) {
                 let outcome = try handler.handle(request, using: &generator)
                 guard outcome.actions.isEmpty else {
-                    return Pipeline.Write(
-                        transaction: Transaction(actions: outcome.actions, time: time),
-                        respond: (pending.origin, outcome.response))
+                    var transaction = Transaction(actions: outcome.actions, time: time)
+                    let (node, epoch) = (pending.origin.peer ?? nodeID, epoch)
+                    transaction.author = manager?.authors.pack(principal, of: request, on: node, epoch, in: ahead)
+                    return Pipeline.Write(transaction: transaction, respond: (pending.origin, outcome.response))
                 }
                 result = .success(outcome.response)
             } catch { result = .failure(error) }

@@ -197,6 +197,7 @@ final class NodeDriver {
             // A lone manager cannot lead again until it has written that it does.
             requests.answerRead(ticket, result.mapError { diskError.map(Self.unwritable) ?? $0 })
         case .committed(let commit): delegate?.didCommit(commit)
+        case .replayed: break
         case .send(let message, let route):
             // Peers would count a manager's message under a worker's certificate as a violation.
             guard let session, !message.needsManager || session.hasManagerCertificate else { return }

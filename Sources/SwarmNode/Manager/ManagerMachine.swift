@@ -22,6 +22,7 @@ struct ManagerMachine: Sendable {
     private var heardDirectly: [ObjectID: Instant] = [:]
     var levels = NodeLevels()
     var routes = RouteTracker()
+    var authors = ChangeAuthorPacker()
     var pipeline: Pipeline
     var statuses: [ObjectID: TaskStatus] = [:]
     var receipts: [Dispatcher.Receipt] = []
@@ -202,6 +203,9 @@ struct ManagerMachine: Sendable {
 enum RequestOrigin: Sendable {
     case client(ticket: UInt64)
     case peer(ObjectID, number: UInt64)
+
+    /// The node that forwarded the request; nil if it is this node's own.
+    var peer: ObjectID? { if case .peer(let node, _) = self { node } else { nil } }
 }
 
 /// Some nodes, or all there are.

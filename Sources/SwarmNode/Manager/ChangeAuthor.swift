@@ -1,0 +1,56 @@
+import Store
+import SwarmCore
+package import SwarmModel
+
+/// Who asked for a change. It travels in the change's log entry, so every manager can write the same audit record.
+package struct ChangeAuthor: Sendable, Equatable, Codable {
+    package var principal: Principal
+    /// The manager that received the request.
+    package var nodeID: ObjectID
+    package var hostname: String
+    /// The epoch of the log. A restored or forced swarm may use an index again, but only in a later epoch.
+    package var epoch: UInt64
+    /// What was asked, where the change itself does not tell: `rollback` or `promote`.
+    package var verb: String?
+
+    package init(_ principal: Principal, nodeID: ObjectID, hostname: String, epoch: UInt64, verb: String? = nil) {
+        (self.principal, self.nodeID, self.hostname) = (principal, nodeID, hostname)
+        (self.epoch, self.verb) = (epoch, verb)
+    }
+
+    /// Short, because every client's write carries them.
+    private enum CodingKeys: String, CodingKey {
+        case principal = "p"
+        case nodeID = "n"
+        case hostname = "h"
+        case epoch = "e"
+        case verb = "v"
+    }
+}
+
+/// Encodes the authors of one leadership's changes. Consecutive requests of one client share the encoding.
+struct ChangeAuthorPacker: Sendable {
+    private var last: (author: ChangeAuthor, packed: PackedValue?)?
+
+    /// Returns nil for the requests that nodes make for themselves.
+    mutating func pack(
+        _ principal: Principal, of request: ControlRequest, on node: ObjectID, _ epoch: UInt64, in store: ObjectStore
+    ) -> PackedValue? {
+        var verb: String?
+        switch request {
+        case .attachment: return nil
+        case .joinSwarm(let join) where store.nodes.contains(join.nodeID): return nil
+        case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: verb = "rollback"
+        case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: verb = "promote"
+        default: break
+        }
+        var hostname = ""
+        store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
+        let caller = Principal(principal.identity, role: principal.role, credential: principal.credential)
+        let author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, verb: verb)
+        if let last, last.author == author { return last.packed }
+        let packed = (try? Packed.encode(author, expecting: 224)).flatMap(PackedValue.init(bytes:))
+        last = (author, packed)
+        return packed
+    }
+}
