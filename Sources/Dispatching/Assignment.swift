@@ -73,6 +73,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var isCanary: Bool?
     /// True if the task is on a dual-stack network.
     package var isDualStack: Bool?
+    /// True if the task is cut off from its networks.
+    package var isQuarantined: Bool?
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -134,11 +136,12 @@ extension TaskEndpoint {
     package init?(seenFromAfar task: SwarmTask, on node: Node?) {
         guard task.nodeID != nil, task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
         let isUp = task.status.state == .running && !task.status.isWithdrawn && task.status.isNotReady != true
-        let serves = isUp && task.desiredState <= .running && node?.status.state != "down"
+        let serves = isUp && task.desiredState <= .running && node?.status.state != "down" && task.quarantine == nil
         self.init(
             task, containerID: serves ? task.status.containerStatus?.containerID ?? "" : "",
             node: node?.description.hostname ?? "")
         isServing = serves
+        if task.quarantine != nil { isQuarantined = true }
         nodeAddress = node?.status.addr.flatMap { IPv4Address($0) }
     }
 }

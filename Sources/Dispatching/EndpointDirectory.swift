@@ -149,6 +149,10 @@ extension ServiceEndpoints {
         let tasks = store.tasks(ofService: id)
         guard !tasks.isEmpty else { return nil }
         self.init(id: id, name: "", isRoundRobin: true)
+        // Network policy still applies to the tasks, as sources and as destinations.
+        let labels = tasks.last { !$0.status.state.isTerminal }?.serviceLabels
+        stack = labels?[StackLabel.namespace]
+        optionLabels = labels?[AllowRule.label].map { [AllowRule.label: $0] }
         endpoints = tasks.compactMap { task in
             TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }

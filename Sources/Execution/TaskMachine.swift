@@ -70,6 +70,9 @@ package struct TaskMachine: Sendable, Equatable {
     /// The readiness probe has yet to pass for the first time.
     private var awaitsReadiness: Bool
     private var hasReadinessProbe: Bool
+    private var isQuarantined: Bool
+    /// The output of a health check that failed during the quarantine, and has not passed since.
+    private var deferredFailure: String?
 
     private enum Step: Sendable, Equatable {
         case idle, preparing, creating, created, starting, running, withdrawing, stopping, ended, removing, gone
@@ -84,6 +87,7 @@ package struct TaskMachine: Sendable, Equatable {
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
         desired = task.desiredState
+        isQuarantined = task.quarantine != nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }
@@ -91,6 +95,7 @@ package struct TaskMachine: Sendable, Equatable {
     /// Whether names and balancers may send traffic to the task.
     package var isServing: Bool {
         step == .running && status.state == .running && desired <= .running && status.isNotReady != true
+            && !isQuarantined
     }
     /// Whether a readiness probe may run: the process has started, and the task is not draining.
     package var isProbed: Bool { step == .running && desired <= .running }
@@ -183,16 +188,25 @@ package struct TaskMachine: Sendable, Equatable {
     private mutating func health(_ isHealthy: Bool, _ output: String, at time: Timestamp) -> [TaskOperation] {
         if step == .starting || step == .running { isHealthyEarly = isHealthy }
         guard step == .running else { return [] }
+        deferredFailure = isQuarantined && !isHealthy ? output : nil
         if isHealthy {
             reportRunningIfDue(at: time)
             return []
         }
+        guard !isQuarantined else { return [] }
         // Other nodes must not send it anything for as long as its end may take.
         if status.state == .running {
             (status.message, status.err) = ("unhealthy", TaskStatus.unhealthy)
             status.timestamp = time
         }
         return withdrawUnhealthy(output)
+    }
+
+    /// A quarantined task takes no traffic, and a failing health check stops it only after its release.
+    package mutating func setQuarantined(_ isSet: Bool, at time: Timestamp) -> [TaskOperation] {
+        isQuarantined = isSet
+        guard !isSet, let output = deferredFailure.take() else { return [] }
+        return health(false, output, at: time)
     }
 
     private mutating func reportRunningIfDue(at time: Timestamp) {

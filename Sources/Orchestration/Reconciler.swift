@@ -46,9 +46,9 @@ extension Workspace {
         let before = draft.changes
         begin(service)
         let revisit = collectingRevisit { work in
-            guard work.refreshOptions(of: service), let dated = work.redated(service) else {
-                return work.revisit(at: work.now)
-            }
+            guard work.refreshOptions(of: service), work.refreshQuarantine(of: service),
+                let dated = work.redated(service)
+            else { return work.revisit(at: work.now) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
         }
@@ -74,7 +74,7 @@ extension Workspace {
         // A node that suits the service suits all of its tasks, so it is checked once.
         var isSuitable: [ObjectID: Bool] = [:]
         for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
-            for task in slot.current where !task.isStopped {
+            for task in slot.current where !task.isStopped && !task.isHeld {
                 if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
                     let placement = service.spec.taskTemplate.placement
                     let suits = isSuitable[id] ?? store.nodes[id].map { $0.mayKeepTasks && $0.satisfies(placement) }
@@ -167,7 +167,9 @@ extension Workspace {
                 number += 1
             }
         }
-        for victim in victims(among: filled, keeping: wanted) {
+        guard filled.count > wanted else { return }
+        let free = filled.filter { !$0.isHeld }
+        for victim in victims(among: free, keeping: max(0, wanted - (filled.count - free.count))) {
             for task in victim.tasks {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 want(.remove, of: task)

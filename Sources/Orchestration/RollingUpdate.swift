@@ -23,11 +23,12 @@ extension Workspace {
             all = updatedSlots(of: service, since: started)
         }
         // What a global service has on a paused node stays as it is: a successor would wait there.
-        let movable = all.filter { isOpen($0.slot.key) }
+        let movable = all.filter { isOpen($0.slot.key) && !$0.slot.isHeld }
+        let held = all.first { $0.slot.isHeld && $0.outdated.contains(where: \.isCurrent) }?.slot
         guard status?.isPaused != true else { return cancelReplacements(of: service, movable, config) }
         let outdated = movable.filter { needsReplacement($0, of: service) }
         let isUnfinished = service.canary != nil || movable.contains { $0.isHalfReplaced && $0.isWaiting }
-        guard isActive || !outdated.isEmpty || isUnfinished else { return }
+        guard isActive || !outdated.isEmpty || isUnfinished || held != nil else { return }
         if !isActive {
             service.updateStatus = UpdateStatus(state: "updating", startedAt: now, message: "update in progress")
             draft.put(.service(service))
@@ -37,6 +38,7 @@ extension Workspace {
         let open = outdated.filter { !$0.isGivenUp }.map(\.slot)
         let busy = movable.count { isBusy($0, config) }
         if open.isEmpty && busy == 0 && !isWatching(movable, config) {
+            if let held { return pauseUpdate(of: service, for: held) }
             return finish(service, movable, notReplaced: outdated)
         }
         let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - busy)
@@ -140,7 +142,7 @@ extension Workspace {
 
     /// Start-first: the old task goes once every balancer has the new one. A task that has not started goes at once.
     private mutating func finishReplacements(_ slots: [UpdatedSlot]) {
-        for slot in slots where slot.isHalfReplaced {
+        for slot in slots where slot.isHalfReplaced && !slot.slot.isHeld {
             let isReplaced = slot.upToDate.contains(where: \.isRoutedEverywhere)
             for task in slot.outdated where task.isCurrent {
                 // After a rollback, the outdated task is the younger one.

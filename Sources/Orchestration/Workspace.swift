@@ -77,6 +77,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.specVersion = service.specVersion
         task.serviceName = service.spec.name
         task.serviceLabels = service.spec.labels
+        task.quarantine = service.quarantine?.inherited
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = service.registryAuth
         if service.spec.taskTemplate.logDriver == nil {
@@ -89,6 +90,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// Moves what is wanted of a task forward; a task that no agent knows of ends at once.
     mutating func want(_ state: TaskState, of task: SwarmTask) {
         var task = draft.store.tasks[task.id] ?? task
+        if state >= .shutdown, task.isHeld, store.services.contains(task.serviceID ?? "") { return }
         if task.desiredState < state { task.desiredState = state }
         if state >= .shutdown && !task.isStopped {
             if let node = task.nodeID, !store.nodes.contains(node) {

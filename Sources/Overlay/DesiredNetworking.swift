@@ -15,6 +15,7 @@ package struct DesiredNetworking: Sendable, Equatable {
     /// Containers of which nobody has said yet whether they stay. Their processes may be in their namespaces already:
     /// one that is made anew would be another.
     package var untouched: Set<String> = []
+    package var policy = DesiredPolicy()
 
     package init(
         networks: [String: DesiredNetwork] = [:], sandboxes: [String: DesiredSandbox] = [:],

@@ -168,6 +168,11 @@ extension AgentMachine {
         }
         guard networkMode(task) == nil else { return entry }
         entry.sandbox = sandbox(for: task, machine.containerID)
+        guard task.quarantine == nil else {
+            // The resolver forwards from outside the container, so it would be a way out.
+            entry.scope = ResolverScope(networks: [], forwardsUpstream: false)
+            return entry
+        }
         let attached = overlayAttachments(task).map(\.network).filter { $0.spec.ingress != true }
         let hasWayOut = attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
         entry.scope = ResolverScope(

@@ -94,6 +94,7 @@ package struct AgentMachine: Sendable {
     private var lastView: NameSpaceView?
     private(set) var index = TaskNetworkIndex()
     private var serviceIndex = ServiceNetworkIndex()
+    private var policies = PolicyIndex()
     /// The tasks as they were last reconciled; nil when the next assignment must be reconciled in full.
     private var reconciled: TaskList?
     /// Tasks that are being removed because the assignment no longer lists them.
@@ -205,6 +206,9 @@ package struct AgentMachine: Sendable {
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
             effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
+            if (before?.quarantine == nil) != (task.quarantine == nil) {
+                effects += step(task.id, at: time) { $0.setQuarantined(task.quarantine != nil, at: time) }
+            }
         }
         for id in removed where machines[id] != nil {
             unlisted.insert(id)
@@ -423,7 +427,9 @@ package struct AgentMachine: Sendable {
             } else if reported[id] != machine.status {
                 (changed[id], reported[id]) = (machine.status, machine.status)
             }
-            if index.update(id, to: indexEntry(of: id)) { isNetworkStale = true }
+            let entry = indexEntry(of: id)
+            if index.update(id, to: entry) { isNetworkStale = true }
+            if policies.update(id, to: policyTask(of: id, entry)) { isNetworkStale = true }
             if let change = probes.update(id, to: probe(of: id)) { effects.append(.probe(change)) }
         }
         touched = []
@@ -446,12 +452,14 @@ package struct AgentMachine: Sendable {
             reported[id] = status
         }
         if !changed.isEmpty { effects.append(.report(changed)) }
-        guard assignment != nil, found != nil else { return effects }
+        guard let assignment, found != nil else { return effects }
         let mustApply = waiting.contains { $0.version > networkVersion }
         guard isNetworkStale || mustApply else { return effects }
         isNetworkStale = false
         serviceIndex.update(to: serviceIndexInput)
-        let (networking, view) = (desiredNetworking(serviceIndex), nameSpaceView(serviceIndex))
+        var networking = desiredNetworking(serviceIndex)
+        networking.policy = policies.policy(for: assignment)
+        let view = nameSpaceView(serviceIndex)
         if mustApply || networking != lastNetworking || view != lastView {
             networkVersion += 1
             (lastNetworking, lastView) = (networking, view)

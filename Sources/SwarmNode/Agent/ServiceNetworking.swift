@@ -57,6 +57,10 @@ struct ServiceNetworking: Sendable {
                 if isLost { lost[network, default: []].insert(address) }
             }
         }
+        // A quarantined task cannot close its connections either.
+        for endpoint in service.endpoints where endpoint.isQuarantined == true {
+            for (network, address) in endpoint.addresses { lost[network, default: []].insert(address) }
+        }
         let balancing = ServiceBalancing(service, local: local, remote: serving)
         virtualServices = balancing.virtualServices
         if !service.ports.isEmpty {

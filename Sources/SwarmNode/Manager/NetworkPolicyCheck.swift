@@ -1,0 +1,50 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Refuses an allow list or a quarantine where the nodes could not enforce it.
+struct NetworkPolicyCheck {
+    let store: ObjectStore
+
+    /// Checks the services that a request writes, which covers rollbacks too.
+    func check(_ actions: [StoreAction]) throws(SwarmError) {
+        for action in actions {
+            switch action {
+            case .create(.service(let service)), .update(.service(let service)): try check(service)
+            default: break
+            }
+        }
+    }
+
+    private func check(_ service: Service) throws(SwarmError) {
+        let hasList = service.spec.labels?[AllowRule.label] != nil
+        guard hasList || service.quarantine != nil, service.spec != store.services[service.id]?.spec,
+            let obstacle = obstacle(in: service.spec)
+        else { return }
+        guard hasList else {
+            throw SwarmError(
+                .failedPrecondition,
+                "cannot update service \(service.spec.name) while it is quarantined: \(obstacle). Release it first")
+        }
+        throw SwarmError(.invalidArgument, "\(AllowRule.label) cannot be used: \(obstacle). Remove the label")
+    }
+
+    /// Why a service's traffic cannot be filtered; nil if it can.
+    func obstacle(in spec: ServiceSpec) -> String? {
+        guard !spec.isExternal else { return "its endpoints are outside the swarm" }
+        return obstacle(on: spec.attachments.compactMap(\.target))
+    }
+
+    func obstacle(of task: SwarmTask) -> String? {
+        let attached = (task.networksAttachments ?? []).map(\.network.id)
+        return obstacle(on: (task.spec.networks ?? []).compactMap(\.target) + attached)
+    }
+
+    private func obstacle(on networks: [ObjectID]) -> String? {
+        if networks.contains("host") { return "swarmd does not filter the traffic of the host network" }
+        let other = networks.lazy.compactMap { store.networks[$0]?.spec }.first {
+            !$0.isOverlay && $0.driverName != "bridge"
+        }
+        return other.map { "swarmd does not filter the traffic of \($0.driverName) network \($0.name)" }
+    }
+}
