@@ -12,9 +12,17 @@ extension ContainerdRuntimeService {
     ) async throws(SwarmError) -> ResolvedMount {
         let target = mount.mountPoint
         let access = try ReadOnlyMount.options(for: mount)
-        let labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
+        var labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
         let driver = mount.volumeOptions?.driverConfig ?? request.host.volumeDriver.map { Driver(name: $0) }
         var plugin = try await plugin(for: name, driver, isNew: isAnonymous)
+        if let rule = request.volumeRule, !isAnonymous, rule.covers(name) {
+            let check = VolumeRuleCheck(name: name, rule: rule, requested: driver)
+            if let plugin { try check.check(plugin: plugin) }
+            if let known = localVolumes.info(name) {
+                try check.check(labels: known.labels, options: known.options, isMount: localVolumes.isMount(name))
+            }
+            labels = check.labels(labels)
+        }
         var isNew = false
         let volume: VolumePreparation
         if let asked = plugin {

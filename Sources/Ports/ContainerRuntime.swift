@@ -155,6 +155,8 @@ package struct ContainerRequest: Sendable, Equatable {
     package var standalone: StandaloneContainer?
     /// Of a task's container: its `container.*` options, and what `docker update` has set beyond ``limits``.
     package var taskHost: HostSettings?
+    /// What an existing volume must satisfy to be mounted; nil if any may be.
+    package var volumeRule: VolumeRule?
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }
 

@@ -289,6 +289,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
     package var revisionLog: PackedValue?
     package var quarantine: Quarantine?
+    /// Set by admission at each update, and copied into new tasks.
+    package var volumeRule: VolumeRule?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -319,7 +321,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog", quarantine = "Quarantine"
+            revisionLog = "RevisionLog", quarantine = "Quarantine",
+            volumeRule = "VolumeRule"
     }
 
     package var uniqueName: String? { spec.name }

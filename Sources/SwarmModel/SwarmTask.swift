@@ -164,6 +164,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     /// When the leader learned that the running task is not ready; nil while it is ready.
     package var notReadySince: Timestamp?
     package var quarantine: Quarantine?
+    /// The service's rule when the task was created.
+    package var volumeRule: VolumeRule?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -208,7 +210,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
-            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine"
+            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
+            volumeRule = "VolumeRule"
     }
 
     package var uniqueName: String? { nil }
