@@ -13,9 +13,20 @@ extension ControlRequest {
             (options.rollback ? store.services[id]?.previousSpec : spec)?
                 .requiredFeatures(replacing: store.services[id]?.spec) ?? []
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
-        case .resource(let request): [Feature(request.subject, level: .extensions)]
+        case .resource(let request): [Feature(request.subject, level: request.featureLevel)]
         default: []
         }
+    }
+}
+
+extension ResourceRequest {
+    /// Kinds that restrict access. An older manager would store them without enforcing them.
+    private static let securityKinds: Set<String> = [
+        "token", "certificate-role", "stack-policy", "image-policy", "quarantine",
+    ]
+
+    fileprivate var featureLevel: FeatureLevel {
+        Self.securityKinds.contains(kind.lowercased()) ? .security : .extensions
     }
 }
 

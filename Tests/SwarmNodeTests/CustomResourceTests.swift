@@ -9,7 +9,7 @@ import Testing
 /// Kinds and fields that the node machine does not know, through its log and its snapshots as real bytes.
 @Suite struct CustomResourceTests {
     private struct Token: ResourcePayload, Equatable {
-        static let kind = "token"
+        static let kind = "sample"
         var role = "viewer"
         var scopes: [String]? = ["shop"]
 
@@ -20,7 +20,7 @@ import Testing
 
     /// The same kind in a release that has no scopes.
     private struct OlderToken: ResourcePayload {
-        static let kind = "token"
+        static let kind = "sample"
         var role: String
 
         func validate() {}

@@ -9,7 +9,7 @@ package enum ResourceRequest: Sendable, Equatable {
     case update(id: ObjectID, version: UInt64, CustomResourceSpec)
     case remove(kind: String, id: ObjectID)
 
-    private var kind: String {
+    var kind: String {
         switch self {
         case .create(let spec), .update(_, _, let spec): spec.kind
         case .remove(let kind, _): kind
