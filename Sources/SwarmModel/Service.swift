@@ -291,6 +291,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var quarantine: Quarantine?
     /// Set by admission at each update, and copied into new tasks.
     package var volumeRule: VolumeRule?
+    /// True if admission has found the level `restricted` in force. New tasks then run with `no_new_privs`.
+    package var isRestricted: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -322,7 +324,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
             revisionLog = "RevisionLog", quarantine = "Quarantine",
-            volumeRule = "VolumeRule"
+            volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 
     package var uniqueName: String? { spec.name }

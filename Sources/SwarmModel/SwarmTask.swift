@@ -166,6 +166,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var quarantine: Quarantine?
     /// The service's rule when the task was created.
     package var volumeRule: VolumeRule?
+    /// As ``Service/isRestricted`` when the task was created.
+    package var isRestricted: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -211,7 +213,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
-            volumeRule = "VolumeRule"
+            volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 
     package var uniqueName: String? { nil }

@@ -32,6 +32,6 @@ struct VolumeRuleCheck {
         SwarmError(
             .permissionDenied,
             "cannot mount volume \(name): on this node it \(reason), which the admission policy does not allow. "
-                + "Use another name, or ask an admin to share it with `swarmctl policy set --share-volume`")
+                + "Use another name, or ask an admin to share it with `swarmctl policy set --share volume:\(name)`")
     }
 }

@@ -24,6 +24,10 @@ extension AgentMachine {
         var spec = try template.expand(task.spec.containerSpec ?? ContainerSpec())
         let claimed = task.genericEnvironment
         if !claimed.isEmpty { spec.env = (spec.env ?? []) + claimed }
+        if task.isRestricted == true {
+            spec.privileges = spec.privileges ?? Privileges()
+            spec.privileges?.noNewPrivileges = true
+        }
         let mode: ContainerRequest.NetworkMode
         switch networkMode(task) {
         case "host": mode = .host
