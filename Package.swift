@@ -112,6 +112,9 @@ let modules: [Module] = [
     Module("Telemetry", .adapter, [], [metrics]),
     Module("EngineHTTP", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
+        "AccessControl", .adapter, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "LibCrypto", "EngineHTTP"],
+        [product("NIOCore", "swift-nio"), nioHTTP]),
+    Module(
         "DockerAPI", .adapter,
         [
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
@@ -134,6 +137,7 @@ let modules: [Module] = [
     Module(
         "SwarmDaemon", .adapter,
         [
+            "AccessControl",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",

@@ -28,7 +28,7 @@ extension ContainerdRuntimeService {
             let target = mount.mountPoint
             switch mount.type ?? "volume" {
             case "bind":
-                let bind = try bindMount(mount, target)
+                let bind = try bindMount(mount, target, grant: request.taskHost?.apiGrant)
                 mounts += [bind] + socketMount(inside: bind, planned: planned)
                 let taken = planned.map(\.mountPoint) + mounts.map(\.specification.destination)
                 mounts += Self.mountAtOwnPath(bind, unlessNear: taken)
@@ -53,9 +53,12 @@ extension ContainerdRuntimeService {
         return mounts
     }
 
-    private func bindMount(_ mount: Mount, _ target: String) throws(SwarmError) -> ResolvedMount {
+    private func bindMount(_ mount: Mount, _ target: String, grant: APIGrant?) throws(SwarmError) -> ResolvedMount {
         let asked = mount.source ?? ""
-        let replacement = configuration.dockerPaths?.replacement(for: asked, exists: FileManager.default.fileExists)
+        var replacement = configuration.dockerPaths?.replacement(for: asked, exists: FileManager.default.fileExists)
+        if let grant {
+            replacement = try configuration.limitedSocket(replacing: replacement ?? asked, for: grant) ?? replacement
+        }
         let source = replacement ?? asked
         let access = try ReadOnlyMount.options(for: mount)
         if !FileManager.default.fileExists(atPath: source) {

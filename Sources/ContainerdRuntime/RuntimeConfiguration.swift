@@ -11,6 +11,8 @@ package struct RuntimeConfiguration: Sendable {
     package var registries = RegistrySettings()
     /// Nil leaves binds of Docker's paths as they are.
     package var dockerPaths: DockerPaths?
+    /// Nil refuses the binds of tasks that have `api.role`.
+    package var serviceSockets: (any ServiceSocketProvider)?
 
     package init(
         dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,

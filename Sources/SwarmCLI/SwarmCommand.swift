@@ -15,6 +15,7 @@ package enum SwarmCommand {
                 ServiceVerbs.command, StackVerbs.command, NodeVerbs.command, SwarmVerbs.command, NetworkVerbs.command,
                 ImageVerbs.command, VolumeVerbs.command, Doctor.command, ContextVerbs.command, Migrate.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
+                TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,
                 SystemVerbs.info, SystemVerbs.events, TaskVerbs.processID, ContainerVerbs.list.named("ps"),
@@ -114,7 +115,9 @@ package enum SwarmCommand {
         if !command.arguments.isWaived(parsed), let complaint = command.arguments.complaint(parsed.arguments.count) {
             throw CommandFailure(help.refusal(complaint: complaint))
         }
-        let client = try EngineClient(host: try host(for: command, global, environment, console))
+        let token = command.usesDaemon ? try BearerToken(environment: environment) : nil
+        let client = try EngineClient(host: try host(for: command, global, environment, console), token: token)
+        if token != nil, let warning = BearerToken.exposure(on: client.host) { console.complain(warning) }
         let invocation = Invocation(
             path: path, flags: parsed, arguments: parsed.arguments, client: client, console: console,
             environment: environment, globals: global)

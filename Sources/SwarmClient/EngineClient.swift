@@ -18,13 +18,14 @@ package final class EngineClient: Sendable {
     static let requestTimeoutHours: Int64 = 24 * 365
 
     package let host: EngineHost
+    let token: BearerToken?
     let address: DialAddress
     private let relay: SSHRelay?
     private let http: HTTPClient
 
     /// - Throws: `.invalidArgument` when a file of the host's TLS cannot be used.
-    package init(host: EngineHost) throws(SwarmError) {
-        self.host = host
+    package init(host: EngineHost, token: BearerToken? = nil) throws(SwarmError) {
+        (self.host, self.token) = (host, token)
         var configuration = HTTPClient.Configuration()
         configuration.timeout.connect = .seconds(Self.connectTimeoutSeconds)
         // A daemon that is not there is reported at once instead of being tried again in the background.
@@ -122,6 +123,7 @@ package final class EngineClient: Sendable {
         request.method = method.method
         request.headers.add(name: "Host", value: host.name)
         request.headers.add(name: "User-Agent", value: "swarmctl")
+        if let token { request.headers.add(name: "Authorization", value: token.header) }
         for (name, value) in headers { request.headers.add(name: name, value: value) }
         request.body = body
         let response: HTTPClientResponse

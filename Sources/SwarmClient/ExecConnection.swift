@@ -20,10 +20,11 @@ package struct ExecConnection: Sendable {
     ) async throws -> Result {
         let channel = try await connect(client)
         let payload = try EngineClient.encode(body)
+        let authorization = client.token.map { "Authorization: \($0.header)\r\n" } ?? ""
         let head = """
             POST \(PercentCoding.encode(path, keeping: "/"))\(query.text) HTTP/1.1\r
             Host: \(client.host.name)\r
-            User-Agent: swarmctl\r
+            \(authorization)User-Agent: swarmctl\r
             Content-Type: application/json\r
             Connection: Upgrade\r
             Upgrade: tcp\r
@@ -71,7 +72,7 @@ package struct ExecConnection: Sendable {
     }
 
     /// Reads up to the empty line and returns what came after it.
-    private static func readHead(
+    static func readHead(
         _ reader: inout NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator
     ) async throws -> [UInt8] {
         var bytes: [UInt8] = []

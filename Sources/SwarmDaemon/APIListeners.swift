@@ -1,3 +1,4 @@
+import AccessControl
 import EngineHTTP
 import Glibc
 import Logging
@@ -11,27 +12,29 @@ struct APIListeners {
     init(_ configuration: DaemonConfiguration) { self.configuration = configuration }
 
     func make(
-        _ router: Router, _ headers: [(String, String)], _ logger: Logger, group: UInt32? = nil
+        _ router: (ListenerPolicy) -> Router, _ headers: [(String, String)], _ logger: Logger, group: UInt32? = nil
     ) throws(SwarmError) -> [Listener] {
         let addresses = try configuration.addresses()
         let isOpen = addresses.contains(where: \.isTCP)
-        let tls = configuration.tls.isOn && isOpen ? try context() : nil
+        let tls = configuration.tls.encrypts && isOpen ? try context() : nil
         return addresses.map { address in
             switch address {
             case .unix(let path):
                 return Listener(
-                    .unix(path: path, mode: 0o660, group: group), router: router, commonHeaders: headers,
-                    logger: logger)
+                    .unix(path: path, mode: 0o660, group: group), router: router(.trustsConnection),
+                    commonHeaders: headers, logger: logger)
             case .tcp(let host, let port):
                 if tls == nil {
-                    logger.warning(
-                        "the API is served without TLS: whoever reaches this address is root on this machine",
-                        metadata: ["address": "\(address)"])
+                    let risk =
+                        configuration.tls.requiresToken
+                        ? "tokens cross the network in clear text"
+                        : "whoever reaches this address is root on this machine"
+                    logger.warning("the API is served without TLS: \(risk)", metadata: ["address": "\(address)"])
                 }
                 let guardian = Guardian.network(names: tls == nil ? names(host) : nil)
                 return Listener(
-                    .tcp(host: host, port: port), tls: tls, guardian: guardian, router: router,
-                    commonHeaders: headers, logger: logger)
+                    .tcp(host: host, port: port), tls: tls, guardian: guardian,
+                    router: router(configuration.tls.policy), commonHeaders: headers, logger: logger)
             }
         }
     }
@@ -57,7 +60,7 @@ struct APIListeners {
         return names
     }
 
-    /// TLS 1.2 or newer, as Docker has it, with a client certificate of the authority.
+    /// TLS 1.2 or newer, as Docker has it, with a client certificate of the authority if there is one.
     private func context() throws(SwarmError) -> NIOSSLContext {
         let files = configuration.tls
         func read<Value>(_ file: String, _ body: () throws -> Value) throws(SwarmError) -> Value {
@@ -70,14 +73,27 @@ struct APIListeners {
         }
         let chain = try read(files.certificate) { try NIOSSLCertificate.fromPEMFile(files.certificate) }
         let key = try read(files.key) { try NIOSSLPrivateKey(file: files.key, format: .pem) }
-        _ = try read(files.authority) { try NIOSSLCertificate.fromPEMFile(files.authority) }
         var settings = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-        settings.trustRoots = .file(files.authority)
-        settings.certificateVerification = .noHostnameVerification
+        if files.acceptsCertificates {
+            _ = try read(files.authority) { try NIOSSLCertificate.fromPEMFile(files.authority) }
+            settings.trustRoots = .file(files.authority)
+            settings.certificateVerification = files.isOn ? .noHostnameVerification : .optionalVerification
+        }
         settings.minimumTLSVersion = .tlsv12
         settings.applicationProtocols = ["http/1.1"]
         let checked = settings
         return try read(files.certificate) { try NIOSSLContext(configuration: checked) }
+    }
+}
+
+extension APISecurity {
+    var encrypts: Bool { isOn || acceptsTokens }
+    var acceptsCertificates: Bool { encrypts && !authority.isEmpty }
+
+    /// What a request over TCP gets without a token.
+    var policy: ListenerPolicy {
+        if requiresToken || encrypts && !acceptsCertificates { return .needsToken }
+        return encrypts ? .needsTokenOrCertificate : .trustsConnection
     }
 }

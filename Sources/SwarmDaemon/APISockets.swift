@@ -10,6 +10,7 @@ struct APISockets: Sendable {
     let group: UInt32?
     /// Nil with `--docker-paths=false`.
     let dockerPaths: DockerPaths?
+    let services: ServiceSockets
     private let hostSockets: [String]
 
     init(_ configuration: DaemonConfiguration) throws(SwarmError) {
@@ -26,6 +27,7 @@ struct APISockets: Sendable {
         let paths = DockerPaths(
             socket: configuration.runDirectory + "/api/docker.sock", dataDirectory: configuration.dataDirectory)
         dockerPaths = configuration.usesDockerPaths ? paths : nil
+        services = ServiceSockets(runDirectory: configuration.runDirectory, adminSockets: hostSockets + [paths.socket])
     }
 
     var paths: [String] { hostSockets + [dockerPaths?.socket].compactMap(\.self) }

@@ -58,7 +58,7 @@ package enum Daemon {
         runtime.registries = try configuration.registries.settings(
             insecure: configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
             logger: logger)
-        runtime.dockerPaths = sockets.dockerPaths
+        (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {
@@ -83,7 +83,7 @@ package enum Daemon {
         await NodeInspector.register(api, network)
         await PathProber.register(node, network)
         let events = try await node.start()
-        let server = try APIServer(api, group: sockets.group, containerSocket: containerSocket) {
+        let server = try APIServer(api, sockets: sockets, containerSocket: containerSocket) {
             sockets.linkDockerSocket(logger: logger)
             await ReadinessNotifier(socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger)
                 .notify()

@@ -79,11 +79,16 @@ package struct DaemonConfiguration: Sendable, Equatable {
             ] where value.isEmpty {
                 throw SwarmError(.invalidArgument, "--tlsverify for \(open) needs \(flag) FILE")
             }
+        } else if tls.acceptsTokens {
+            for (flag, value) in [("--tlscert", tls.certificate), ("--tlskey", tls.key)] where value.isEmpty {
+                throw SwarmError(.invalidArgument, "--tls for \(open) needs \(flag) FILE")
+            }
         } else if !tls.allowsPlain {
             throw SwarmError(
                 .invalidArgument,
                 "host \(open): whoever reaches it would be root on this machine. Give --tlsverify --tlscacert FILE "
-                    + "--tlscert FILE --tlskey FILE, or --insecure-tcp if nobody else can reach it")
+                    + "--tlscert FILE --tlskey FILE, --tls with the last two for clients with tokens, or "
+                    + "--insecure-tcp if nobody else can reach it")
         }
         return addresses
     }
@@ -93,6 +98,10 @@ package struct DaemonConfiguration: Sendable, Equatable {
 package struct APISecurity: Sendable, Equatable {
     /// Clients must show a certificate of the authority.
     package var isOn = false
+    /// TLS is on, and a client needs a token or, if there is an authority, a certificate. `isOn` takes precedence.
+    package var acceptsTokens = false
+    /// Every request over TCP needs a token.
+    package var requiresToken = false
     package var allowsPlain = false
     package var authority = ""
     package var certificate = ""

@@ -28,7 +28,8 @@ package struct APIGrant: Sendable, Hashable, Codable {
 
     /// Whether a bind's source is Docker's socket. A task with a grant always gets its own socket for such a bind.
     package static func isDockerSocket(_ source: String) -> Bool {
-        source.hasPrefix("/") && ["/var/run/docker.sock", "/run/docker.sock"].contains(ContainerPath.normalized(source))
+        source.hasPrefix("/")
+            && ["/var/run/docker.sock", "/run/docker.sock"].contains(ContainerPath.normalized(source))
     }
 }
 

@@ -3,6 +3,7 @@ import Glibc
 package import Logging
 import Ports
 import SwarmCore
+import SwarmModel
 
 /// Keeps the API reachable from running containers that have mounted one of its sockets.
 ///
@@ -35,7 +36,12 @@ package struct SocketMountRepair: Sendable {
     package func run() async {
         var previous: Set<Target> = []
         var failed: Set<Target> = []
+        var known: Set<String> = []
         repeat {
+            let sockets = self.sockets + (await runtime.openServiceSockets())
+            // A service's socket may open later than its mounts were first seen.
+            if !known.isSuperset(of: sockets) { previous = [] }
+            known = Set(sockets)
             let targets = await runtime.socketMounts(names: Set(sockets.map(Self.fileName)))
             // A socket that is mounted by itself stays in place for as long as this daemon runs.
             let due = targets.filter { !previous.contains($0.key) || $0.value || failed.contains($0.key) }.keys
@@ -43,7 +49,7 @@ package struct SocketMountRepair: Sendable {
             failed.formIntersection(previous)
             for target in due {
                 do throws(SwarmError) {
-                    try await BlockingWork.run { () throws(SwarmError) in try repair(target) }
+                    try await BlockingWork.run { () throws(SwarmError) in try repair(target, sockets) }
                     failed.remove(target)
                 } catch {
                     guard failed.insert(target).inserted else { continue }
@@ -57,7 +63,7 @@ package struct SocketMountRepair: Sendable {
 
     static func fileName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
-    private func repair(_ target: Target) throws(SwarmError) {
+    private func repair(_ target: Target, _ sockets: [String]) throws(SwarmError) {
         let resolve = ContainerdRuntimeService.realPath
         guard let file = resolve(target.source), sockets.contains(where: { resolve($0) == file }) else { return }
         let namespace = unsafe open("/proc/\(target.pid)/ns/mnt", O_RDONLY | O_CLOEXEC)
@@ -72,6 +78,20 @@ package struct SocketMountRepair: Sendable {
 }
 
 extension ContainerdRuntimeService {
+    /// Keeps a socket open for each running task with a role, and returns the paths.
+    ///
+    /// One that cannot be opened is tried again next time. Until then its tasks reach no API.
+    fileprivate func openServiceSockets() -> [String] {
+        guard let provider = configuration.serviceSockets else { return [] }
+        var paths: [APIGrant: String] = [:]
+        for entry in table.entries.values where entry.pid != nil {
+            guard let grant = entry.record?.taskHost?.apiGrant, paths[grant] == nil else { continue }
+            paths[grant] = try? provider.socket(for: grant)
+        }
+        provider.closeUnused()
+        return Array(paths.values)
+    }
+
     /// The mounts that may be of an API socket, each with whether it lies inside a bound directory.
     fileprivate func socketMounts(names: Set<String>) -> [SocketMountRepair.Target: Bool] {
         var targets: [SocketMountRepair.Target: Bool] = [:]

@@ -1,3 +1,4 @@
+import AccessControl
 import DockerAPI
 import EngineHTTP
 import ServiceLifecycle
@@ -6,11 +7,13 @@ import SwarmCore
 /// Serves the API and the metrics on all configured addresses. At shutdown, running requests finish first.
 struct APIServer: Service {
     private let listeners: [Listener]
+    /// These run beside the listeners until they are cancelled.
+    private let jobs: [@Sendable () async -> Void]
     private let onReady: @Sendable () async -> Void
 
-    /// `group` may use the Unix sockets. `onReady` runs once all addresses accept clients.
+    /// `onReady` runs once all addresses accept clients.
     init(
-        _ api: NodeAPI, group: UInt32?, containerSocket: Listener.Address?,
+        _ api: NodeAPI, sockets: APISockets, containerSocket: Listener.Address?,
         onReady: @escaping @Sendable () async -> Void
     ) throws(SwarmError) {
         let logger = api.node.context.logger
@@ -21,9 +24,17 @@ struct APIServer: Service {
         let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)
         let metrics = try configured.metrics(MetricsRoutes.router(api), logger)
-        let forContainers = containerSocket.map { Listener($0, router: router, commonHeaders: headers, logger: logger) }
+        let access = NodeAccess(api.node.context, api.node.driver)
+        let protect = { @Sendable [router] in access.authenticator.protect(router, $0) }
+        let listen = { @Sendable in Listener($0, router: protect($1), commonHeaders: headers, logger: logger) }
         listeners =
-            try configured.make(router, headers, logger, group: group) + [forContainers, metrics].compactMap(\.self)
+            try configured.make(protect, headers, logger, group: sockets.group)
+            + [containerSocket.map { listen($0, .trustsConnection) }, metrics].compactMap(\.self)
+        let acceptsCertificates = api.node.context.configuration.tls.acceptsCertificates
+        jobs = [
+            { await sockets.services.serve(logger: logger) { grant, address in listen(address, .service(grant)) } },
+            { if acceptsCertificates { await access.refreshPeriodically() } },
+        ]
         self.onReady = onReady
     }
 
@@ -36,6 +47,7 @@ struct APIServer: Service {
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
+        AccessRoutes(api).add(to: &router)
         return router
     }
 
@@ -45,6 +57,7 @@ struct APIServer: Service {
         let (listening, started) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingOldest(listeners.count))
         try await withThrowingTaskGroup(of: Void.self) { group in
             for listener in listeners { group.addTask { try await listener.run { started.yield() } } }
+            for job in jobs { group.addTask { await job() } }
             group.addTask {
                 for await _ in listening.prefix(listeners.count) {}
                 if !Task.isCancelled { await onReady() }

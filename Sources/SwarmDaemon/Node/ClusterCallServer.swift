@@ -87,6 +87,7 @@ final class ClusterCallServer {
         case ClusterCall.announce:
             try await driver.register(NodeJoin(node.id, ClusterCall.decode(NodeAnnouncement.self, call.body)))
             return []
+        case NodeAccess.call: return try NodeAccess.answer(call.body, from: store)
         case ClusterCall.gossipKeys: return try ClusterCall.encode(cluster.gossipKeys ?? [])
         default: throw SwarmError(.unimplemented, "\(call.name): this version of swarmd knows no such call")
         }

@@ -56,7 +56,7 @@ enum DaemonSettings {
     private static let api: [DaemonSetting] = [
         DaemonSetting(
             "host", .value("ADDRESS"),
-            "Serve the API at unix:///PATH or tcp://ADDRESS:PORT; can be repeated. TCP needs --tlsverify or "
+            "Serve the API at unix:///PATH or tcp://ADDRESS:PORT; can be repeated. TCP needs --tlsverify, --tls or "
                 + "--insecure-tcp", default: standard.hosts.joined(separator: ",")
         ) { $1.add($1.commaSeparated, to: &$0.hosts) },
         DaemonSetting("group", .value("GROUP"), "Group that may use the API's Unix sockets, which gives it root access")
@@ -71,6 +71,13 @@ enum DaemonSettings {
             "tlsverify", .toggle,
             "Use TLS on TCP addresses and require a client certificate; needs --tlscacert, --tlscert and --tlskey"
         ) { $0.tls.isOn = try $1.bool() },
+        DaemonSetting(
+            "tls", .toggle,
+            "Use TLS on TCP addresses and require a token, or with --tlscacert a token or a client certificate"
+        ) { $0.tls.acceptsTokens = try $1.bool() },
+        DaemonSetting("require-token", .toggle, "Require a token on TCP addresses, even with a client certificate") {
+            $0.tls.requiresToken = try $1.bool()
+        },
         DaemonSetting("tlscacert", .value("FILE"), "CA that signs the clients' certificates") {
             $0.tls.authority = $1.text
         },

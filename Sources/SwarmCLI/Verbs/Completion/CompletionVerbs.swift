@@ -27,7 +27,10 @@ enum CompletionVerbs {
             var host = try? resolver.host(ofContext: resolver.selection(warn: { _ in }).context)
         {
             host.configureSSH { $0.allowsPrompts = false }
-            let client = try EngineClient(host: host)
+            let token = try BearerToken(environment: invocation.environment)
+            // Completion cannot show the warning.
+            guard token == nil || BearerToken.exposure(on: host) == nil else { return }
+            let client = try EngineClient(host: host, token: token)
             for noun in completion.nouns { names[noun] = await CompletionNames.load(noun, client) }
             await client.shutDown()
         }

@@ -1,0 +1,33 @@
+import EngineHTTP
+import NIOHTTP1
+
+/// The `Authorization: Bearer` headers of a request (RFC 6750).
+struct BearerHeader {
+    private static let scheme = Array("bearer".utf8)
+
+    private var tokens: [ArraySlice<UInt8>] = []
+
+    /// Returns nil if there are none. Other schemes are ignored: they may be meant for a proxy.
+    init?(_ headers: HTTPHeaders) {
+        for value in headers["authorization"] {
+            let bytes = Array(value.utf8)
+            // `Bearer:` and `Bearer=` count too. A mistyped header must not leave its client an admin.
+            guard bytes.starts(with: Self.scheme, by: { $0 | 0x20 == $1 }) else { continue }
+            tokens.append(bytes.dropFirst(Self.scheme.count).drop { $0 == 0x20 || $0 == 0x09 })
+        }
+        if tokens.isEmpty { return nil }
+    }
+
+    func secret() throws(APIError) -> TokenSecret {
+        guard tokens.dropFirst().allSatisfy({ $0 == tokens[0] }) else {
+            throw APIError(.unauthorized, "the request has several different tokens: send one")
+        }
+        guard let secret = TokenSecret(tokens[0]) else {
+            throw APIError(
+                .unauthorized,
+                "the token is malformed: it must be swarmd_ and 64 hexadecimal digits, as 'swarmctl token create' "
+                    + "printed it")
+        }
+        return secret
+    }
+}

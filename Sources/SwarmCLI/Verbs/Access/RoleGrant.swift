@@ -1,0 +1,47 @@
+import SwarmClient
+import SwarmCore
+
+/// A name with `--role` and `--stack`: the request that creates a token or gives a certificate its role.
+struct RoleGrant: Encodable, Sendable {
+    var name: String
+    var role: String
+    var stacks: [String]?
+    var expires: String?
+
+    enum CodingKeys: String, CodingKey {
+        case name = "Name"
+        case role = "Role"
+        case stacks = "Stacks"
+        case expires = "Expires"
+    }
+
+    static func flags(roles: [String]) -> [Flag] {
+        [
+            Flag("role", .string, "Role to give: \(roles.joined(separator: ", "))").offering(.words(roles)),
+            Flag("stack", .list(), "Limit the role to this stack; can be repeated").offering(.names(.stack)),
+        ]
+    }
+
+    init(_ invocation: Invocation) throws(CommandFailure) {
+        guard let role = invocation.flag("role") else {
+            throw CommandFailure("--role is required: viewer, deployer, operator or admin")
+        }
+        (name, self.role) = (invocation.arguments[0], role)
+        // Empty names are kept for the daemon to refuse: `--stack "$UNSET"` must not mean the whole swarm.
+        let named = invocation.list("stack").flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
+        stacks = named.isEmpty ? nil : named.map(String.init)
+    }
+
+    @discardableResult
+    func post(to path: String, _ client: EngineClient) async throws -> [UInt8] {
+        do { return try await client.post(path, body: self) } catch {
+            guard error.code == .notFound else { throw error }
+            throw CommandFailure("the daemon at \(client.host) has no roles: upgrade it")
+        }
+    }
+
+    /// The `Stacks` of a response, for a table.
+    static func stacks(of object: JSONValue) -> String {
+        object["Stacks"]?.elements.compactMap(\.text).joined(separator: ",") ?? "*"
+    }
+}
