@@ -50,6 +50,8 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
     package var credential: Credential?
     /// The stacks that the caller is limited to, sorted; nil if it has no such limit.
     package var stacks: [String]?
+    /// The image that the receiving manager verified for this request. Only the daemon sets it.
+    package var imageApproval: ImageApproval?
 
     package init(_ identity: Identity, role: Role, credential: Credential? = nil, stacks: [String]? = nil) {
         (self.identity, self.role) = (identity, role)
