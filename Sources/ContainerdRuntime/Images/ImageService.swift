@@ -90,6 +90,10 @@ package actor ImageService {
     func use(_ reference: String) async throws(SwarmError) -> ResolvedImage {
         while true {
             let image = try await resolve(reference)
+            // A loaded archive can give any content the name of a digest. A pull replaces such a record.
+            if let digest = ImageReference(reference)?.digest, digest != image.targetDigest {
+                throw SwarmError(.notFound, "No such image: \(reference): the local image has another digest")
+            }
             if await usage.use(image.id) { return image }
         }
     }
