@@ -94,6 +94,13 @@ struct HTTPExchange: Sendable {
             mayRetry: false)
     }
 
+    /// Sends a request and returns a redirect like any other response.
+    func sendWithoutRedirects(
+        _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, content: RequestContent?
+    ) async throws(TransferFailure) -> HTTPClientResponse {
+        try await once(method, url, Self.origin(of: url), headers, content)
+    }
+
     private func once(
         _ method: HTTPMethod, _ url: String, _ origin: Origin, _ headers: HTTPHeaders,
         _ content: RequestContent?
