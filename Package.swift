@@ -65,12 +65,13 @@ let modules: [Module] = [
     Module("NameService", .pure, ["SwarmCore"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
     Module("ClusterDiagnosis", .pure, ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis"]),
+    Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
         [
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
-            "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering",
+            "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
         ]),
     // The world in which seeds find what nobody thought of
     Module(

@@ -40,6 +40,8 @@ package struct RequestHandler {
         for feature in features { try store.require(feature) }
         var outcome = try self.outcome(of: request, using: &generator)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
+        try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
         if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {
             outcome.actions.insert(record, at: 0)
         }

@@ -1,0 +1,40 @@
+package import ImageRules
+package import Store
+package import SwarmCore
+import SwarmModel
+
+/// The leader's part of the image policy, which is atomic with the write.
+///
+/// Signatures and scanners are checked by the manager that received the request. It does so when this check fails with
+/// `failedPrecondition`, and then sends the request again with an approval.
+struct ImagePolicyCheck {
+    let store: ObjectStore
+    let approval: ImageApproval?
+
+    func check(_ actions: [StoreAction]) throws(SwarmError) {
+        for action in actions {
+            switch action {
+            case .create(.service(let service)), .update(.service(let service)): try check(service)
+            default: break
+            }
+        }
+    }
+
+    private func check(_ service: Service) throws(SwarmError) {
+        let requirements = try store.imageRequirements(stack: service.spec.labels?[StackLabel.namespace])
+        guard !requirements.isEmpty, let image = service.spec.taskTemplate.containerSpec?.image else { return }
+        let extent = ImageRequirements.Extent(from: store.services[service.id]?.spec, to: service.spec)
+        guard extent != .nothing else { return }
+        try requirements.checkReference(image)
+        guard extent == .everything, !requirements.isApproved(image, by: approval) else { return }
+        throw SwarmError(
+            .failedPrecondition, "image \(image) has not been verified under the current image policy: try again")
+    }
+}
+
+extension ObjectStore {
+    /// The image policies for a service or container of this stack.
+    package func imageRequirements(stack: String?) throws(SwarmError) -> ImageRequirements {
+        try ImageRequirements(stack: stack) { resource(ofKind: ImagePolicy.kind, named: $0) }
+    }
+}
