@@ -11,14 +11,14 @@ import SwarmNode
 /// `docker cp`: what is at a place in a container, and archives out of it and into it.
 extension EngineRoutes {
     func addArchives(_ router: inout Router) {
-        router.on(.HEAD, "/containers/{id}/archive", access: .operator) { request in
+        router.on(.HEAD, "/containers/{id}/archive", access: .exec, stacks: .filtered) { request in
             let (info, path) = try await archivePlace(request)
             let status = try await Self.naming(request, info) { () throws(SwarmError) in
                 try await node.runtime.pathStatus(info.id, path)
             }
             return Response(.ok, headers: [Self.statusHeader: try Self.encoded(status)])
         }
-        router.on(.GET, "/containers/{id}/archive", access: .operator) { request in
+        router.on(.GET, "/containers/{id}/archive", access: .exec, stacks: .filtered) { request in
             let (info, path) = try await archivePlace(request)
             let status = try await Self.naming(request, info) { () throws(SwarmError) in
                 try await node.runtime.pathStatus(info.id, path)
@@ -36,7 +36,7 @@ extension EngineRoutes {
                     }
                 })
         }
-        router.on(.PUT, "/containers/{id}/archive", access: .operator) { request in
+        router.on(.PUT, "/containers/{id}/archive", access: .exec, stacks: .filtered) { request in
             let (info, path) = try await archivePlace(request)
             try Self.checkWritable(info, path)
             try await Self.naming(request, info) { () throws(SwarmError) in
@@ -46,8 +46,8 @@ extension EngineRoutes {
             await tell("extract-to-dir", info)
             return Response(.ok)
         }
-        router.on(.GET, "/containers/{id}/export", access: .operator) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.GET, "/containers/{id}/export", access: .exec, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             await tell("export", info)
             let runtime = node.runtime
             return Response(
@@ -58,8 +58,8 @@ extension EngineRoutes {
                     }
                 })
         }
-        router.on(.GET, "/containers/{id}/changes", access: .operator) { request in
-            let changes = try await node.runtime.changes(try await findContainer(request.capture("id")).id)
+        router.on(.GET, "/containers/{id}/changes", access: .exec, stacks: .filtered) { request in
+            let changes = try await node.runtime.changes(try await findContainer(request).id)
             let list = changes.map { ["Path": .string($0.path), "Kind": .integer($0.kind.rawValue)] as JSONDocument }
             // Go has null for a list that nobody made.
             return try Self.json(list.isEmpty ? JSONDocument.null : .array(list))
@@ -96,7 +96,7 @@ extension EngineRoutes {
         guard let path = request.value("path"), !path.isEmpty else {
             throw SwarmError(.invalidArgument, "bad parameter: 'path' cannot be empty")
         }
-        return (try await findContainer(request.capture("id")), path.hasPrefix("/") ? path : "/" + path)
+        return (try await findToEnter(request), path.hasPrefix("/") ? path : "/" + path)
     }
 
     /// Base 64 of JSON, with the mode as Go's `os.FileMode` has it.
@@ -120,13 +120,14 @@ extension EngineRoutes {
     // MARK: Disk
 
     func addDiskUsage(_ router: inout Router) {
-        router.on(.GET, "/system/df", access: .viewer) { request in
+        router.on(.GET, "/system/df", access: .viewer, stacks: .filtered) { request in
             let types = request.query.filter { $0.name == "type" }.map(\.value)
             func wants(_ type: String) -> Bool { types.isEmpty || types.contains(type) }
-            let containers = try await node.runtime.containers()
+            let visible = local(to: request)
+            let containers = try await visible.containers().shown(to: request.principal)
             var answer: JSONMembers = [:]
             if wants("image") {
-                let images = try await node.images.images()
+                let images = try await visible.images()
                 answer["LayersSize"] = .integer(
                     Set(images.map(\.id)).reduce(0) { total, id in
                         total + (images.first { $0.id == id }?.sizeBytes ?? 0)
@@ -134,7 +135,9 @@ extension EngineRoutes {
                 answer["Images"] = .array(images.map { image in Self.usage(of: image, by: containers) })
             }
             if wants("container") { answer["Containers"] = .array(await usage(of: containers)) }
-            if wants("volume") { answer["Volumes"] = .array(try await volumeUsage()) }
+            if wants("volume") {
+                answer["Volumes"] = .array(await usage(of: try await visible.volumes().shown(to: request.principal)))
+            }
             if wants("build-cache") { answer["BuildCache"] = [] }
             return try Self.json(answer)
         }
@@ -154,9 +157,9 @@ extension EngineRoutes {
         await documents(containers, sized: true).map(\.summary)
     }
 
-    private func volumeUsage() async throws -> [JSONDocument] {
+    private func usage(of volumes: [VolumeInfo]) async -> [JSONDocument] {
         var result: [JSONDocument] = []
-        for volume in try await node.volumes.volumes() where volume.driver == "local" {
+        for volume in volumes where volume.driver == "local" {
             let users = await node.volumes.volumeUsers(volume.name)
             let size = await Self.bytes(under: volume.mountpoint)
             result.append([

@@ -151,7 +151,9 @@ extension EngineRoutes {
         guard var host = creation.body.HostConfig else { return }
         // Never as "not found": clients take that for the image, pull it and ask again.
         func find(_ name: String) async throws -> ContainerInfo {
-            do { return try await findContainer(name) } catch let error as SwarmError where error.code == .notFound {
+            do {
+                return try await LocalVisibility(.daemon, node).container(name)
+            } catch let error as SwarmError where error.code == .notFound {
                 throw SwarmError(.invalidArgument, "could not get container for \(name): \(error.message)")
             }
         }

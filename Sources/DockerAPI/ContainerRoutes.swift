@@ -16,7 +16,7 @@ extension EngineRoutes {
         addStandalone(&router)
         addArchives(&router)
         addDiskUsage(&router)
-        router.on(.GET, "/containers/json", access: .viewer) { request in
+        router.on(.GET, "/containers/json", access: .viewer, stacks: .filtered) { request in
             let filters = try request.filters([
                 "id", "name", "label", "status", "network", "ancestor", "is-task", "health", "exited",
                 "before", "since", "volume", "publish", "expose",
@@ -29,11 +29,11 @@ extension EngineRoutes {
             let known = await tasksKnown()
             let limit = request.value("limit").flatMap { Int($0) } ?? 0
             let all = request.flag("all") || filters["status"] != nil || filters["exited"] != nil || limit > 0
-            let before = try await self.moment(filters["before"]?.first)
-            let since = try await self.moment(filters["since"]?.first)
+            let before = try await self.moment(filters["before"]?.first, request)
+            let since = try await self.moment(filters["since"]?.first, request)
             let isTask = filters["is-task"].map { $0.contains { ["1", "t", "true"].contains($0.lowercased()) } }
             let states: [String]? = filters["status"] ?? (all ? nil : ["running", "paused", "restarting"])
-            let containers = try await inState(states, node.runtime.containers())
+            let containers = try await inState(states, local(to: request).containers())
             let list = containers.filter { info -> Bool in
                 if let before, info.createdAt >= before { return false }
                 if let since, info.createdAt <= since { return false }
@@ -49,16 +49,17 @@ extension EngineRoutes {
             }
             let newestFirst = list.sorted { $0.createdAt > $1.createdAt }
             let shown = limit > 0 ? Array(newestFirst.prefix(limit)) : newestFirst
-            return try Self.json(await documents(shown, sized: request.flag("size")).map(\.summary))
+            let documents = await documents(shown.shown(to: request.principal), sized: request.flag("size"))
+            return try Self.json(documents.map(\.summary))
         }
-        router.on(.GET, "/containers/{id}/json", access: .viewer) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.GET, "/containers/{id}/json", access: .viewer, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             let directory = node.facts.dataDirectory
-            let documents = await documents([info], sized: request.flag("size"))
+            let documents = await documents([info.shown(to: request.principal)], sized: request.flag("size"))
             return try Self.json(documents.map { $0.detail(dataDirectory: directory) }.first)
         }
-        router.on(.GET, "/containers/{id}/logs", access: .deployer) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.GET, "/containers/{id}/logs", access: .logs, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             guard request.flag("stdout") || request.flag("stderr") else {
                 throw SwarmError(.invalidArgument, "Bad parameters: you must choose at least one stream")
             }
@@ -87,13 +88,17 @@ extension EngineRoutes {
 
     /// Signals, pauses and the like, and what the kernel knows.
     private func addContainerControl(_ router: inout Router) {
-        router.on(.GET, "/containers/{id}/top", access: .operator) { request in
-            let info = try await findStarted(request.capture("id"))
+        router.on(.GET, "/containers/{id}/top", access: .exec, stacks: .filtered) { request in
+            let info = try await findStarted(request)
             let arguments = (request.value("ps_args") ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
             let answer: JSONDocument
             if arguments.isEmpty || arguments == ["-ef"] {
                 answer = Self.top(try await node.runtime.processes(info.id))
             } else {
+                // The node's own ps runs them as root, and some columns can smuggle in rows of other processes.
+                if arguments.count > 1 || !Self.plainListings.contains(arguments[0]) {
+                    try request.requireHostAccess(to: "pass these options to ps")
+                }
                 let list = try await node.runtime.processes(info.id, listedWith: arguments)
                 answer = [
                     "Titles": .strings(list.titles), "Processes": .array(list.rows.map { row in .strings(row) }),
@@ -102,11 +107,11 @@ extension EngineRoutes {
             await tell("top", info)
             return try Self.json(answer)
         }
-        router.on(.GET, "/containers/{id}/stats", access: .viewer) { try await statistics($0) }
-        router.on(.POST, "/containers/{id}/wait", access: .operator) { try await wait($0) }
+        router.on(.GET, "/containers/{id}/stats", access: .viewer, stacks: .filtered) { try await statistics($0) }
+        router.on(.POST, "/containers/{id}/wait", access: .operator, stacks: .filtered) { try await wait($0) }
         for (word, isPause) in [("pause", true), ("unpause", false)] {
-            router.on(.POST, "/containers/{id}/\(word)", access: .operator) { request in
-                let info = try await findStarted(request.capture("id"))
+            router.on(.POST, "/containers/{id}/\(word)", access: .operator, stacks: .filtered) { request in
+                let info = try await findStarted(request)
                 if isPause {
                     try await node.runtime.pause(info.id)
                 } else {
@@ -116,8 +121,8 @@ extension EngineRoutes {
                 return Response(.noContent)
             }
         }
-        router.on(.POST, "/containers/{id}/stop", access: .operator) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.POST, "/containers/{id}/stop", access: .operator, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             let isRestarting = await node.isRestarting(info)
             guard info.state == .running || info.state == .paused || isRestarting else {
                 return Response(.notModified)
@@ -127,17 +132,17 @@ extension EngineRoutes {
             return Response(.noContent)
         }
         // A task's container is only stopped: it is never started a second time, its service brings another one.
-        router.on(.POST, "/containers/{id}/restart", access: .operator) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.POST, "/containers/{id}/restart", access: .operator, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             try await node.restartContainer(
                 info.id, signal: Self.signal(request), gracePeriod: try Self.gracePeriod(request))
             return Response(.noContent)
         }
-        router.on(.POST, "/containers/{id}/kill", access: .operator) { request in
+        router.on(.POST, "/containers/{id}/kill", access: .operator, stacks: .filtered) { request in
             let name = request.capture("id")
             let signal = Self.signal(request) ?? "SIGKILL"
             do {
-                try await node.killContainer(try await findContainer(name).id, signal: signal)
+                try await node.killContainer(try await findContainer(request).id, signal: signal)
             } catch let error as SwarmError where error.code != .invalidArgument {
                 throw SwarmError(error.code, "Cannot kill container: \(name): \(error.message)", cause: error.cause)
             }
@@ -146,11 +151,11 @@ extension EngineRoutes {
         router.on(.DELETE, "/containers/{id}/{alias}", access: .operator) { request in
             let (name, alias) = (request.capture("id"), request.capture("alias"))
             guard request.flag("link") else { throw SwarmError(.notFound, "No such container: \(name)/\(alias)") }
-            try await node.removeLink(try await findContainer(name).id, alias: alias)
+            try await node.removeLink(try await findContainer(request).id, alias: alias)
             return Response(.noContent)
         }
-        router.on(.DELETE, "/containers/{id}", access: .operator) { request in
-            let info = try await findContainer(request.capture("id"))
+        router.on(.DELETE, "/containers/{id}", access: .operator, stacks: .filtered) { request in
+            let info = try await findContainer(request)
             guard !request.flag("link") else {
                 throw SwarmError(.conflict, "Conflict, cannot remove the default link name of the container")
             }
@@ -161,10 +166,12 @@ extension EngineRoutes {
     }
 
     /// When the container of that name or identifier was made; nil for no name.
-    private func moment(_ container: String?) async throws -> Timestamp? {
+    private func moment(_ container: String?, _ request: Request) async throws -> Timestamp? {
         guard let container else { return nil }
-        return try await findContainer(container).createdAt
+        return try await local(to: request).container(container).createdAt
     }
+
+    private static let plainListings: Set<String> = ["aux", "-aux", "auxww", "ax", "-e", "-eF", "-ely"]
 
     private static let states: Set<String> = [
         "created", "restarting", "running", "removing", "paused", "exited", "dead",
@@ -247,20 +254,21 @@ extension EngineRoutes {
         return result
     }
 
-    func findContainer(_ argument: String) async throws -> ContainerInfo {
-        let all = try await node.runtime.containers()
-        let name = argument.hasPrefix("/") ? String(argument.dropFirst()) : argument
-        if let exact = all.first(where: { $0.id == name || $0.name == name }) { return exact }
-        let matches = name.isEmpty ? [] : all.filter { $0.id.hasPrefix(name) }
-        guard let only = matches.first, matches.count == 1 else {
-            throw SwarmError(.notFound, "No such container: \(argument)")
-        }
-        return only
+    /// The container that the path names, if the caller may see it.
+    func findContainer(_ request: Request) async throws -> ContainerInfo {
+        try await local(to: request).container(request.capture("id"))
+    }
+
+    /// The same for a caller that will use the container's processes or files.
+    func findToEnter(_ request: Request) async throws -> ContainerInfo {
+        let info = try await findContainer(request)
+        try await HostAccess.check(entering: info, request, node.volumes)
+        return info
     }
 
     /// For what needs a process: between two starts there is none, but there will be.
-    func findStarted(_ argument: String) async throws -> ContainerInfo {
-        let info = try await findContainer(argument)
+    func findStarted(_ request: Request) async throws -> ContainerInfo {
+        let info = try await findContainer(request)
         guard await node.isRestarting(info) else { return info }
         throw SwarmError(.conflict, "Container \(info.id) is restarting, wait until the container is running")
     }
@@ -298,7 +306,7 @@ extension EngineRoutes {
     private static let readingInterval = Duration.seconds(1)
 
     private func statistics(_ request: Request) async throws -> Response {
-        let info = try await findContainer(request.capture("id"))
+        let info = try await findContainer(request)
         let runtime = node.runtime
         let streams = request.value("stream").map { _ in request.flag("stream") } ?? true
         guard streams else {
@@ -325,7 +333,7 @@ extension EngineRoutes {
     }
 
     private func wait(_ request: Request) async throws -> Response {
-        let info = try await findContainer(request.capture("id"))
+        let info = try await findContainer(request)
         let word = request.value("condition") ?? ""
         guard let condition = WaitCondition(rawValue: word.isEmpty ? "not-running" : word) else {
             throw SwarmError(.invalidArgument, "invalid condition: \"\(word)\"")

@@ -60,7 +60,7 @@ extension LimitChange {
 extension EngineRoutes {
     func updateContainer(_ request: Request) async throws -> Response {
         let body = try await request.decode(ContainerUpdate.self)
-        let info = try await findContainer(request.capture("id"))
+        let info = try await findContainer(request)
         var change = try body.limits()
         // There, a client sends 0 for what is to stay and not for what is to be without limit.
         if let version = request.version, version < APIVersion(1, 40) { change.pids = nil }

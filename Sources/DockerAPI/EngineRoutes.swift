@@ -52,11 +52,19 @@ package struct EngineRoutes: Sendable {
         do { return try await node.read() } catch { return await node.snapshot() }
     }
 
+    /// The objects of ``managed()`` that the caller may see.
+    func visible(to request: Request) async throws(SwarmError) -> Visibility {
+        Visibility(request.principal, try await managed())
+    }
+
+    /// This node's containers, images and volumes that the caller may see.
+    func local(to request: Request) -> LocalVisibility { LocalVisibility(request.principal, node) }
+
     // MARK: System
 
     private func addSystem(_ router: inout Router) {
         for method in [HTTPMethod.GET, .HEAD] {
-            router.on(method, "/_ping", access: .open, mayBlock: false) { _ in
+            router.on(method, "/_ping", access: .open, stacks: .shared, mayBlock: false) { _ in
                 let state = await node.localState()
                 let swarm =
                     state.state == .active
@@ -70,10 +78,10 @@ package struct EngineRoutes: Sendable {
                     .ok, headers: headers, body: .bytes(ByteBuffer(string: method == .HEAD ? "" : "OK")))
             }
         }
-        router.on(.GET, "/version", access: .viewer, mayBlock: false) { _ in try Self.json(version()) }
-        router.on(.GET, "/info", access: .viewer) { _ in try Self.json(await info()) }
-        router.on(.GET, "/events", access: .viewer, mayBlock: false) { try await events($0) }
-        router.on(.GET, "/plugins", access: .viewer) { _ in try Self.json([String]()) }
+        router.on(.GET, "/version", access: .viewer, stacks: .shared, mayBlock: false) { _ in try Self.json(version()) }
+        router.on(.GET, "/info", access: .viewer, stacks: .filtered) { try Self.json(await info(for: $0.principal)) }
+        router.on(.GET, "/events", access: .viewer, stacks: .filtered, mayBlock: false) { try await events($0) }
+        router.on(.GET, "/plugins", access: .viewer, stacks: .shared) { _ in try Self.json([String]()) }
     }
 
     private func version() -> JSONDocument {
@@ -97,10 +105,10 @@ package struct EngineRoutes: Sendable {
         ]
     }
 
-    private func info() async throws -> JSONDocument {
+    private func info(for principal: Principal) async throws -> JSONDocument {
         let facts = node.facts
-        let containers = (try? await node.runtime.containers()) ?? []
-        let images = (try? await node.images.images().count) ?? 0
+        let containers = (try? await LocalVisibility(principal, node).containers()) ?? []
+        let images = (try? await LocalVisibility(principal, node).images().count) ?? 0
         let volumeDrivers = ["local"] + (await node.volumes.volumePlugins())
         func count(_ state: ContainerState) -> JSONDocument {
             .integer(Int64(containers.filter { $0.state == state }.count))
@@ -137,7 +145,8 @@ package struct EngineRoutes: Sendable {
             "DefaultRuntime": "runc",
             "GenericResources": facts.genericResources.isEmpty ? nil : .value(facts.genericResources),
             "InitBinary": "tini", "SecurityOptions": .strings(security),
-            "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "", "Swarm": await swarmInfo(),
+            "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "",
+            "Swarm": await swarmInfo(for: principal),
         ]
         return .object(answer)
     }
@@ -156,7 +165,7 @@ package struct EngineRoutes: Sendable {
         ]
     }
 
-    private func swarmInfo() async -> JSONDocument {
+    private func swarmInfo(for principal: Principal) async -> JSONDocument {
         let state = await node.localState()
         let store = await node.snapshot()
         var swarm: JSONMembers = [
@@ -168,7 +177,9 @@ package struct EngineRoutes: Sendable {
             swarm["RemoteManagers"] = .array(
                 state.remoteManagers.map { ["NodeID": .string($0.nodeID), "Addr": .string($0.address)] })
         }
-        guard let cluster = store.cluster else { return .object(swarm) }
+        guard var cluster = store.cluster?.shown(to: principal) else { return .object(swarm) }
+        // Their URLs and options may hold credentials.
+        if !principal.hasHostAccess { cluster.spec.caConfig?.externalCAs = nil }
         swarm["Nodes"] = .integer(Int64(store.nodes.count))
         swarm["Managers"] = .integer(Int64(store.nodes.sorted.filter { $0.spec.role == "manager" }.count))
         swarm["Cluster"] = .value(cluster)
@@ -187,7 +198,8 @@ package struct EngineRoutes: Sendable {
             throw SwarmError(.invalidArgument, "`since` time (\(from)) cannot be after `until` time (\(to))")
         }
         let stream = await node.events(since: since)
-        let lines = eventLines
+        let (lines, principal) = (eventLines, request.principal)
+        let seesAll = principal.seesValues && !principal.isLimited
         let last = until ?? Timestamp(nanoseconds: .max)
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
@@ -196,7 +208,8 @@ package struct EngineRoutes: Sendable {
                     for await news in stream {
                         // In one piece what is known in one.
                         var text = ByteBuffer()
-                        for event in news where EventFilter.matches(event, filters) && event.time <= last {
+                        let shown = seesAll ? news : await EventVisibility.events(news, for: principal, on: node)
+                        for event in shown where EventFilter.matches(event, filters) && event.time <= last {
                             text.writeImmutableBuffer(try lines.line(event))
                         }
                         if text.readableBytes > 0 { try await writer.write(text) }

@@ -10,14 +10,15 @@ import SwarmNode
 /// `docker exec`: create, start with the connection taken over, inspect, resize.
 extension EngineRoutes {
     func addExecs(_ router: inout Router) {
-        router.on(.POST, "/containers/{id}/exec", access: .operator) { try await createExec($0) }
-        router.on(.POST, "/exec/{id}/start", access: .operator) { try await startExec($0) }
-        router.on(.GET, "/exec/{id}/json", access: .operator) { request in
-            try Self.json(describe(try await node.runtime.inspectExec(request.capture("id"))))
+        router.on(.POST, "/containers/{id}/exec", access: .exec, stacks: .filtered) { try await createExec($0) }
+        router.on(.POST, "/exec/{id}/start", access: .exec, stacks: .filtered) { try await startExec($0) }
+        router.on(.GET, "/exec/{id}/json", access: .exec, stacks: .filtered) { request in
+            try Self.json(describe(try await local(to: request).exec(request.capture("id"))))
         }
-        router.on(.POST, "/exec/{id}/resize", access: .operator) { request in
+        router.on(.POST, "/exec/{id}/resize", access: .exec, stacks: .filtered) { request in
             let size = try Self.consoleSize(request)
-            try await node.runtime.resizeExec(request.capture("id"), width: size.width, height: size.height)
+            let exec = try await local(to: request).exec(request.capture("id"))
+            try await node.runtime.resizeExec(exec.id, width: size.width, height: size.height)
             return Response(.ok)
         }
     }
@@ -41,7 +42,8 @@ extension EngineRoutes {
 
     private func createExec(_ request: Request) async throws -> Response {
         let asked = try await request.decode(ExecCreation.self)
-        let container = try await findStarted(request.capture("id"))
+        let container = try await findStarted(request)
+        try await checkExec(in: container, isPrivileged: asked.privileged == true, request)
         var exec = ExecRequest(command: asked.command ?? [])
         exec.environment = asked.environment ?? []
         exec.user = asked.user
@@ -64,6 +66,11 @@ extension EngineRoutes {
         return try Self.json(["Id": .string(id)] as JSONDocument, .created)
     }
 
+    private func checkExec(in container: ContainerInfo, isPrivileged: Bool, _ request: Request) async throws {
+        if isPrivileged { try request.requireHostAccess(to: "run a privileged exec") }
+        try await HostAccess.check(entering: container, request, node.volumes)
+    }
+
     /// A command as Docker's events have it: the program, a space, its arguments.
     private static func shown(_ command: [String]) -> String {
         "\(command.first ?? "") " + command.dropFirst().joined(separator: " ")
@@ -80,7 +87,7 @@ extension EngineRoutes {
     private func startExec(_ request: Request) async throws -> Response {
         let asked = try await request.decode(ExecStartBody.self)
         let id = request.capture("id")
-        let info = try await node.runtime.inspectExec(id)
+        let info = try await local(to: request).exec(id)
         let isTTY = asked.tty ?? false
         let options = ExecStart(
             isDetached: asked.detach ?? false,
@@ -88,7 +95,12 @@ extension EngineRoutes {
         let askedKeys = try Self.detachKeys(asked.detachKeys, "escape")
         let detachKeys = askedKeys.isEmpty ? info.request.detachKeys : askedKeys
         let started = "exec_start: " + Self.shown(info.request.command)
-        let container = try? await findContainer(info.containerID)
+        let container = try? await local(to: request).container(info.containerID)
+        // An admin may have created the exec, and its ID is no secret.
+        if !request.principal.hasHostAccess {
+            guard let container else { throw SwarmError(.notFound, "No such container: \(info.containerID)") }
+            try await checkExec(in: container, isPrivileged: info.request.privileged, request)
+        }
         if options.isDetached {
             _ = try await node.runtime.startExec(id, options)
             if let container { await tell(started, container, ["execID": id]) }

@@ -9,36 +9,39 @@ import SwarmNode
 
 extension EngineRoutes {
     func addImages(_ router: inout Router) {
-        router.on(.GET, "/images/json", access: .viewer) { try await listImages($0) }
+        router.on(.GET, "/images/json", access: .viewer, stacks: .filtered) { try await listImages($0) }
         router.on(.GET, "/images/get", access: .operator) { request in
             let names = request.query.filter { $0.name == "names" }.map(\.value)
             return try await saveImages(names)
         }
         router.on(.GET, "/images/{name...}/get", access: .operator) { try await saveImages([$0.capture("name")]) }
-        router.on(.GET, "/images/{name...}/history", access: .viewer) { request in
+        router.on(.GET, "/images/{name...}/history", access: .environment, stacks: .filtered) { request in
+            if request.principal.isLimited { _ = try await local(to: request).image(request.capture("name")) }
             let steps = try await node.images.history(request.capture("name"))
             return try Self.json(steps.map(Self.step))
         }
-        router.on(.GET, "/images/{name...}/json", access: .viewer) { request in
+        router.on(.GET, "/images/{name...}/json", access: .viewer, stacks: .filtered) { request in
             let image = try await Self.naming(request) { name throws(SwarmError) in
-                try await node.images.image(name)
+                try await local(to: request).image(name).shown(to: request.principal)
             }
             let last = try? await node.images.history(request.capture("name")).first
             return try Self.json(Self.detail(image, comment: last?.comment ?? ""))
         }
         router.on(.POST, "/images/create", access: .operator) { request in
-            if request.value("fromSrc") == "-" { return try await importImage(request) }
-            return try pull(request)
+            guard request.value("fromSrc") == "-" else { return try pull(request) }
+            try request.requireHostAccess(to: "import an image")
+            return try await importImage(request)
         }
         addRegistries(&router)
-        router.on(.POST, "/images/load", access: .operator) { try await loadImages($0) }
+        // Load, import, tag and commit can replace the image of a privileged service. Push uses the node's logins.
+        router.on(.POST, "/images/load", access: .admin) { try await loadImages($0) }
         router.on(.POST, "/images/prune", access: .operator) { try await pruneImages($0) }
         // `docker system prune` asks for this too. There is no build cache.
         router.on(.POST, "/build/prune", access: .operator) { _ in
             try Self.json(["CachesDeleted": nil, "SpaceReclaimed": 0] as JSONDocument)
         }
-        router.on(.POST, "/images/{name...}/push", access: .operator) { try push($0) }
-        router.on(.POST, "/images/{name...}/tag", access: .operator) { request in
+        router.on(.POST, "/images/{name...}/push", access: .admin) { try push($0) }
+        router.on(.POST, "/images/{name...}/tag", access: .admin) { request in
             let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
             let target = (request.value("repo") ?? "") + tag
             try await node.images.tag(request.capture("name"), as: target)
@@ -59,7 +62,7 @@ extension EngineRoutes {
             }
             return try Self.json(removed.map(Self.removal))
         }
-        router.on(.GET, "/distribution/{name...}/json", access: .deployer) { request in
+        router.on(.GET, "/distribution/{name...}/json", access: .deployer, stacks: .shared) { request in
             let auth = request.head.headers.first(name: "x-registry-auth")
             let found = try await node.images.distribution(request.capture("name"), registryAuth: auth)
             let platforms = found.platforms.map { platform -> JSONDocument in
@@ -97,10 +100,10 @@ extension EngineRoutes {
     private func listImages(_ request: Request) async throws -> Response {
         let filters = try request.filters(AgeAndLabels.known.union(["reference", "dangling", "before", "since"]))
         let chosen = try AgeAndLabels(filters, now: node.now())
-        let before = try await moment(ofImage: filters["before"]?.first)
-        let since = try await moment(ofImage: filters["since"]?.first)
+        let before = try await moment(ofImage: filters["before"]?.first, request)
+        let since = try await moment(ofImage: filters["since"]?.first, request)
         let dangling = filters["dangling"]?.first.map { ["1", "true"].contains($0.lowercased()) }
-        let images = try await node.images.images().filter { image in
+        let images = try await local(to: request).images().filter { image in
             if let dangling, dangling != image.repoTags.isEmpty { return false }
             if let before, image.created >= before { return false }
             if let since, image.created <= since { return false }
@@ -114,9 +117,9 @@ extension EngineRoutes {
     }
 
     /// When the image of that name or identifier was made; nil for no name.
-    private func moment(ofImage name: String?) async throws(SwarmError) -> Timestamp? {
+    private func moment(ofImage name: String?, _ request: Request) async throws(SwarmError) -> Timestamp? {
         guard let name else { return nil }
-        return try await node.images.image(name).created
+        return try await local(to: request).image(name).created
     }
 
     private static func summary(_ image: ImageInfo, isOld: Bool) -> JSONDocument {

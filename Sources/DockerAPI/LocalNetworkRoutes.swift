@@ -11,7 +11,7 @@ extension EngineRoutes {
     func addLocalNetworks(_ router: inout Router) {
         router.on(.POST, "/networks/{id}/connect", access: .operator) { request in
             let body = try await request.decode(ConnectionBody.self)
-            let info = try await findContainer(body.Container ?? "")
+            let info = try await self.local(to: request).container(body.Container ?? "")
             let name = request.capture("id")
             let local = await localNetwork(name)
             var endpoint = try ContainerCreation.endpoint(local?.name ?? name, body.EndpointConfig)
@@ -27,13 +27,13 @@ extension EngineRoutes {
             let body = try await request.decode(ConnectionBody.self)
             // Tools disconnect all that a network lists before they remove it. Its balancer goes with the network.
             if body.Force == true, body.Container?.hasSuffix("-endpoint") == true,
-                let network = try? await findNetwork(request.capture("id")),
+                let network = try? await findNetwork(request.capture("id"), for: request.principal),
                 body.Container == network.spec.name + "-endpoint",
-                (try? await findContainer(body.Container ?? "")) == nil
+                (try? await self.local(to: request).container(body.Container ?? "")) == nil
             {
                 return Response(.ok)
             }
-            let info = try await findContainer(body.Container ?? "")
+            let info = try await self.local(to: request).container(body.Container ?? "")
             let (name, force) = (request.capture("id"), body.Force ?? false)
             if name == "host", info.request?.standalone?.networkMode == "host" { try Self.refuseHostAndNone(name) }
             let local = await localNetwork(name)
@@ -41,7 +41,9 @@ extension EngineRoutes {
                 try await node.disconnectContainer(info.id, network: local?.name ?? name, force: force)
             } catch {
                 // Whoever misspells a network is told that, not that the container is on no such one.
-                if !force, local == nil, PredefinedNetwork.name(name) == nil { _ = try await findNetwork(name) }
+                if !force, local == nil, PredefinedNetwork.name(name) == nil {
+                    _ = try await findNetwork(name, for: request.principal)
+                }
                 throw error
             }
             return Response(.ok)

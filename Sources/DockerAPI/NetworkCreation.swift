@@ -44,7 +44,11 @@ extension EngineRoutes {
                     ? "IPv4 cannot be disabled in a Swarm scoped network"
                     : "IPv4 or IPv6 must be enabled; networks of IPv6 alone are not supported")
         }
-        guard isShared else { return try await createLocal(body, driver) }
+        guard isShared else {
+            try request.requireAllStacks(to: "create a local network")
+            try request.require(.operator, to: "create a local network")
+            return try await createLocal(body, driver)
+        }
         return try await createShared(body, driver, as: request.principal)
     }
 

@@ -6,9 +6,12 @@ import SwarmModel
 /// `--verbose`.
 struct NetworkInsight {
     let network: Network
-    let store: ObjectStore
+    /// A network may be shared between stacks, and only the caller's tasks are its members here.
+    let visible: Visibility
     /// This node's tasks, whose addresses managers do not know where nodes give them.
     var own: [SwarmTask] = []
+
+    private var store: ObjectStore { visible.store }
 
     private struct Member {
         var task: SwarmTask
@@ -20,6 +23,7 @@ struct NetworkInsight {
         store.tasks(onNetwork: network.id).compactMap { task in
             let known = own.first { $0.id == task.id } ?? task
             guard task.status.state == .running, task.status.containerStatus?.containerID != nil,
+                visible.includes(task),
                 let address = known.networksAttachments?.first(where: { $0.network.id == network.id })?
                     .addresses?.first
             else { return nil }

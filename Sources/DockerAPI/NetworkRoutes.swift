@@ -38,11 +38,12 @@ struct NetworkBody: Decodable {
 
 extension EngineRoutes {
     func addNetworks(_ router: inout Router) {
-        router.on(.GET, "/networks", access: .viewer) { try await listNetworks($0) }
-        router.on(.GET, "/networks/{id}", access: .viewer) { request in
+        router.on(.GET, "/networks", access: .viewer, stacks: .filtered) { try await listNetworks($0) }
+        router.on(.GET, "/networks/{id}", access: .viewer, stacks: .filtered) { request in
             let argument = request.capture("id")
             let scope = request.value("scope").flatMap { $0.isEmpty ? nil : $0 }
-            if scope ?? "local" == "local", let network = await localNetwork(argument) {
+            let principal = request.principal
+            if scope ?? "local" == "local", !principal.isLimited, let network = await localNetwork(argument) {
                 return try Self.json(await localDocument(network))
             }
             // The swarm has them, too, each node its own: Docker's client asks for `--network host` of a service so.
@@ -52,25 +53,28 @@ extension EngineRoutes {
             guard scope ?? "swarm" == "swarm" else {
                 throw SwarmError(.notFound, "network \(argument) not found")
             }
-            let network = try await findNetwork(argument)
+            let network = try await findNetwork(argument, for: principal)
             let own = network.spec.isConfiguredByNodes ? await node.assignedTasks() : []
-            return try Self.json(
-                Self.document(network, tasks: await current(), own: own, isVerbose: request.flag("verbose")))
+            let visible = Visibility(principal, await current())
+            return try Self.json(Self.document(network, tasks: visible, own: own, isVerbose: request.flag("verbose")))
         }
         addLocalNetworks(&router)
-        router.on(.POST, "/networks/create", access: .deployer) { try await createNetwork($0) }
+        router.on(.POST, "/networks/create", access: .deployer, stacks: .filtered) { try await createNetwork($0) }
         router.on(.POST, "/networks/prune", access: .operator) { try await pruneNetworks($0) }
-        router.on(.DELETE, "/networks/{id}", access: .deployer) { request in
+        router.on(.DELETE, "/networks/{id}", access: .deployer, stacks: .filtered) { request in
             let argument = request.capture("id")
             if let name = PredefinedNetwork.name(argument) {
                 throw SwarmError(
                     .permissionDenied, "\(name) is a pre-defined network and cannot be removed")
             }
-            if let network = await localNetwork(argument) {
+            if !request.principal.isLimited, let network = await localNetwork(argument) {
+                try request.require(.operator, to: "remove a local network")
                 try await node.removeLocalNetwork(network.id)
                 return Response(.noContent)
             }
-            try await removeOnceLeft(try await findNetwork(argument), as: request.principal)
+            let network = try await findNetwork(argument, for: request.principal)
+            try request.requireOwnership(of: network.spec.labels, to: "remove network \(network.spec.name)")
+            try await removeOnceLeft(network, as: request.principal)
             return Response(.noContent)
         }
     }
@@ -131,21 +135,23 @@ extension EngineRoutes {
         }
     }
 
-    func findNetwork(_ argument: String) async throws(SwarmError) -> Network {
-        let networks = await sharedNetworks(await current())
+    func findNetwork(_ argument: String, for principal: Principal) async throws(SwarmError) -> Network {
+        let networks = await sharedNetworks(Visibility(principal, await current()))
         return try Lookup.find(argument, "network", in: networks) { $0.spec.name }
     }
 
     /// The swarm's networks, by identifier: all of them, or on a worker, which knows no others, those that are in use
     /// there.
-    private func sharedNetworks(_ store: ObjectStore) async -> [Network] {
-        guard store.cluster == nil else { return store.networks.sorted }
-        return await node.assignedNetworks().sorted { $0.id < $1.id }
+    private func sharedNetworks(_ visible: Visibility) async -> [Network] {
+        let store = visible.store
+        let all = store.cluster == nil ? await node.assignedNetworks().sorted { $0.id < $1.id } : store.networks.sorted
+        return visible.principal.isLimited ? all.filter(visible.networkFilter) : all
     }
 
     private func listNetworks(_ request: Request) async throws -> Response {
         let filters = try request.filters(["driver", "id", "label", "name", "scope", "type", "dangling"])
         let store = await current()
+        let visible = Visibility(request.principal, store)
         let wantsSwarm = filters["scope"].map { $0.contains("swarm") } ?? true
         for type in filters["type"] ?? [] where !["builtin", "custom"].contains(type) {
             throw SwarmError(.invalidArgument, "invalid filter: 'type'='\(type)'")
@@ -159,9 +165,9 @@ extension EngineRoutes {
         // The networks that every engine has are nobody's to remove: they count as used.
         let wantsBuiltin = filters["type"]?.contains("builtin") != false && dangling == nil
         let wantsCustom = filters["type"]?.contains("custom") != false
-        let wantsLocal = filters["scope"].map { $0.contains("local") } ?? true
+        let wantsLocal = !request.principal.isLimited && filters["scope"]?.contains("local") != false
         var answer: [JSONDocument] = []
-        for network in await sharedNetworks(store) where wantsSwarm && wantsCustom {
+        for network in await sharedNetworks(visible) where wantsSwarm && wantsCustom {
             if let dangling, dangling == (store.cluster == nil || isUsed(network, store)) { continue }
             let driver = network.spec.driverName
             guard (filters["driver"] ?? [driver]).contains(driver),
@@ -169,7 +175,7 @@ extension EngineRoutes {
                 Lookup.hasPrefix(network.id, filters["id"] ?? []),
                 Lookup.matches(network.spec.labels, filters["label"] ?? [])
             else { continue }
-            answer.append(Self.document(network, tasks: store))
+            answer.append(Self.document(network, tasks: visible))
         }
         for network in await node.localNetworks()
         where wantsLocal && (network.name == "bridge" ? wantsBuiltin : wantsCustom) {
@@ -212,7 +218,7 @@ extension EngineRoutes {
     }
 
     private static func document(
-        _ network: Network, tasks store: ObjectStore, own: [SwarmTask] = [], isVerbose: Bool = false
+        _ network: Network, tasks visible: Visibility, own: [SwarmTask] = [], isVerbose: Bool = false
     ) -> JSONDocument {
         let spec = network.spec
         let ranges = (network.ipam?.configs ?? spec.ipamOptions?.configs ?? []).map {
@@ -222,7 +228,7 @@ extension EngineRoutes {
             if let gateway = config.gateway { members["Gateway"] = .string(gateway) }
             return .object(members)
         }
-        let insight = NetworkInsight(network: network, store: store, own: own)
+        let insight = NetworkInsight(network: network, visible: visible, own: own)
         let options = (spec.driverConfiguration?.options ?? [:]).merging(network.driverState?.options ?? [:])
         { $1 }
         // Beside a user's options Docker's allocator leaves one of its own.
@@ -250,40 +256,37 @@ extension EngineRoutes {
     // MARK: Secrets and configs
 
     func addFiles(_ router: inout Router) {
-        router.on(.GET, "/secrets", access: .viewer, mayBlock: false) { request in
+        router.on(.GET, "/secrets", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "names", "label"])
-            let secrets = try await managed().secrets.sorted.filter {
-                Self.matches($0.id, $0.spec.name, $0.spec.labels, filters)
+            let visible = try await visible(to: request)
+            let isVisible = visible.secretFilter
+            let secrets = visible.store.secrets.sorted.filter {
+                Self.matches($0.id, $0.spec.name, $0.spec.labels, filters) && isVisible($0)
             }
-            return try Self.json(secrets.map(Self.withoutData))
+            return try Self.json(secrets.map(Self.withoutData).shown(to: request.principal))
         }
-        router.on(.GET, "/secrets/{id}", access: .viewer, mayBlock: false) { request in
-            let secrets = try await managed().secrets
-            return try Self.json(
-                Self.withoutData(
-                    try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }))
+        router.on(.GET, "/secrets/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
+            let secret = try await visible(to: request).secret(request.capture("id"))
+            return try Self.json(Self.withoutData(secret).shown(to: request.principal))
         }
-        router.on(.POST, "/secrets/create", access: .deployer, mayBlock: false) { request in
+        router.on(.POST, "/secrets/create", access: .deployer, stacks: .filtered, mayBlock: false) { request in
             return try await created(.createSecret(try await request.decode(SecretSpec.self)), as: request.principal)
         }
-        router.on(.POST, "/secrets/{id}/update", access: .deployer, mayBlock: false) { request in
-            let secrets = try await managed().secrets
-            let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
+        router.on(.POST, "/secrets/{id}/update", access: .deployer, stacks: .filtered, mayBlock: false) { request in
+            let found = try await ownSecret(request)
             let version = try request.requiredVersion("secret")
             _ = try await node.submit(
                 .updateSecret(id: found.id, version: version, try await request.decode(SecretSpec.self)),
                 as: request.principal)
             return Response(.ok)
         }
-        router.on(.DELETE, "/secrets/{id}", access: .deployer, mayBlock: false) { request in
-            let secrets = try await managed().secrets
-            let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
+        router.on(.DELETE, "/secrets/{id}", access: .deployer, stacks: .filtered, mayBlock: false) { request in
+            let found = try await ownSecret(request)
             _ = try await node.submit(.removeSecret(id: found.id), as: request.principal)
             return Response(.noContent)
         }
-        router.on(.POST, "/secrets/{id}/matches", access: .deployer) { request in
-            let secrets = try await managed().secrets
-            let found = try Lookup.find(request.capture("id"), "secret", in: secrets) { $0.spec.name }
+        router.on(.POST, "/secrets/{id}/matches", access: .deployer, stacks: .filtered) { request in
+            let found = try await ownSecret(request)
             let asked = try await request.decode(SecretSpec.self)
             return try Self.json(["Matches": .bool(found.spec.data == asked.data)] as JSONDocument)
         }
@@ -291,42 +294,54 @@ extension EngineRoutes {
     }
 
     private func addConfigs(_ router: inout Router) {
-        router.on(.GET, "/configs", access: .deployer, mayBlock: false) { request in
+        router.on(.GET, "/configs", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "names", "label"])
             // What `stack history` lists would drown what users made; a stack's own list has all, so that nothing stays
             // behind when the stock client removes the stack.
             let asksForAll = (filters["label"] ?? []).contains {
                 $0.hasPrefix(StackLabel.revision) || $0.hasPrefix(StackLabel.namespace + "=")
             }
-            return try Self.json(
-                try await managed().configs.sorted.filter {
-                    Self.matches($0.id, $0.spec.name, $0.spec.labels, filters)
-                        && (asksForAll || $0.spec.labels?[StackLabel.revision] == nil)
-                }.map(Self.withLabels))
+            let visible = try await visible(to: request)
+            let isVisible = visible.configFilter
+            let configs = visible.store.configs.sorted.filter {
+                Self.matches($0.id, $0.spec.name, $0.spec.labels, filters) && (asksForAll || !$0.isStackRevision)
+                    && isVisible($0)
+            }
+            return try Self.json(configs.map(Self.withLabels).shown(to: request.principal))
         }
-        router.on(.GET, "/configs/{id}", access: .deployer, mayBlock: false) { request in
-            let configs = try await managed().configs
-            return try Self.json(
-                Self.withLabels(try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }))
+        router.on(.GET, "/configs/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
+            let config = try await visible(to: request).config(request.capture("id"))
+            if config.isStackRevision { try request.require(.environment, to: "read a stack's revision") }
+            return try Self.json(Self.withLabels(config).shown(to: request.principal))
         }
-        router.on(.POST, "/configs/create", access: .deployer, mayBlock: false) { request in
+        router.on(.POST, "/configs/create", access: .deployer, stacks: .filtered, mayBlock: false) { request in
             return try await created(.createConfig(try await request.decode(ConfigSpec.self)), as: request.principal)
         }
-        router.on(.POST, "/configs/{id}/update", access: .deployer, mayBlock: false) { request in
-            let configs = try await managed().configs
-            let found = try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }
+        router.on(.POST, "/configs/{id}/update", access: .deployer, stacks: .filtered, mayBlock: false) { request in
+            let found = try await ownConfig(request)
             let version = try request.requiredVersion("config")
             _ = try await node.submit(
                 .updateConfig(id: found.id, version: version, try await request.decode(ConfigSpec.self)),
                 as: request.principal)
             return Response(.ok)
         }
-        router.on(.DELETE, "/configs/{id}", access: .deployer, mayBlock: false) { request in
-            let configs = try await managed().configs
-            let found = try Lookup.find(request.capture("id"), "config", in: configs) { $0.spec.name }
+        router.on(.DELETE, "/configs/{id}", access: .deployer, stacks: .filtered, mayBlock: false) { request in
+            let found = try await ownConfig(request)
             _ = try await node.submit(.removeConfig(id: found.id), as: request.principal)
             return Response(.noContent)
         }
+    }
+
+    private func ownSecret(_ request: Request) async throws -> Secret {
+        let secret = try await visible(to: request).secret(request.capture("id"))
+        try request.requireOwnership(of: secret.spec.labels, to: "change or compare secret \(secret.spec.name)")
+        return secret
+    }
+
+    private func ownConfig(_ request: Request) async throws -> Config {
+        let config = try await visible(to: request).config(request.capture("id"))
+        try request.requireOwnership(of: config.spec.labels, to: "change config \(config.spec.name)")
+        return config
     }
 
     private func created(_ request: ControlRequest, as principal: Principal) async throws -> Response {

@@ -7,14 +7,14 @@ import SwarmNode
 /// What this node asks registries for its clients: to let them in, and to search.
 extension EngineRoutes {
     func addRegistries(_ router: inout Router) {
-        router.on(.POST, "/auth", access: .deployer) { request in
+        router.on(.POST, "/auth", access: .deployer, stacks: .shared) { request in
             let body = try await request.decode(LoginBody.self)
             let login = RegistryIdentity(
                 username: body.username ?? "", password: body.password ?? "", identityToken: body.identitytoken ?? "")
             try await node.images.logIn(body.serveraddress ?? "", login)
             return try Self.json(["Status": "Login Succeeded", "IdentityToken": ""] as JSONDocument)
         }
-        router.on(.GET, "/images/search", access: .deployer) { request in
+        router.on(.GET, "/images/search", access: .deployer, stacks: .shared) { request in
             let filters = try request.filters(["is-automated", "is-official", "stars"])
             let isAutomated = try Self.truth("is-automated", filters)
             let isOfficial = try Self.truth("is-official", filters)

@@ -124,10 +124,19 @@ enum Lookup {
     static func find<Object: SwarmObject>(
         _ argument: String, _ kind: String, in table: Table<Object>, name: (Object) -> String?
     ) throws(SwarmError) -> Object {
-        if let exact = table[argument] { return exact }
-        if let named = table.named(argument), name(named) == argument { return named }
+        try find(argument, kind, in: table, where: { _ in true }, name: name)
+    }
+
+    /// Objects that are not visible count as absent.
+    static func find<Object: SwarmObject>(
+        _ argument: String, _ kind: String, in table: Table<Object>, where isVisible: (Object) -> Bool,
+        name: (Object) -> String?
+    ) throws(SwarmError) -> Object {
+        if let exact = table[argument], isVisible(exact) { return exact }
+        if let named = table.named(argument), name(named) == argument, isVisible(named) { return named }
         var (named, prefixed): ([Object], [Object]) = ([], [])
         table.forEach { object in
+            guard isVisible(object) else { return }
             if name(object) == argument { named.append(object) }
             if !argument.isEmpty, object.id.hasPrefix(argument) { prefixed.append(object) }
         }

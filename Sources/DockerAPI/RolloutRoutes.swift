@@ -13,15 +13,15 @@ struct RolloutRoutes: Sendable {
     let node: any ControlPlane
 
     func add(to router: inout Router) {
-        router.on(.GET, "/swarmd/services/{id}/history", access: .viewer) { request in
-            let (service, store) = try await find(request.capture("id"))
-            return try EngineRoutes.json(ServiceHistory(of: service, in: store).revisions)
+        router.on(.GET, "/swarmd/services/{id}/history", access: .viewer, stacks: .filtered) { request in
+            let (service, store) = try await find(request.capture("id"), for: request.principal)
+            return try EngineRoutes.json(ServiceHistory(of: service, in: store).revisions.shown(to: request.principal))
         }
-        router.on(.GET, "/swarmd/services/{id}/rollout", access: .viewer) { request in
-            let (service, store) = try await find(request.capture("id"))
+        router.on(.GET, "/swarmd/services/{id}/rollout", access: .viewer, stacks: .filtered) { request in
+            let (service, store) = try await find(request.capture("id"), for: request.principal)
             return try EngineRoutes.json(await report(on: service, in: store))
         }
-        router.on(.POST, "/swarmd/services/{id}/rollback", access: .deployer) { request in
+        router.on(.POST, "/swarmd/services/{id}/rollback", access: .deployer, stacks: .filtered) { request in
             guard let number = request.value("to").flatMap({ Int($0) }), number > 0 else {
                 throw SwarmError(.invalidArgument, "invalid revision: to must be a number from the service's history")
             }
@@ -29,7 +29,7 @@ struct RolloutRoutes: Sendable {
                 try ServiceHistory(of: service, in: store).rollback(to: number)
             }
         }
-        router.on(.POST, "/swarmd/services/{id}/promote", access: .deployer) { request in
+        router.on(.POST, "/swarmd/services/{id}/promote", access: .deployer, stacks: .filtered) { request in
             if let text = request.value("all"), !EngineRoutes.isGoBoolean(text) {
                 throw SwarmError(.invalidArgument, "invalid value for all: use true or false")
             }
@@ -42,9 +42,9 @@ struct RolloutRoutes: Sendable {
         }
     }
 
-    private func find(_ argument: String) async throws(SwarmError) -> (Service, ObjectStore) {
+    private func find(_ argument: String, for principal: Principal) async throws(SwarmError) -> (Service, ObjectStore) {
         let store: ObjectStore = try await node.read()
-        return (try Lookup.find(argument, "service", in: store.services) { $0.spec.name }, store)
+        return (try Visibility(principal, store).service(argument), store)
     }
 
     private func report(on service: Service, in store: ObjectStore) async -> RolloutReport {
@@ -62,16 +62,17 @@ struct RolloutRoutes: Sendable {
     private func submit(
         _ request: Request, _ make: (Service, ObjectStore) throws -> ControlRequest
     ) async throws -> Response {
-        let (first, firstStore) = try await find(request.capture("id"))
+        let (first, firstStore) = try await find(request.capture("id"), for: request.principal)
         var change: ControlRequest = try make(first, firstStore)
         for _ in 1..<Self.maximumAttempts {
-            do throws(SwarmError) {
-                _ = try await node.submit(change, as: request.principal)
-                return Response(.noContent)
-            } catch {
+            do {
+                let response: ControlResponse = try await node.submit(change, as: request.principal)
+                guard case .created(_, let warnings) = response, !warnings.isEmpty else { return Response(.noContent) }
+                return try EngineRoutes.json(["Warnings": .strings(warnings)] as JSONDocument)
+            } catch let error as SwarmError {
                 guard error.code == .outdatedVersion else { throw error }
             }
-            let (service, store) = try await find(first.id)
+            let (service, store) = try await find(first.id, for: request.principal)
             guard service.spec == first.spec, service.canary?.step == first.canary?.step else { break }
             change = try make(service, store)
         }

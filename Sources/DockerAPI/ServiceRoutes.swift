@@ -10,13 +10,13 @@ import SwarmNode
 
 extension EngineRoutes {
     func addServices(_ router: inout Router) {
-        router.on(.GET, "/services", access: .viewer, mayBlock: false) { try await listServices($0) }
-        router.on(.GET, "/services/{id}", access: .viewer, mayBlock: false) { request in
-            var service = try await findService(request.capture("id"))
+        router.on(.GET, "/services", access: .viewer, stacks: .filtered, mayBlock: false) { try await listServices($0) }
+        router.on(.GET, "/services/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
+            var service = try await findService(request)
             if request.flag("insertDefaults") { service.spec = service.spec.withDefaults() }
-            return try Self.json(DockerForm.of(service))
+            return try Self.json(DockerForm.of(service).shown(to: request.principal))
         }
-        router.on(.POST, "/services/create", access: .deployer, mayBlock: false) { request in
+        router.on(.POST, "/services/create", access: .deployer, stacks: .filtered, mayBlock: false) { request in
             let spec = try await request.decode(ServiceSpec.self)
             let auth = request.head.headers.first(name: "x-registry-auth")
             try await refuseLocalNetworks(of: spec)
@@ -28,14 +28,16 @@ extension EngineRoutes {
             if !warnings.isEmpty { answer["Warnings"] = .strings(warnings) }
             return try Self.json(JSONDocument.object(answer), .created)
         }
-        router.on(.POST, "/services/{id}/update", access: .deployer, mayBlock: false) { try await updateService($0) }
-        router.on(.DELETE, "/services/{id}", access: .deployer, mayBlock: false) { request in
-            let service = try await findService(request.capture("id"))
+        router.on(.POST, "/services/{id}/update", access: .deployer, stacks: .filtered, mayBlock: false) {
+            try await updateService($0)
+        }
+        router.on(.DELETE, "/services/{id}", access: .deployer, stacks: .filtered, mayBlock: false) { request in
+            let service = try await findService(request)
             _ = try await node.submit(.removeService(id: service.id), as: request.principal)
             return Response(.ok)
         }
-        router.on(.GET, "/services/{id}/logs", access: .deployer) { request in
-            let service = try await findService(request.capture("id"))
+        router.on(.GET, "/services/{id}/logs", access: .logs, stacks: .filtered) { request in
+            let service = try await findService(request)
             return try logs(of: .service(service.id), service.spec.taskTemplate, request)
         }
     }
@@ -56,14 +58,14 @@ extension EngineRoutes {
         }
     }
 
-    private func findService(_ argument: String) async throws(SwarmError) -> Service {
-        let store = try await managed()
-        return try Lookup.find(argument, "service", in: store.services) { $0.spec.name }
+    private func findService(_ request: Request) async throws(SwarmError) -> Service {
+        try await visible(to: request).service(request.capture("id"))
     }
 
     private func listServices(_ request: Request) async throws -> Response {
         let filters = try request.filters(["id", "name", "label", "mode", "runtime"])
         let store = try await managed()
+        let principal = request.principal
         let (kinds, runtimes, labels) = (filters["mode"], filters["runtime"], filters["label"] ?? [])
         let ids = store.services.ids.filter { id in
             guard Lookup.hasPrefix(id, filters["id"] ?? []) else { return false }
@@ -73,7 +75,7 @@ extension EngineRoutes {
                 guard kinds?.contains(kind) != false, runtimes?.contains(runtime) != false else { return }
                 isMeant =
                     Lookup.hasPrefix(service.spec.name, filters["name"] ?? [])
-                    && Lookup.matches(service.spec.labels, labels)
+                    && Lookup.matches(service.spec.labels, labels) && principal.owns(service.spec.labels)
             }
             return isMeant
         }
@@ -81,7 +83,8 @@ extension EngineRoutes {
             let reason = "strconv.ParseBool: parsing \"\(text)\": invalid syntax"
             throw SwarmError(.invalidArgument, "invalid value for status: \(text): \(reason)")
         }
-        return try ListAnswer.response(ids, ListedServices(store: store, withStatus: request.flag("status")))
+        let listed = ListedServices(store: store, withStatus: request.flag("status"), redacts: !principal.seesValues)
+        return try ListAnswer.response(ids, listed)
     }
 
     static func isGoBoolean(_ text: String) -> Bool {
@@ -89,7 +92,7 @@ extension EngineRoutes {
     }
 
     private func updateService(_ request: Request) async throws -> Response {
-        let service = try await findService(request.capture("id"))
+        let service = try await findService(request)
         let version = try request.requiredVersion("service")
         var options = ServiceUpdateOptions()
         options.registryAuth = request.head.headers.first(name: "x-registry-auth")
@@ -104,11 +107,12 @@ extension EngineRoutes {
         }
         let spec = try await request.decode(ServiceSpec.self)
         try await refuseLocalNetworks(of: spec)
-        _ = try await node.submit(
+        let response = try await node.submit(
             .updateService(id: service.id, version: version, spec, options), as: request.principal)
         let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]
-        let warnings = updated.flatMap(CanaryNotice.warning).map { JSONDocument.strings([$0]) }
-        return try Self.json(["Warnings": warnings ?? .null] as JSONDocument)
+        var warnings = updated.flatMap(CanaryNotice.warning).map { [$0] } ?? []
+        if case .created(_, let others) = response { warnings += others }
+        return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONDocument)
     }
 
     /// Every task's lines on one stream, wherever it runs; those of one task in order.
@@ -138,10 +142,12 @@ extension EngineRoutes {
 private struct ListedServices: ListedObjects {
     let store: ObjectStore
     let withStatus: Bool
+    let redacts: Bool
 
     func write(_ id: ObjectID, to json: OrderedJSON) throws {
         guard var service = store.services[id].map({ DockerForm.of($0) }) else { return }
         if withStatus { service.serviceStatus = status(of: service) }
+        if redacts { service.redact() }
         try json.write(service)
     }
 

@@ -11,7 +11,7 @@ extension EngineRoutes {
     func addStandalone(_ router: inout Router) {
         router.on(.POST, "/containers/create", access: .admin) { try await createContainer($0) }
         router.on(.POST, "/containers/{id}/start", access: .operator) { request in
-            let info = try await findContainer(request.capture("id"))
+            let info = try await findContainer(request)
             if info.state == .paused {
                 throw SwarmError(.conflict, "cannot start a paused container, try unpause instead")
             }
@@ -19,17 +19,19 @@ extension EngineRoutes {
             try await node.startContainer(info.id)
             return Response(.noContent)
         }
-        router.on(.POST, "/containers/{id}/attach", access: .operator) { try await attach($0) }
-        router.on(.GET, "/containers/{id}/attach/ws", access: .operator) { try await attachWebSocket($0) }
-        router.on(.POST, "/containers/{id}/resize", access: .operator) { request in
+        router.on(.POST, "/containers/{id}/attach", access: .exec, stacks: .filtered) { try await attach($0) }
+        router.on(.GET, "/containers/{id}/attach/ws", access: .exec, stacks: .filtered) {
+            try await attachWebSocket($0)
+        }
+        router.on(.POST, "/containers/{id}/resize", access: .exec, stacks: .filtered) { request in
             let size = try Self.consoleSize(request)
-            let info = try await findContainer(request.capture("id"))
+            let info = try await findContainer(request)
             try await node.runtime.resize(info.id, width: size.width, height: size.height)
             return Response(.ok)
         }
         router.on(.POST, "/containers/{id}/rename", access: .operator) { request in
             let name = request.value("name") ?? ""
-            let info = try await findContainer(request.capture("id"))
+            let info = try await findContainer(request)
             let plain = name.hasPrefix("/") ? String(name.dropFirst()) : name
             guard !plain.isEmpty else {
                 throw SwarmError(.invalidArgument, "Neither old nor new names may be empty")
@@ -43,11 +45,11 @@ extension EngineRoutes {
         }
         router.on(.POST, "/containers/{id}/update", access: .operator) { try await updateContainer($0) }
         router.on(.POST, "/containers/prune", access: .operator) { try await pruneContainers($0) }
-        router.on(.POST, "/commit", access: .operator) { try await commit($0) }
+        router.on(.POST, "/commit", access: .admin) { try await commit($0) }
     }
 
     private func commit(_ request: Request) async throws -> Response {
-        let info = try await findContainer(request.value("container") ?? "")
+        let info = try await local(to: request).container(request.value("container") ?? "")
         var wish = ImageCommit()
         let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
         wish.reference = request.value("repo").flatMap { $0.isEmpty ? nil : $0 + tag }
@@ -129,7 +131,7 @@ extension EngineRoutes {
     // MARK: Attach
 
     private func attach(_ request: Request) async throws -> Response {
-        let info = try await findContainer(request.capture("id"))
+        let info = try await findToEnter(request)
         let wantsInput = request.flag("stdin")
         let isTTY = info.request?.spec.tty == true
         let detachKeys = try Self.detachKeys(request.value("detachKeys"), "detach")
@@ -168,7 +170,7 @@ extension EngineRoutes {
     }
 
     private func attachWebSocket(_ request: Request) async throws -> Response {
-        let info = try await findContainer(request.capture("id"))
+        let info = try await findToEnter(request)
         let keys = try Self.detachKeys(request.value("detachKeys"), "detach")
         // Before API 1.42 a client got all three streams, and before 1.28 it got text frames.
         func isOlder(_ minor: Int) -> Bool { request.version.map { $0 < APIVersion(1, minor) } ?? false }

@@ -66,7 +66,7 @@ extension EngineRoutes {
             try await node.unlock(try await request.decode(UnlockBody.self).UnlockKey ?? "")
             return Response(.ok)
         }
-        router.on(.GET, "/nodes", access: .viewer, mayBlock: false) { request in
+        router.on(.GET, "/nodes", access: .viewer, stacks: .shared, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "label", "node.label", "role", "membership"])
             for (key, known) in [("role", ["manager", "worker"]), ("membership", ["accepted", "pending"])] {
                 for text in filters[key] ?? [] where !known.contains(text.lowercased()) {
@@ -86,13 +86,17 @@ extension EngineRoutes {
             }
             return try Self.json(nodes)
         }
-        router.on(.GET, "/nodes/{id}", access: .viewer, mayBlock: false) { request in
+        router.on(.GET, "/nodes/{id}", access: .viewer, stacks: .shared, mayBlock: false) { request in
             try Self.json(try await findNode(request.capture("id")))
         }
         router.on(.POST, "/nodes/{id}/update", access: .operator, mayBlock: false) { request in
             let found = try await findNode(request.capture("id"))
             let version = try request.requiredVersion("node")
             let spec = try await request.decode(NodeSpec.self)
+            // A manager holds every secret. A version from the future could be one with another role.
+            if spec.role != found.spec.role || version > found.version.index {
+                try request.require(.admin, to: "change the role of a node")
+            }
             _ = try await node.submit(.updateNode(id: found.id, version: version, spec), as: request.principal)
             return Response(.ok)
         }

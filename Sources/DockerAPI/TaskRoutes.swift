@@ -8,28 +8,30 @@ import SwarmNode
 
 extension EngineRoutes {
     func addTasks(_ router: inout Router) {
-        router.on(.GET, "/tasks", access: .viewer, mayBlock: false) { try await listTasks($0) }
-        router.on(.GET, "/tasks/{id}", access: .viewer, mayBlock: false) { request in
-            var (text, writer) = (JSONBytes(), TaskWriter())
-            try writer.write(try await findTask(request.capture("id")), to: &text)
+        router.on(.GET, "/tasks", access: .viewer, stacks: .filtered, mayBlock: false) { try await listTasks($0) }
+        router.on(.GET, "/tasks/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
+            var (text, writer) = (JSONBytes(), TaskWriter(redacts: !request.principal.seesValues))
+            try writer.write(try await findTask(request), to: &text)
             return .json(bytes: text.bytes)
         }
-        router.on(.GET, "/tasks/{id}/logs", access: .deployer) { request in
-            let task = try await findTask(request.capture("id"))
+        router.on(.GET, "/tasks/{id}/logs", access: .logs, stacks: .filtered) { request in
+            let task = try await findTask(request)
             return try logs(of: .task(task.id), task.spec, request)
         }
     }
 
-    private func findTask(_ argument: String) async throws(SwarmError) -> SwarmTask {
-        try Lookup.find(argument, "task", in: try await managed().tasks) { $0.displayName }
+    private func findTask(_ request: Request) async throws(SwarmError) -> SwarmTask {
+        try await visible(to: request).task(request.capture("id"))
     }
 
     private func listTasks(_ request: Request) async throws -> Response {
         let filters = try request.filters(TaskFilter.known)
         let store = try await managed()
         let ownID = filters["node"]?.contains("self") == true ? await node.localState().nodeID : ""
-        let filter = try TaskFilter(filters, store, ownID: ownID)
-        let listed = ListedTasks(store: store, isForProgress: filters["_up-to-date"]?.contains("true") == true)
+        let filter = try TaskFilter(filters, Visibility(request.principal, store), ownID: ownID)
+        let listed = ListedTasks(
+            store: store, isForProgress: filters["_up-to-date"]?.contains("true") == true,
+            writer: TaskWriter(redacts: !request.principal.seesValues))
         return try ListAnswer.response(filter.matches(in: store), listed)
     }
 }
@@ -37,7 +39,7 @@ extension EngineRoutes {
 private struct ListedTasks: ListedObjects {
     let store: ObjectStore
     let isForProgress: Bool
-    var writer = TaskWriter()
+    var writer: TaskWriter
 
     mutating func write(_ id: ObjectID, to json: OrderedJSON) throws {
         var outcome = Result<Void, any Error>.success(())
@@ -67,13 +69,17 @@ struct TaskFilter {
     private let wantsAttachments: Bool
     /// What services and nodes are like now, when only tasks that are up to date are asked for.
     private let present: ObjectStore?
+    /// Nil if the caller sees all tasks.
+    private let limit: Visibility?
 
     /// - Parameter ownID: the node that `self` means.
-    init(_ filters: [String: [String]], _ store: ObjectStore, ownID: ObjectID) throws(SwarmError) {
+    init(_ filters: [String: [String]], _ visible: Visibility, ownID: ObjectID) throws(SwarmError) {
+        let store = visible.store
+        limit = visible.principal.isLimited ? visible : nil
         services = try filters["service"].map { (wanted) throws(SwarmError) in
             Set(
                 try wanted.map { (argument) throws(SwarmError) in
-                    try Lookup.find(argument, "service", in: store.services) { $0.spec.name }.id
+                    try visible.service(argument).id
                 })
         }
         nodes = try filters["node"].map { (wanted) throws(SwarmError) in
@@ -109,6 +115,7 @@ struct TaskFilter {
 
     private func accepts(_ task: SwarmTask) -> Bool {
         guard !task.isAttachment || wantsAttachments else { return false }
+        if limit?.includes(task) == false { return false }
         if let nodes, !nodes.contains(task.nodeID ?? "") { return false }
         if let desiredStates {
             let meant =

@@ -9,6 +9,9 @@ import SwarmModel
 struct TaskWriter: Sendable {
     private var templates = RepeatedWords<TaskSpec>()
     private var networks = RepeatedWords<AttachedNetwork>()
+    private let redacts: Bool
+
+    init(redacts: Bool = false) { self.redacts = redacts }
 
     mutating func write(_ task: SwarmTask, to text: inout JSONBytes) throws {
         text.write(ascii: "{")
@@ -19,7 +22,9 @@ struct TaskWriter: Sendable {
         if let name = task.name { text.member("Name", name) }
         text.member("Labels", task.labels)
         text.name("Spec")
-        try templates.write(task.spec, of: task.serviceID ?? "", to: &text) { DockerForm.of($0) }
+        try templates.write(task.spec, of: task.serviceID ?? "", to: &text) { [redacts] spec in
+            DockerForm.of(redacts ? spec.redacted : spec)
+        }
         if let service = task.serviceID { text.member("ServiceID", service) }
         if let slot = task.slot { text.member("Slot", slot) }
         if let node = task.nodeID { text.member("NodeID", node) }

@@ -8,18 +8,22 @@ import SwarmNode
 
 extension EngineRoutes {
     func addVolumes(_ router: inout Router) {
-        router.on(.GET, "/volumes", access: .viewer) { request in
+        router.on(.GET, "/volumes", access: .viewer, stacks: .filtered) { request in
             let filters = try request.filters(["name", "driver", "label", "dangling"])
-            let found = try await matching(filters)
+            let found = try await matching(filters, request).shown(to: request.principal)
             return try Self.json(
                 ["Volumes": .array(found.map(Self.document)), "Warnings": nil] as JSONDocument)
         }
-        router.on(.GET, "/volumes/{name}", access: .viewer) { request in
-            try Self.json(Self.document(try await node.volumes.volume(request.capture("name"))))
+        router.on(.GET, "/volumes/{name}", access: .viewer, stacks: .filtered) { request in
+            let volume = try await local(to: request).volume(request.capture("name"))
+            return try Self.json(Self.document(volume.shown(to: request.principal)))
         }
         router.on(.POST, "/volumes/create", access: .operator) { request in
             let body = try await request.decode(VolumeBody.self)
             let driver = Driver(name: body.Driver ?? "", options: body.DriverOpts)
+            if HostAccess.reachesHost(driver) {
+                try request.requireHostAccess(to: "create a volume whose options can mount the node's files")
+            }
             let volume = try await node.volumes.createVolume(body.Name, driver: driver, labels: body.Labels ?? [:])
             await publish("create", volume.name, driver: volume.driver)
             return try Self.json(Self.document(volume), .created)
@@ -42,13 +46,13 @@ extension EngineRoutes {
         }
     }
 
-    private func matching(_ filters: [String: [String]]) async throws -> [VolumeInfo] {
+    private func matching(_ filters: [String: [String]], _ request: Request) async throws -> [VolumeInfo] {
         var found: [VolumeInfo] = []
         if let text = filters["dangling"]?.first, !Self.isGoBoolean(text) {
             throw SwarmError(.invalidArgument, "invalid filter 'dangling=[\(text)]'")
         }
         let dangling = filters["dangling"]?.first.map { ["1", "true"].contains($0.lowercased()) }
-        for volume in try await node.volumes.volumes() {
+        for volume in try await local(to: request).volumes() {
             guard NamePattern.fits(volume.name, filters["name"]),
                 filters["driver"]?.contains(volume.driver) ?? true,
                 Lookup.matches(volume.labels, filters["label"] ?? [])
@@ -70,7 +74,7 @@ extension EngineRoutes {
         if !all { filters["label", default: []].append("com.docker.volume.anonymous") }
         var removed: [String] = []
         // Other nodes may be using a plugin's volume.
-        for volume in try await matching(filters) where volume.driver == "local" {
+        for volume in try await matching(filters, request) where volume.driver == "local" {
             guard kept.isEmpty || !Lookup.matches(volume.labels, kept),
                 await node.volumes.volumeUsers(volume.name).isEmpty
             else { continue }

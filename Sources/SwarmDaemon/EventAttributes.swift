@@ -8,12 +8,13 @@ extension SwarmEvent {
     init?(of change: StoreChange, at time: Timestamp) {
         guard let object = change.after ?? change.before else { return nil }
         let (type, name): (String, String)
+        var labels: [String: String]?
         switch object {
-        case .service(let service): (type, name) = ("service", service.spec.name)
+        case .service(let service): (type, name, labels) = ("service", service.spec.name, service.spec.labels)
         case .node(let node): (type, name) = ("node", node.description.hostname ?? "")
-        case .network(let network): (type, name) = ("network", network.spec.name)
-        case .secret(let secret): (type, name) = ("secret", secret.spec.name)
-        case .config(let config): (type, name) = ("config", config.spec.name)
+        case .network(let network): (type, name, labels) = ("network", network.spec.name, network.spec.labels)
+        case .secret(let secret): (type, name, labels) = ("secret", secret.spec.name, secret.spec.labels)
+        case .config(let config): (type, name, labels) = ("config", config.spec.name, config.spec.labels)
         case .cluster, .task, .resource: return nil
         }
         var attributes = EventAttributes.changes(change.before, change.after)
@@ -21,6 +22,7 @@ extension SwarmEvent {
         self.init(
             type: type, action: change.before == nil ? "create" : change.after == nil ? "remove" : "update",
             actorID: object.id, attributes: attributes, scope: "swarm", time: time)
+        stack = labels?[StackLabel.namespace]
     }
 }
 

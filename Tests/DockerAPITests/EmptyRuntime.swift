@@ -2,9 +2,13 @@ import Ports
 import SwarmCore
 import SwarmModel
 
-/// A node without containers, images or volumes: lists are empty, and nothing else is found.
+/// A node that runs nothing: it lists and inspects the objects that a test gives it, and nothing else is found.
 struct EmptyRuntime {
-    private let missing = SwarmError(.notFound, "no such object")
+    var storedContainers: [ContainerInfo] = []
+    var storedExecs: [ExecInfo] = []
+    var storedImages: [ImageInfo] = []
+    var storedVolumes: [VolumeInfo] = []
+    let missing = SwarmError(.notFound, "no such object")
 }
 
 extension EmptyRuntime: TaskLogs {
@@ -23,15 +27,18 @@ extension EmptyRuntime: ContainerRuntime {
     func kill(_ containerID: String, signal: String) throws(SwarmError) { throw missing }
     func remove(_ containerID: String, force: Bool) throws(SwarmError) { throw missing }
     func remove(_ containerID: String, force: Bool, keepsVolumes: Bool) throws(SwarmError) { throw missing }
-    func containers() throws(SwarmError) -> [ContainerInfo] { [] }
+    func containers() throws(SwarmError) -> [ContainerInfo] { storedContainers }
     func inspect(_ containerID: String) throws(SwarmError) -> ContainerInfo { throw missing }
     func events() -> AsyncStream<ContainerEvent> { AsyncStream { $0.finish() } }
     func logs(_ containerID: String, _ options: LogOptions) throws(SwarmError) -> AsyncThrowingStream<
         LogLine, any Error
     > { throw missing }
-    func exec(_ containerID: String, _ request: ExecRequest) throws(SwarmError) -> String { throw missing }
+    func exec(_ containerID: String, _ request: ExecRequest) throws(SwarmError) -> String { "new-exec" }
     func startExec(_ execID: String, _ options: ExecStart) throws(SwarmError) -> any ProcessStreams { throw missing }
-    func inspectExec(_ execID: String) throws(SwarmError) -> ExecInfo { throw missing }
+    func inspectExec(_ execID: String) throws(SwarmError) -> ExecInfo {
+        if let exec = storedExecs.first(where: { $0.id == execID }) { return exec }
+        throw SwarmError(.notFound, "No such exec instance: \(execID)")
+    }
     func resizeExec(_ execID: String, width: Int, height: Int) throws(SwarmError) { throw missing }
     func pause(_ containerID: String) throws(SwarmError) { throw missing }
     func unpause(_ containerID: String) throws(SwarmError) { throw missing }
@@ -63,19 +70,25 @@ extension EmptyRuntime: ContainerRuntime {
 }
 
 extension EmptyRuntime: VolumeStore {
-    func volumes() throws(SwarmError) -> [VolumeInfo] { [] }
+    func volumes() throws(SwarmError) -> [VolumeInfo] { storedVolumes }
     func createVolume(_ name: String?, driver: Driver?, labels: [String: String]) throws(SwarmError) -> VolumeInfo {
         throw missing
     }
-    func volume(_ name: String) throws(SwarmError) -> VolumeInfo { throw missing }
+    func volume(_ name: String) throws(SwarmError) -> VolumeInfo {
+        if let volume = storedVolumes.first(where: { $0.name == name }) { return volume }
+        throw missing
+    }
     func removeVolume(_ name: String, force: Bool) throws(SwarmError) { throw missing }
     func volumeUsers(_ name: String) -> [String] { [] }
     func volumePlugins() -> [String] { [] }
 }
 
 extension EmptyRuntime: ImageStore {
-    func images() throws(SwarmError) -> [ImageInfo] { [] }
-    func image(_ reference: String) throws(SwarmError) -> ImageInfo { throw missing }
+    func images() throws(SwarmError) -> [ImageInfo] { storedImages }
+    func image(_ reference: String) throws(SwarmError) -> ImageInfo {
+        if let image = storedImages.first(where: { $0.repoTags.contains(reference) }) { return image }
+        throw missing
+    }
     func pull(_ reference: String, registryAuth: String?) -> AsyncThrowingStream<ImageProgress, any Error> {
         AsyncThrowingStream { $0.finish(throwing: missing) }
     }

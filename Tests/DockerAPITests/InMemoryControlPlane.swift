@@ -17,12 +17,13 @@ final class InMemoryControlPlane: ControlPlane {
     private let state = Mutex(State())
     private let unsupported = SwarmError(.unimplemented, "not available in memory")
     let facts = NodeFacts()
-    let runtime: any ContainerRuntime = EmptyRuntime()
-    let images: any ImageStore = EmptyRuntime()
-    let volumes: any VolumeStore = EmptyRuntime()
+    let runtime: any ContainerRuntime
+    let images: any ImageStore
+    let volumes: any VolumeStore
 
     /// Stores the objects as they are, without validation.
-    init(_ objects: [StoreObject]) {
+    init(_ objects: [StoreObject], runtime: EmptyRuntime = EmptyRuntime()) {
+        (self.runtime, images, volumes) = (runtime, runtime, runtime)
         let transaction = Transaction(actions: objects.map { .create($0) }, time: now())
         state.withLock { _ = $0.store.apply(transaction, at: 1) }
     }

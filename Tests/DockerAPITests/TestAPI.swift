@@ -17,10 +17,15 @@ struct TestAPI {
     let router: Router
 
     /// The swarm has the manager `n1` and the given objects. Every request has the given role.
-    init(role: Role = .admin, cluster: Cluster = Cluster(id: "c1"), objects: [StoreObject] = []) {
+    init(
+        role: Role = .admin, stacks: [String]? = nil, cluster: Cluster = Cluster(id: "c1"),
+        objects: [StoreObject] = [], runtime: EmptyRuntime = EmptyRuntime()
+    ) {
         let manager = Node(id: "n1", spec: NodeSpec(role: "manager"), status: NodeStatus(state: "ready"))
-        node = InMemoryControlPlane([.cluster(cluster), .node(manager)] + objects)
-        router = EngineRoutes.router(node, metrics: metrics) { identity, _ in Principal(identity, role: role) }
+        node = InMemoryControlPlane([.cluster(cluster), .node(manager)] + objects, runtime: runtime)
+        router = EngineRoutes.router(node, metrics: metrics) { identity, _ in
+            Principal(identity, role: role, stacks: stacks)
+        }
     }
 
     /// The body of a streamed response is left unread.

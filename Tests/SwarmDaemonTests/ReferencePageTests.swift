@@ -1,3 +1,4 @@
+import EngineHTTP
 import Foundation
 import SwarmModel
 import Testing
@@ -23,6 +24,12 @@ import Testing
     }
 
     @Test func `the settings page is current`() throws { try check("settings.md", hasTable: SettingsHelp.table) }
+
+    @Test func `the rights page is current`() async throws {
+        try await DaemonRouter.with { api, _ in
+            try check("rights.md", hasTable: DaemonRouter.table(APIServer.router(api).declarations))
+        }
+    }
 
     @Test func `the extensions page is current`() throws {
         let rows = ServiceOptionTable.rows.map { row in

@@ -40,6 +40,10 @@ package struct StackSnapshot: Sendable {
         async let own = client.configs(filters: label)
         async let services = client.services(filters: label)
         let ours = try await own
+        // A list leaves out the data that the caller may not read. The engine gives the reason for a single config.
+        if let hidden = ours.first(where: { RevisionConfig.number($0) != nil && $0.spec.data == nil }) {
+            let _: Config = try await client.get("/configs/\(hidden.id)")
+        }
         let known = Set(ours.map(\.id))
         let state = StackState(
             networks: try await networks.map(\.network), secrets: try await secrets,

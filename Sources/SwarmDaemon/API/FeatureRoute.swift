@@ -7,7 +7,7 @@ import SwarmNode
 /// `GET /swarmd/features`: the feature level of the swarm and of each node.
 enum FeatureRoute {
     static func add(to router: inout Router, _ api: NodeAPI) {
-        router.on(.GET, "/swarmd/features", access: .viewer) { _ in
+        router.on(.GET, "/swarmd/features", access: .viewer, stacks: .shared) { _ in
             let report = FeatureReport(try await api.read(), advertised: await advertisedLevels(api))
             let encoder = JSONEncoder()
             encoder.outputFormatting = .sortedKeys

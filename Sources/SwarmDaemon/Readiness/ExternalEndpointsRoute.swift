@@ -1,3 +1,4 @@
+import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
@@ -39,11 +40,9 @@ enum ExternalEndpointsRoute {
     }
 
     static func add(to router: inout Router, _ api: NodeAPI) {
-        router.on(.GET, "/swarmd/services/{id}/external", access: .viewer) { request in
-            let (store, name) = (try await api.read(), request.capture("id"))
-            guard let service = store.services[name] ?? store.services.named(name) else {
-                throw SwarmError(.notFound, "service \(name) not found")
-            }
+        router.on(.GET, "/swarmd/services/{id}/external", access: .viewer, stacks: .filtered) { request in
+            let store = try await api.read()
+            let service = try Visibility(request.principal, store).service(request.capture("id"))
             let isProbed: Bool = service.spec.isExternal && service.spec.options.hasReadinessProbe
             let nodes: [Node] = isProbed ? store.nodes.sorted.filter { $0.status.state != "down" } : []
             let query = Query(serviceID: service.id)

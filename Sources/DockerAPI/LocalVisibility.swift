@@ -1,0 +1,77 @@
+import Ports
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The containers, images and volumes of this node that one caller may see.
+///
+/// A caller that is limited to stacks sees the containers of their tasks, the images of those containers, and the
+/// volumes with their label. It gets the same error for any other object as for one that does not exist.
+struct LocalVisibility: Sendable {
+    private let principal: Principal
+    private let node: any ControlPlane
+
+    init(_ principal: Principal, _ node: any ControlPlane) { (self.principal, self.node) = (principal, node) }
+
+    /// The service decides a container's stack. The container's own stack label is client input, and often absent.
+    func containers() async throws(SwarmError) -> [ContainerInfo] {
+        let all = try await node.runtime.containers()
+        guard principal.isLimited else { return all }
+        let visible = Visibility(principal, await node.snapshot())
+        let tasks = Set(await node.assignedTasks().filter { visible.includes($0) }.map(\.id))
+        return all.filter { info in
+            guard let request = info.request, request.standalone == nil else { return false }
+            return info.labels[Label.serviceID].flatMap(visible.includesService)
+                ?? info.labels[Label.taskID].map(tasks.contains) ?? false
+        }
+    }
+
+    /// Finds a container by ID, name or ID prefix.
+    func container(_ argument: String) async throws -> ContainerInfo {
+        let all = try await containers()
+        let name = argument.hasPrefix("/") ? String(argument.dropFirst()) : argument
+        if let exact = all.first(where: { $0.id == name || $0.name == name }) { return exact }
+        let matches = name.isEmpty ? [] : all.filter { $0.id.hasPrefix(name) }
+        guard let only = matches.first, matches.count == 1 else {
+            throw SwarmError(.notFound, "No such container: \(argument)")
+        }
+        return only
+    }
+
+    func exec(_ id: String) async throws(SwarmError) -> ExecInfo {
+        let exec = try await node.runtime.inspectExec(id)
+        guard principal.isLimited else { return exec }
+        guard try await containers().contains(where: { $0.id == exec.containerID }) else {
+            throw SwarmError(.notFound, "No such exec instance: \(id)")
+        }
+        return exec
+    }
+
+    func images() async throws(SwarmError) -> [ImageInfo] {
+        let all = try await node.images.images()
+        guard principal.isLimited else { return all }
+        let used = Set(try await containers().map(\.imageID))
+        return all.filter { used.contains($0.id) }
+    }
+
+    func image(_ reference: String) async throws(SwarmError) -> ImageInfo {
+        guard principal.isLimited else { return try await node.images.image(reference) }
+        let used = Set(try await containers().map(\.imageID))
+        guard let image = try? await node.images.image(reference), used.contains(image.id) else {
+            throw SwarmError(.notFound, "No such image: \(reference)")
+        }
+        return image
+    }
+
+    func volumes() async throws(SwarmError) -> [VolumeInfo] {
+        try await node.volumes.volumes().filter { principal.owns($0.labels) }
+    }
+
+    func volume(_ name: String) async throws(SwarmError) -> VolumeInfo {
+        guard principal.isLimited else { return try await node.volumes.volume(name) }
+        guard let volume = try await volumes().first(where: { $0.name == name }) else {
+            throw SwarmError(.notFound, "get \(name): no such volume")
+        }
+        return volume
+    }
+}
