@@ -73,6 +73,7 @@ let modules: [Module] = [
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
             "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
         ]),
+    Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode"]),
     // The world in which seeds find what nobody thought of
     Module(
         "Simulation", .pure,
@@ -143,7 +144,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis",
+            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
@@ -230,7 +231,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
-                "Execution",
+                "AuditLog", "Execution",
             ],
             nio + [logging]
         ),

@@ -1,15 +1,15 @@
-import SwarmCore
+package import SwarmCore
 
 /// Moments as clients write them.
 ///
 /// Docker's own client turns what it is given into seconds for events and logs, and hands on as it stands what filters
 /// say: `until=24h` is for the daemon to read.
-enum ClientTime {
+package enum ClientTime {
     /// What may be left out at the end of a time; it is UTC's then, and a day begins at midnight.
     private static let completions = ["", "Z", ":00Z", ":00:00Z", "T00:00:00Z"]
 
     /// Reads how long ago it was (`1h30m`), seconds since 1970, or RFC 3339; nil for what is none of them.
-    static func parse(_ text: String, now: Timestamp) -> Timestamp? {
+    package static func parse(_ text: String, now: Timestamp) -> Timestamp? {
         // A lone 0 is the beginning of time, and not no time ago.
         if text != "0", let ago = try? GoDuration.parse(text) { return now + .nanoseconds(-ago) }
         if let exact = exactSeconds(text) { return exact }

@@ -14,6 +14,7 @@ package enum SwarmCommand {
             children: [
                 ServiceVerbs.command, StackVerbs.command, NodeVerbs.command, SwarmVerbs.command, NetworkVerbs.command,
                 ImageVerbs.command, VolumeVerbs.command, Doctor.command, ContextVerbs.command, Migrate.command,
+                AuditVerb.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,

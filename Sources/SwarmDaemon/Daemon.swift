@@ -93,12 +93,13 @@ package enum Daemon {
         let services: [any ServiceLifecycle.Service] = [
             // The driver runs until the process exits, and what it learns until here is saved.
             StopAction { await node.context.files.finish() },
+            StopAction { await node.audit.writer.finish() },
             StopAction { await network.shutdown(removeEverything: false) },
             StopAction { await service.shutdown(everything: false) },
             StopAction { await names.shutdown() },
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
-                { await node.scheduledBackups.run() },
+                { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),

@@ -48,6 +48,8 @@ struct APIServer: Service {
         ExternalEndpointsRoute.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         AccessRoutes(api).add(to: &router)
+        AuditRoute.add(to: &router, api.node)
+        router.auditor = APIAuditor(api.node)
         return router
     }
 

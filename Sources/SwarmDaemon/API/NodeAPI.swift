@@ -1,4 +1,5 @@
 import Dispatching
+import DockerAPI
 import LogGathering
 import NodeLifecycle
 import Ports
@@ -29,6 +30,7 @@ struct NodeAPI: ControlPlane {
     @NodeLoop func localState() -> LocalSwarmState { LocalSwarmState(node.lifecycle, node.driver) }
 
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        await node.audit.willSubmit(request, as: principal)
         switch request {
         case .initializeSwarm(let asked):
             let response = try await node.lifecycle.initialize(asked)
@@ -59,6 +61,8 @@ struct NodeAPI: ControlPlane {
     // MARK: Containers
 
     func createContainer(_ request: ContainerRequest) async throws(SwarmError) {
+        RequestNotes.note("container", name: request.name, id: request.id, labels: request.labels, image: request.image)
+        RequestNotes.current?.change { $0.container = request.spec }
         try await node.containers.create(request)
     }
 
@@ -108,7 +112,8 @@ struct NodeAPI: ControlPlane {
     @NodeLoop func assignedNetworks() -> [Network] { node.networks.assigned }
     @NodeLoop func localNetworks() -> [LocalNetwork] { node.networks.list() }
     func createLocalNetwork(_ asked: LocalNetwork) async throws(SwarmError) -> String {
-        try await node.networks.create(asked)
+        RequestNotes.note("network", name: asked.name, id: asked.id, labels: asked.labels)
+        return try await node.networks.create(asked)
     }
     func removeLocalNetwork(_ id: String) async throws(SwarmError) { try await node.networks.remove(id) }
 }

@@ -42,7 +42,7 @@ final class Enrolment {
             availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
             address: advertised.isEmpty ? host : advertised)
         var certificate = try await issuer.issue(request, to: join.nodeID, by: cluster, role: join.role)
-        try await driver.register(join)
+        try await driver.register(join, as: Principal(.tcp(address: address), role: .admin))
         // A root rotation waits only for registered nodes, so the root may have changed just before. Without a leader
         // to ask, the node is admitted all the same: it is already registered.
         if let changed = (try? await driver.read())?.cluster, changed.rootEpoch != cluster.rootEpoch {

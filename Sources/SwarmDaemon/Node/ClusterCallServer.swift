@@ -12,6 +12,7 @@ import Transport
 final class ClusterCallServer {
     weak var certificates: Certificates?
     weak var nodeCalls: NodeCalls?
+    weak var audit: Audit?
     private let context: NodeContext
     private let driver: NodeDriver
     private let enrolment: Enrolment
@@ -32,6 +33,7 @@ final class ClusterCallServer {
                     "call": "\(call.name)", "peer.id": "\(caller?.nodeID ?? "")", "peer.address": "\(address)",
                     "error": "\(error)",
                 ])
+            audit?.noteFailure(of: call, from: caller, at: address, error)
             return .failure(error)
         }
     }
@@ -62,6 +64,9 @@ final class ClusterCallServer {
         if call.name.hasPrefix(NodeCalls.prefix), let nodeCalls {
             try caller.require(.manager)
             return try await nodeCalls.answer(call)
+        }
+        if AuditReplication.calls.contains(call.name), let audit {
+            return try await audit.replication.answer(call, from: caller)
         }
         switch call.name {
         case ClusterCall.followRoots:

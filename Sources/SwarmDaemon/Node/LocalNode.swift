@@ -21,6 +21,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let containers: Containers
     let networks: LocalNetworks
     let logs: Logs
+    let audit: Audit
     let nodeCalls: NodeCalls
     let backups: Backups
     let scheduledBackups: ScheduledBackups
@@ -46,6 +47,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         tasks = TaskRunner(context, driver, containerEvents)
         readiness = ReadinessMonitor(context, driver)
         logs = Logs(context, driver)
+        audit = Audit(context, driver)
         nodeCalls = NodeCalls(context, driver)
         announcer = NodeAnnouncer(context, driver)
         let issuer = CertificateIssuer(context, driver)
@@ -63,6 +65,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
         opener.calls.certificates = certificates
         opener.calls.nodeCalls = nodeCalls
+        opener.calls.audit = audit
         CanaryCounts.answer(nodeCalls, from: context.ports.network)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         networkUpdater.standalone = standalone
@@ -132,9 +135,13 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         // A change of role does not wait for the next periodic check.
         if driver.isManager != (driver.session?.hasManagerCertificate == true) { certificates.check() }
         standalone.follow(attachments)
+        audit.followSession()
     }
 
+    func didReplay(_ commit: Commit) { audit.note(commit) }
+
     func didCommit(_ commit: Commit) {
+        audit.note(commit)
         logs.notifyWatchers(of: commit)
         for change in commit.changes {
             switch change.after ?? change.before {
@@ -173,6 +180,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     }
 
     func swarmErased() async {
+        audit.swarmErased()
         // Standalone containers stay, on this node's own networks.
         networkUpdater.clearTaskNetworks()
         standalone.follow(nil)

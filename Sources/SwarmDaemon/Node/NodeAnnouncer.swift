@@ -72,7 +72,9 @@ extension NodeJoin {
 
 extension NodeDriver {
     /// Adds a node to the store, or updates its description and address.
-    func register(_ node: NodeJoin) async throws(SwarmError) {
-        _ = try await write(needsManager: true) { .request(ticket: $0, .joinSwarm(node), freshTokens: nil) }
+    func register(_ node: NodeJoin, as caller: Principal = .daemon) async throws(SwarmError) {
+        _ = try await write(needsManager: true) {
+            .request(ticket: $0, .joinSwarm(node), freshTokens: nil, principal: caller)
+        }
     }
 }

@@ -15,6 +15,7 @@ protocol NodeDriverDelegate: AnyObject, Sendable {
     func perform(_ effect: AgentEffect)
     func didStep(attachments: [ContainerAttachment]?)
     func didCommit(_ commit: Commit)
+    func didReplay(_ commit: Commit)
     /// The leader's log is arriving, and only a manager's certificate may answer it.
     func needsManagerCertificate()
     func wasRemoved()
@@ -197,7 +198,7 @@ final class NodeDriver {
             // A lone manager cannot lead again until it has written that it does.
             requests.answerRead(ticket, result.mapError { diskError.map(Self.unwritable) ?? $0 })
         case .committed(let commit): delegate?.didCommit(commit)
-        case .replayed: break
+        case .replayed(let commit): delegate?.didReplay(commit)
         case .send(let message, let route):
             // Peers would count a manager's message under a worker's certificate as a violation.
             guard let session, !message.needsManager || session.hasManagerCertificate else { return }

@@ -1,0 +1,97 @@
+/// What a route does, in the audit log's terms.
+///
+/// It follows from the method and the pattern, so a new route that changes something is recorded without being listed.
+package struct RouteAction: Sendable, Equatable {
+    package var kind: String
+    package var verb: String
+    /// False for a route of which only refusals are recorded.
+    package var isRecorded: Bool
+
+    package var name: String { kind + "." + verb }
+
+    /// Reads that hand out credentials or data, and changes whose pattern says too little.
+    private static let named: [String: (kind: String, verb: String)] = [
+        "GET /swarm": ("swarm", "inspect"),
+        "GET /swarm/unlockkey": ("swarm", "unlock-key"),
+        "GET /containers/{id}/archive": ("container", "copy-from"),
+        "GET /containers/{id}/attach/ws": ("container", "attach"),
+        "GET /containers/{id}/export": ("container", "export"),
+        "GET /images/get": ("image", "save"),
+        "GET /images/{name...}/get": ("image", "save"),
+        "PUT /containers/{id}/archive": ("container", "copy-to"),
+        "DELETE /containers/{id}/{alias}": ("container", "unlink"),
+        "POST /auth": ("registry", "login"),
+        "POST /commit": ("container", "commit"),
+        "POST /exec/{id}/start": ("container", "exec-start"),
+        "POST /images/create": ("image", "pull"),
+        "POST /secrets/{id}/matches": ("secret", "compare"),
+        "POST /swarmd/backup": ("swarm", "backup"),
+        "POST /swarmd/restore": ("swarm", "restore"),
+    ]
+
+    /// The patterns of the `GET` routes that are recorded when they succeed.
+    package static let recordedReads = Set(named.keys.filter { $0.hasPrefix("GET ") }.map { String($0.dropFirst(4)) })
+
+    /// Routes that change nothing although their method may.
+    private static let harmless: Set<String> = [
+        "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
+        "POST /swarmd/admission/review",
+    ]
+
+    package init(method: String, pattern: String) {
+        let route = method + " " + pattern
+        if let named = Self.named[route] {
+            (kind, verb, isRecorded) = (named.kind, named.verb, true)
+            return
+        }
+        var pieces = pattern.split(separator: "/")
+        if pieces.first == "swarmd" { pieces.removeFirst() }
+        let noun = pieces.first ?? ""
+        kind = noun.hasSuffix("ies") ? noun.dropLast(3) + "y" : String(noun.hasSuffix("s") ? noun.dropLast() : noun)
+        let isRead = method == "GET" || method == "HEAD"
+        isRecorded = !isRead && !Self.harmless.contains(route)
+        let word = pieces.dropFirst().last { !$0.hasPrefix("{") && $0 != "json" }
+        if method == "DELETE" {
+            verb = "remove"
+        } else if let word {
+            verb = String(word)
+        } else if isRead {
+            verb = pattern.contains("{") ? "inspect" : noun.hasSuffix("s") ? "list" : "read"
+        } else {
+            verb = method == "POST" ? "create" : "update"
+        }
+    }
+
+    /// Two routes do one of two things, depending on a parameter.
+    package mutating func refine(query: [(name: String, value: String)]) {
+        func has(_ name: String) -> Bool { query.contains { $0.name == name && !$0.value.isEmpty } }
+        if name == "image.pull", has("fromSrc") { verb = "import" }
+        if name == "service.update", has("rollback") { verb = "rollback" }
+    }
+
+    /// The object as the client named it. Only parameters that are listed here can reach a record.
+    package func object(captures: [String: String], query: [(name: String, value: String)]) -> AuditObject {
+        func value(_ name: String) -> String { query.first { $0.name == name }?.value ?? "" }
+        func tagged(_ image: String) -> String {
+            let tag = value("tag")
+            return Redaction.image(image.isEmpty || tag.isEmpty ? image : image + (tag.contains(":") ? "@" : ":") + tag)
+        }
+        var object = AuditObject(kind, name: captures["id"] ?? captures.min { $0.key < $1.key }?.value ?? "")
+        switch name {
+        case "container.create": object.name = value("name")
+        case "container.rename": object.detail = value("name")
+        case "container.kill": object.detail = value("signal")
+        case "container.copy-from", "container.copy-to": object.detail = value("path")
+        case "container.commit": (object.name, object.detail) = (value("container"), tagged(value("repo")))
+        case "image.pull": object.name = tagged(value("fromImage"))
+        case "image.import": object.name = tagged(value("repo"))
+        case "image.push": object.name = tagged(object.name)
+        case "image.tag": object.detail = tagged(value("repo"))
+        case "image.save" where object.name.isEmpty:
+            object.name = query.filter { $0.name == "names" }.map { Redaction.image($0.value) }.joined(separator: " ")
+        default: break
+        }
+        if kind == "image" || kind == "distribution" { object.name = Redaction.image(object.name) }
+        return object
+    }
+}

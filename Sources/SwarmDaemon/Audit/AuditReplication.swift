@@ -1,0 +1,192 @@
+import AuditLog
+import ClusterSecurity
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// Brings every record to every manager, without Raft, so that it also works without a quorum.
+///
+/// A node reports its own records at once: a manager to all the others, a worker to one manager. Managers also fetch
+/// from each other whatever they lack. Both sides compare coverage, so a call may be lost or repeated.
+@NodeLoop
+final class AuditReplication {
+    static let reportCall = "audit.report"
+    static let fetchCall = "audit.fetch"
+    static let calls = [reportCall, fetchCall]
+
+    private nonisolated static let pageBytes = 512 << 10
+    /// The most pages of one exchange. The next one continues.
+    private static let pagesMax = 512
+    private static let callTimeout: Duration = .seconds(3)
+
+    private struct Page: Codable {
+        /// JSON lines.
+        var lines: String
+    }
+
+    /// This node's reports to one manager.
+    private struct Delivery {
+        /// The writer's revision that the manager has.
+        var revision: Int?
+        var isUnderWay = false
+        var retryAt = Instant.zero
+        var backoff = Backoff(initial: .seconds(1), maximum: .seconds(10))
+    }
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let writer: AuditWriter
+    private var revision = 0
+    private var deliveries: [ObjectID: Delivery] = [:]
+    /// What each manager last said it has of this node's records.
+    private var acknowledged: [ObjectID: AuditCoverage] = [:]
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ writer: AuditWriter) {
+        (self.context, self.driver, self.writer) = (context, driver, writer)
+    }
+
+    var isReporting: Bool { deliveries.values.contains(where: \.isUnderWay) }
+
+    // MARK: Reporting
+
+    /// Starts to send what managers lack of this node's records.
+    func report(revision: Int) {
+        self.revision = max(self.revision, revision)
+        guard let nodeID = driver.session?.record.nodeID else { return }
+        let managers = managers()
+        let ids = Set(managers.map(\.nodeID))
+        deliveries = deliveries.filter { ids.contains($0.key) || $0.value.isUnderWay }
+        acknowledged = acknowledged.filter { ids.contains($0.key) }
+        // A worker turns to the next manager only if the first does not answer. When another one leads, the worker
+        // compares with that one, so nothing is lost with a manager that has not passed it on.
+        for choices in driver.isManager ? managers.map({ [$0] }) : [managers] {
+            guard let key = choices.first?.nodeID else { continue }
+            let delivery = deliveries[key] ?? Delivery()
+            guard delivery.revision != self.revision, !delivery.isUnderWay, delivery.retryAt <= context.clock.now()
+            else { continue }
+            deliveries[key, default: delivery].isUnderWay = true
+            Task { await deliver(to: choices, as: nodeID, key: key) }
+        }
+    }
+
+    private func deliver(to choices: [PeerRoute], as nodeID: ObjectID, key: ObjectID) async {
+        let sent = revision
+        for manager in choices where await send(to: manager, as: nodeID) {
+            deliveries[key] = Delivery(revision: sent)
+            if sent != revision { report(revision: revision) }
+            return
+        }
+        var (delivery, generator) = (deliveries[key] ?? Delivery(), SystemRandomNumberGenerator())
+        (delivery.isUnderWay, delivery.retryAt) = (
+            false, context.clock.now() + delivery.backoff.next(using: &generator)
+        )
+        deliveries[key] = delivery
+    }
+
+    /// Returns true once the manager has all of this node's records.
+    private func send(to manager: PeerRoute, as nodeID: ObjectID) async -> Bool {
+        let isOwn = Self.streams(of: nodeID)
+        for _ in 0..<Self.pagesMax {
+            let known = acknowledged[manager.nodeID]
+            // A first page of one line finds out what the manager has.
+            let limit = known == nil ? 1 : Self.pageBytes
+            let lines = await writer.lines(missingFrom: known ?? AuditCoverage(), of: isOwn, limit: limit)
+            if lines.isEmpty { return true }
+            guard supportsAudit(manager.nodeID),
+                let answer: AuditCoverage = try? await call(Self.reportCall, Page(lines: lines), on: manager),
+                answer != known
+            else { return false }
+            acknowledged[manager.nodeID] = answer
+        }
+        return false
+    }
+
+    // MARK: Fetching
+
+    /// Fetches what the other managers have and this one lacks. Returns those with which that was not completed.
+    @discardableResult
+    func fetch(within limit: Duration) async -> [ObjectID] {
+        guard driver.isManager else { return [] }
+        let deadline = context.clock.now() + limit
+        let fetches = managers().map { manager in (manager.nodeID, Task { await fetch(from: manager, until: deadline) })
+        }
+        var incomplete: [ObjectID] = []
+        for (id, fetch) in fetches where await !fetch.value { incomplete.append(id) }
+        return incomplete
+    }
+
+    private func fetch(from manager: PeerRoute, until deadline: Instant) async -> Bool {
+        guard supportsAudit(manager.nodeID) else { return false }
+        let generation = driver.generation
+        var former: AuditCoverage?
+        for _ in 0..<Self.pagesMax where context.clock.now() < deadline {
+            let coverage = await writer.coverage { _ in true }
+            guard coverage != former, let page: Page = try? await call(Self.fetchCall, coverage, on: manager),
+                generation == driver.generation
+            else { return false }
+            await writer.receive(page.lines) { $0 }
+            if page.lines.utf8.count < Self.pageBytes { return true }
+            former = coverage
+        }
+        return false
+    }
+
+    // MARK: Answering
+
+    /// Answers from what this manager has, without asking the leader.
+    func answer(_ call: PeerCall, from caller: NodePrincipal) async throws(SwarmError) -> [UInt8] {
+        try driver.requireManager()
+        guard let node = driver.store.nodes[caller.nodeID] else {
+            throw SwarmError(.unavailable, "this manager does not know node \(caller.nodeID) yet")
+        }
+        if call.name == Self.fetchCall {
+            try caller.require(.manager)
+            // A demoted node's certificate says "manager" until it is renewed.
+            guard node.spec.role == "manager" else {
+                throw SwarmError(.failedPrecondition, "node \(node.id) is not a manager, and cannot read the audit log")
+            }
+            let coverage = try ClusterCall.decode(AuditCoverage.self, call.body)
+            let lines = await writer.lines(missingFrom: coverage, of: { _ in true }, limit: Self.pageBytes)
+            return try ClusterCall.encode(Page(lines: lines))
+        }
+        guard call.body.count <= 4 * Self.pageBytes else {
+            throw SwarmError(.invalidArgument, "a report of \(call.body.count) bytes is too large for the audit log")
+        }
+        let (id, hostname) = (node.id, node.description.hostname ?? "")
+        await writer.receive(try ClusterCall.decode(Page.self, call.body).lines) { $0.reported(by: id, hostname) }
+        return try ClusterCall.encode(await writer.coverage(of: Self.streams(of: id)))
+    }
+
+    // MARK: Managers
+
+    private nonisolated static func streams(of nodeID: ObjectID) -> @Sendable (String) -> Bool {
+        let own = AuditCategory.allCases.map { $0.stream(of: nodeID) }
+        return { own.contains($0) }
+    }
+
+    /// The other managers, the leader first.
+    private func managers() -> [PeerRoute] {
+        let routes = ManagerClient(driver: driver).routes()
+        guard driver.isManager else { return routes }
+        let store = driver.store
+        return routes.filter { store.nodes[$0.nodeID]?.spec.role == "manager" }
+    }
+
+    /// An older release would log every call that it does not know.
+    private func supportsAudit(_ manager: ObjectID) -> Bool {
+        guard let machine = driver.machine else { return false }
+        let stored = machine.store.nodes[manager]?.description.featureLevel
+        return stored ?? .base >= .security || machine.advertisedLevels[manager] ?? stored ?? .newest >= .security
+    }
+
+    private func call<Response: Decodable>(
+        _ name: String, _ request: some Encodable, on manager: PeerRoute
+    ) async throws(SwarmError) -> Response {
+        guard let links = driver.session?.links else { throw ManagerClient.noManager }
+        let call = PeerCall(name: name, body: try ClusterCall.encode(request))
+        let answer = try await links.call(call, to: manager, needsManager: true, timeout: Self.callTimeout)
+        return try ClusterCall.decode(Response.self, answer)
+    }
+}
