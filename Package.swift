@@ -56,6 +56,7 @@ let modules: [Module] = [
     Module("Membership", .pure, ["SwarmCore"], collections),
     Module("Consensus", .pure, ["SwarmCore"], collections),
     Module("Store", .pure, ["SwarmCore", "SwarmModel"], collections),
+    Module("Admission", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Allocation", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store", "Allocation"]),
@@ -72,6 +73,7 @@ let modules: [Module] = [
         [
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
             "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
+            "Admission",
         ]),
     Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode"]),
     // The world in which seeds find what nobody thought of
@@ -120,7 +122,7 @@ let modules: [Module] = [
         "DockerAPI", .adapter,
         [
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
-            "Dispatching", "EngineHTTP", "Telemetry",
+            "Dispatching", "EngineHTTP", "Telemetry", "Admission",
         ],
         nio + [nioHTTP, logging, metrics]),
     Module(

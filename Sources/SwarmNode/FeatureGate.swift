@@ -12,6 +12,7 @@ extension ControlRequest {
         case .updateService(let id, _, let spec, let options):
             (options.rollback ? store.services[id]?.previousSpec : spec)?
                 .requiredFeatures(replacing: store.services[id]?.spec) ?? []
+        case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
         case .resource(let request): [Feature(request.subject, level: request.featureLevel)]
         default: []

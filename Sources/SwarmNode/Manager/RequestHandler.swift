@@ -36,9 +36,13 @@ package struct RequestHandler {
         guard principal.role > .viewer else {
             throw SwarmError(.permissionDenied, "\(principal) has the role viewer, which cannot change the swarm")
         }
+        let admission = RequestAdmission(store: store, principal: principal)
+        let warnings = try admission.admit(request)
         let features = request.requiredFeatures(in: store)
         for feature in features { try store.require(feature) }
         var outcome = try self.outcome(of: request, using: &generator)
+        outcome.warn(warnings)
+        try admission.admit(&outcome)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
         try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)

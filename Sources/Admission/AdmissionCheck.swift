@@ -1,0 +1,160 @@
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// Decides whether a caller may store an object, by the policies and objects of one state of the swarm.
+package struct AdmissionCheck: Sendable {
+    private let store: ObjectStore
+    private let principal: Principal
+    private let policies: PolicySet
+
+    package init(store: ObjectStore, principal: Principal) {
+        (self.store, self.principal, policies) = (store, principal, PolicySet(store))
+    }
+
+    private var isLimited: Bool { principal.stacks != nil }
+
+    /// Throws unless an object with these labels is in one of the caller's stacks.
+    package func requireAccess(to subject: String, labels: [String: String]?) throws(SwarmError) {
+        guard let violation = accessViolation(labels) else { return }
+        var verdict = Verdict(subject: subject)
+        verdict.add(violation, .enforce)
+        if let error = verdict.error { throw error }
+    }
+
+    // MARK: Services
+
+    /// Judges a service that is created, updated or rolled back. `old` is the stored one.
+    package func verdict(on service: Service, replacing old: Service?) -> Verdict {
+        var verdict = verdictWithoutUsage(on: service.spec, replacing: old?.spec)
+        let stack = stackName(in: service.spec.labels)
+        let policy = policies.policy(of: stack)
+        for resource in QuotaResource.allCases where principal.covers(stack: stack) {
+            guard let quota = resource.quota(in: policy) else { continue }
+            let growth = resource.growth(from: old, to: service, in: store)
+            guard growth > 0 else { continue }
+            let usage = resource.usage(ofStack: stack, in: store).saturatingSum(growth)
+            if usage > quota { verdict.add(resource.excess(usage: usage, quota: quota), .enforce) }
+        }
+        return verdict
+    }
+
+    /// Sets what nodes enforce for an admitted service, because only they can.
+    package func confine(_ service: inout Service, replacing old: Service?) {
+        // A service that is only scaled down may violate the policy, and its tasks must still start.
+        guard old.map({ Self.isScaleDown(from: $0.spec, to: service.spec) }) != true else { return }
+        let stack = stackName(in: service.spec.labels)
+        let policy = policies.policy(of: stack)
+        let level = policy.enforcedLevel(isCallerLimited: isLimited)
+        service.volumeRule = level > .privileged ? VolumeRule(stack: stack, shared: policy.sharedNames(.volume)) : nil
+        service.isRestricted = level == .restricted ? true : nil
+    }
+
+    /// Everything but the sum of the stack's usage.
+    func verdictWithoutUsage(on spec: ServiceSpec, replacing old: ServiceSpec?) -> Verdict {
+        var verdict = ownership(of: "service \(spec.name)", spec.labels, was: old.map { $0.labels ?? [:] })
+        // Another stack's policy is none of the caller's business.
+        guard verdict.refusals.isEmpty || !isLimited else { return verdict }
+        let stack = stackName(in: spec.labels)
+        let policy = policies.policy(of: stack)
+        var found = grantViolation(spec.options).map { [$0] } ?? []
+        if isLimited || policy.level != nil {
+            let isolation = IsolationCheck(store: store, stack: stack, policy: policy)
+            if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
+            found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: spec)
+        }
+        found += QuotaResource.allCases.filter { $0.quota(in: policy) != nil }.compactMap { $0.missingLimit(in: spec) }
+        let isScaleDown = !found.isEmpty && old.map { Self.isScaleDown(from: $0, to: spec) } == true
+        for violation in found {
+            let mode = policy.mode(of: violation.rule, isCallerLimited: isLimited)
+            verdict.add(violation, isScaleDown && mode != nil ? .warn : mode)
+        }
+        return verdict
+    }
+
+    /// Whether the update changes nothing but the replicas, and does not raise them.
+    private static func isScaleDown(from old: ServiceSpec, to new: ServiceSpec) -> Bool {
+        guard old.mode.replicated != nil, new.mode.replicated != nil, new.replicas <= old.replicas else { return false }
+        return old.taskTemplate == new.taskTemplate && old.labels ?? [:] == new.labels ?? [:]
+            && old.attachments == new.attachments && old.isVirtualIP == new.isVirtualIP
+            && old.endpointSpec?.ports ?? [] == new.endpointSpec?.ports ?? []
+    }
+
+    /// Whoever writes a spec runs code with the service's rights, so it makes no difference who first granted them.
+    private func grantViolation(_ options: ServiceOptions) -> Violation? {
+        guard let role = options.apiRole else { return nil }
+        guard role <= principal.role else {
+            return Violation(
+                .apiGrant, "has the API role \(role.rawValue), which is more than the caller's",
+                "set \(ServiceOptionTable.prefix)api.role to \(principal.role.rawValue) or less")
+        }
+        let stacks: [String] = options.apiStacks
+        guard let own = principal.stacks, stacks.isEmpty || !stacks.allSatisfy(own.contains) else { return nil }
+        return Violation(
+            .apiGrant, "has API rights in more stacks than the caller",
+            "set \(ServiceOptionTable.prefix)api.stacks=\(own.joined(separator: ","))")
+    }
+
+    // MARK: Networks, secrets and configs
+
+    package func verdict(onNew network: NetworkSpec) -> Verdict {
+        var verdict = verdict(onNew: .network, named: network.name, labels: network.labels)
+        let stack = stackName(in: network.labels)
+        // The ingress network and the networks to share are an admin's to create.
+        guard principal.covers(stack: stack), stack != nil || principal.role < .admin else { return verdict }
+        let policy = policies.policy(of: stack)
+        guard isLimited || policy.level != nil else { return verdict }
+        for violation in NetworkCheck.violations(of: network, in: store) {
+            verdict.add(violation, policy.mode(of: violation.rule, isCallerLimited: isLimited))
+        }
+        return verdict
+    }
+
+    package func verdict(onNew kind: SharedKind, named name: String, labels: [String: String]?) -> Verdict {
+        var verdict = ownership(of: "\(kind.rawValue) \(name)", labels, was: nil)
+        guard isLimited, verdict.refusals.isEmpty else { return verdict }
+        let stack = stackName(in: labels)
+        let isolation = IsolationCheck(store: store, stack: stack, policy: policies.policy(of: stack))
+        let isRevision = kind == .config && labels?[StackLabel.revision] != nil
+        if let violation = isolation.violation(ofName: name, isRevision: isRevision) {
+            verdict.add(violation, .enforce)
+        }
+        return verdict
+    }
+
+    /// Judges new labels of a secret or config. A caller without a limit may move it to another stack.
+    package func verdict(
+        onRelabeling kind: SharedKind, named name: String, from old: [String: String]?, to new: [String: String]?
+    ) -> Verdict {
+        let subject = "\(kind.rawValue) \(name)"
+        return isLimited ? ownership(of: subject, new, was: old ?? [:]) : Verdict(subject: subject)
+    }
+
+    /// The labels to store for a config. A stack's revision records whether a limited caller wrote it, because
+    /// `stack rollback` would otherwise deploy its content with the rights of whoever runs that.
+    package func storedLabels(ofConfig labels: [String: String]?) -> [String: String]? {
+        guard isLimited, var labels, labels[StackLabel.revision] != nil else { return labels }
+        labels[DeploymentReview.limitedLabel] = "true"
+        return labels
+    }
+
+    // MARK: The stack label
+
+    private func ownership(of subject: String, _ labels: [String: String]?, was old: [String: String]?) -> Verdict {
+        var verdict = Verdict(subject: subject)
+        if let violation = old.flatMap(accessViolation) ?? accessViolation(labels) {
+            verdict.add(violation, .enforce)
+        } else if let old, stackName(in: old) != stackName(in: labels) {
+            let mode = policies.policy(of: stackName(in: old)).mode(of: .label, isCallerLimited: isLimited)
+            verdict.add(Violation(.label, "changes its stack", "keep the label \(StackLabel.namespace) as it is"), mode)
+        }
+        return verdict
+    }
+
+    private func accessViolation(_ labels: [String: String]?) -> Violation? {
+        guard let stacks = principal.stacks, !principal.covers(stack: stackName(in: labels)) else { return nil }
+        return Violation(
+            .label, "is outside the stacks of \(principal)",
+            "its label \(StackLabel.namespace) must be \(stacks.joined(separator: " or "))")
+    }
+}

@@ -1,0 +1,109 @@
+package import Store
+import SwarmCore
+package import SwarmModel
+
+/// The objects that a deployment is about to create or update. Services name their networks, secrets and configs.
+package struct DeploymentReview: Sendable, Decodable {
+    /// On a stack's revision that a caller limited to stacks has written.
+    package static let limitedLabel = "com.swarmd.stack.limited"
+
+    package var networks: [NetworkSpec]?
+    package var secrets: [SecretSpec]?
+    package var configs: [ConfigSpec]?
+    package var services: [ServiceSpec]?
+
+    package init(
+        networks: [NetworkSpec]? = nil, secrets: [SecretSpec]? = nil, configs: [ConfigSpec]? = nil,
+        services: [ServiceSpec]? = nil
+    ) {
+        (self.networks, self.secrets, self.configs, self.services) = (networks, secrets, configs, services)
+    }
+
+    /// What the leader would decide about each object, and about each stack's quota. Nothing is changed.
+    ///
+    /// Requests may arrive in any order, so what one service frees of a quota does not count for another.
+    package func verdicts(in store: ObjectStore, for principal: Principal) -> [Verdict] {
+        let check = AdmissionCheck(store: store, principal: principal)
+        var (verdicts, created): ([Verdict], [StoreObject]) = ([], [])
+        for spec in networks ?? [] where store.networks.named(spec.name) == nil {
+            verdicts.append(check.verdict(onNew: spec))
+            created.append(.network(Network(id: "new " + spec.name, spec: spec)))
+        }
+        func review(_ kind: SharedKind, _ name: String, _ labels: [String: String]?, old: [String: String]?) {
+            verdicts.append(
+                old.map { check.verdict(onRelabeling: kind, named: name, from: $0, to: labels) }
+                    ?? check.verdict(onNew: kind, named: name, labels: labels))
+        }
+        for spec in secrets ?? [] {
+            let old = store.secrets.named(spec.name)
+            review(.secret, spec.name, spec.labels, old: old.map { $0.spec.labels ?? [:] })
+            created.append(.secret(Secret(id: "new " + spec.name, spec: spec)))
+        }
+        for spec in configs ?? [] {
+            let old = store.configs.named(spec.name)
+            review(.config, spec.name, spec.labels, old: old.map { $0.spec.labels ?? [:] })
+            created.append(.config(Config(id: "new " + spec.name, spec: spec)))
+        }
+        var after = store
+        _ = after.apply(Transaction(actions: created.map { .create($0) }, time: .zero), at: store.index + 1)
+        return verdicts + serviceVerdicts(in: after, for: principal)
+    }
+
+    private func serviceVerdicts(in store: ObjectStore, for principal: Principal) -> [Verdict] {
+        let check = AdmissionCheck(store: store, principal: principal)
+        let changes = (services ?? []).map { asked in
+            let old = store.services.named(asked.name)
+            var new = old ?? Service(id: "new " + asked.name)
+            (new.spec, new.previousSpec, new.updateStatus) = (Self.resolved(asked, in: store), old?.spec, nil)
+            return (old: old, new: new)
+        }
+        var verdicts = changes.map { check.verdictWithoutUsage(on: $0.new.spec, replacing: $0.old?.spec) }
+        let byStack = Dictionary(grouping: changes) { stackName(in: $0.new.spec.labels) }
+        for (stack, changes) in byStack.sorted(by: { $0.key ?? "" < $1.key ?? "" }) where principal.covers(stack: stack)
+        {
+            let policy = PolicySet(store).policy(of: stack)
+            var verdict = Verdict(subject: stack.map { "stack \($0)" } ?? "the deployment")
+            for resource in QuotaResource.allCases {
+                guard let quota = resource.quota(in: policy) else { continue }
+                let growths = changes.map { resource.growth(from: $0.old, to: $0.new, in: store) }
+                let usage = growths.reduce(resource.usage(ofStack: stack, in: store)) { $0.saturatingSum($1) }
+                guard usage > quota, growths.contains(where: { $0 > 0 }) else { continue }
+                verdict.add(resource.excess(usage: usage, quota: quota), .enforce)
+            }
+            verdicts.append(verdict)
+        }
+        return verdicts
+    }
+
+    /// Replaces names with IDs, as the client and the leader will. Of two objects with one name, the new one counts.
+    private static func resolved(_ asked: ServiceSpec, in store: ObjectStore) -> ServiceSpec {
+        func resolved(_ attachments: [NetworkAttachmentConfig]?) -> [NetworkAttachmentConfig]? {
+            attachments?.map { attachment in
+                var (attachment, target) = (attachment, attachment.target ?? "")
+                attachment.target = (store.networks[target] ?? store.networks.named(target))?.id ?? target
+                return attachment
+            }
+        }
+        var spec = asked
+        let container = asked.taskTemplate.containerSpec
+        (spec.networks, spec.taskTemplate.networks) = (resolved(asked.networks), resolved(asked.taskTemplate.networks))
+        spec.taskTemplate.containerSpec?.secrets = container?.secrets?.map { reference in
+            var reference = reference
+            reference.secretID = store.secrets.named(reference.secretName)?.id ?? reference.secretID
+            return reference
+        }
+        spec.taskTemplate.containerSpec?.configs = container?.configs?.map { reference in
+            var reference = reference
+            reference.configID = store.configs.named(reference.configName)?.id ?? reference.configID
+            return reference
+        }
+        return spec
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case networks = "Networks"
+        case secrets = "Secrets"
+        case configs = "Configs"
+        case services = "Services"
+    }
+}

@@ -1,0 +1,152 @@
+import Store
+import SwarmModel
+
+/// Keeps the objects of one stack from using or imitating those of another.
+struct IsolationCheck {
+    /// Stands for the part of a name that differs from task to task. No real name contains it.
+    private static let wildcard = "#"
+
+    let store: ObjectStore
+    /// Nil for the objects outside stacks.
+    let stack: String?
+    let policy: EffectivePolicy
+
+    func violations(of spec: ServiceSpec) -> [Violation] {
+        let container = spec.taskTemplate.containerSpec ?? ContainerSpec()
+        var found = labels(of: container) + spec.allAttachments.flatMap { violations(of: $0, in: spec) }
+        // The ID decides what a task gets. The name beside it is only the client's claim.
+        for reference in container.secrets ?? [] {
+            guard let secret = store.secrets[reference.secretID]?.spec, !mayUse(.secret, secret.name, secret.labels)
+            else { continue }
+            found.append(notOwned(.secret, reference.secretName))
+        }
+        for reference in container.configs ?? [] {
+            guard let config = store.configs[reference.configID]?.spec, !mayUse(.config, config.name, config.labels)
+            else { continue }
+            found.append(notOwned(.config, reference.configName))
+        }
+        return found + (container.mounts ?? []).compactMap { violation(ofVolume: $0, in: spec) }
+    }
+
+    /// Checks the name of a new object. Names are unique in the swarm, and DNS and `allow.from` trust them.
+    func violation(ofName name: String, isRevision: Bool = false) -> Violation? {
+        guard let stack, !(isRevision && name.hasPrefix(stack + ".revision-")) else { return nil }
+        guard name.hasPrefix(stack + "_") else {
+            return Violation(.name, "has a name outside its stack", "begin the name with \(stack)_")
+        }
+        return isReserved(name) ? Violation(.name, "has a name that another stack reserves", "rename it") : nil
+    }
+
+    private func labels(of container: ContainerSpec) -> [Violation] {
+        let volumes = (container.mounts ?? []).map { $0.volumeOptions?.labels }
+        var found: [Violation] = []
+        if ([container.labels] + volumes).contains(where: { stackName(in: $0) ?? stack != stack }) {
+            found.append(
+                Violation(
+                    .label, "gives its containers or volumes another stack's label",
+                    "remove \(StackLabel.namespace) from their labels"))
+        }
+        for key in (container.labels ?? [:]).keys.sorted()
+        where key.hasPrefix("com.docker.swarm.") || key.hasPrefix(ServiceOptionTable.prefix) {
+            found.append(Violation(.label, "sets the container label \(quoted(key)), which swarmd owns", "remove it"))
+        }
+        return found
+    }
+
+    // MARK: Networks
+
+    private func violations(of attachment: NetworkAttachmentConfig, in spec: ServiceSpec) -> [Violation] {
+        guard let network = store.networks[attachment.target ?? ""]?.spec else { return [] }
+        if network.isOverlay, stackName(in: network.labels) == stack { return [] }
+        guard policy.shares(.network, network.name) else {
+            guard stackName(in: network.labels) == stack else { return [notOwned(.network, network.name)] }
+            let problem = "joins the \(network.driverName) network \(quoted(network.name))"
+            return [Violation(.networkDriver, problem, Self.sharing(.network, network.name))]
+        }
+        // A task's host name is a DNS record on each of its networks, too.
+        let hostname = spec.taskTemplate.containerSpec?.hostname.map { [Self.expanded($0, for: spec)] } ?? []
+        return ((attachment.aliases ?? []) + hostname).filter { mayShadow($0, spec) }.map { name in
+            Violation(
+                .alias, "answers to \(quoted(name)) on the shared network \(quoted(network.name))",
+                "remove the alias or host name" + (stack.map { ", or begin it with \($0)_" } ?? ""))
+        }
+    }
+
+    /// Whether others on a shared network could look up this name and mean something else.
+    private func mayShadow(_ name: String, _ spec: ServiceSpec) -> Bool {
+        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_#".contains($0)) }) else { return true }
+        if let other = store.services.named(name), stackName(in: other.spec.labels) != stack { return true }
+        return !isOwnName(name) && isInKnownStack(name, longerThan: 0)
+    }
+
+    // MARK: Volumes
+
+    private func violation(ofVolume mount: Mount, in spec: ServiceSpec) -> Violation? {
+        guard ["", "volume"].contains(mount.type ?? ""), let source = mount.source, !source.isEmpty else { return nil }
+        let name = Self.expanded(source.replacing("{{.Node.Hostname}}", with: Self.wildcard), for: spec)
+        guard !name.contains("{{") else {
+            return Violation(
+                .ownership, "names volume \(quoted(source)) with a template that could produce any name",
+                "use only .Service.Name, .Service.ID, .Task.Slot, .Task.ID, .Task.Name, .Node.ID and .Node.Hostname")
+        }
+        guard !policy.shares(.volume, name), !isOwnName(name) else { return nil }
+        var violation = notOwned(.volume, source)
+        if let stack, !name.hasPrefix(stack + "_") {
+            violation.remedy = "begin its name with \(stack)_, or " + violation.remedy
+        }
+        return violation
+    }
+
+    /// Replaces the placeholders whose values the client cannot choose. Any other template stays as it is.
+    private static func expanded(_ text: String, for spec: ServiceSpec) -> String {
+        guard text.contains("{{") else { return text }
+        var result = text
+        let values = [
+            (".Service.Name", spec.name), (".Task.Name", "\(spec.name).\(wildcard)"), (".Service.ID", wildcard),
+            (".Task.Slot", wildcard), (".Task.ID", wildcard), (".Node.ID", wildcard),
+        ]
+        for (field, value) in values {
+            result = result.replacing("{{\(field)}}", with: value).replacing("{{ \(field) }}", with: value)
+        }
+        return result
+    }
+
+    // MARK: Owners
+
+    private func mayUse(_ kind: SharedKind, _ name: String, _ labels: [String: String]?) -> Bool {
+        stackName(in: labels) == stack || policy.shares(kind, name)
+    }
+
+    private func notOwned(_ kind: SharedKind, _ name: String) -> Violation {
+        let owner = stack.map { "is not part of stack \($0)" } ?? "belongs to a stack"
+        return Violation(.ownership, "uses \(kind.rawValue) \(quoted(name)), which \(owner)", Self.sharing(kind, name))
+    }
+
+    private static func sharing(_ kind: SharedKind, _ name: String) -> String {
+        let pattern = name.firstRange(of: "{{").map { name[..<$0.lowerBound] + "*" } ?? name
+        return "ask an admin for `swarmctl policy set --share \(quoted("\(kind.rawValue):\(pattern)"))`"
+    }
+
+    private func isOwnName(_ name: String) -> Bool {
+        (stack.map { name.hasPrefix($0 + "_") } ?? true) && !isReserved(name)
+    }
+
+    /// A name belongs to the longest stack that it begins with: `a_b_db` is not stack `a`'s once `a_b` exists.
+    private func isReserved(_ name: String) -> Bool { isInKnownStack(name, longerThan: stack?.utf8.count ?? 0) }
+
+    /// A stack is known by its policy or by any of its objects. Names are unique without regard to case.
+    private func isInKnownStack(_ name: String, longerThan length: Int) -> Bool {
+        let bytes = Array(name.lowercased().utf8.prefix(NameRule.maximumLength))
+        let ends = bytes.indices.filter { $0 > length && bytes[$0] == UInt8(ascii: "_") }
+        let candidates = Set(ends.map { String(decoding: bytes[..<$0], as: UTF8.self) })
+        guard !candidates.isEmpty else { return false }
+        if candidates.contains(where: { store.resource(ofKind: StackPolicy.kind, named: $0) != nil }) { return true }
+        func isCandidate(_ labels: [String: String]?) -> Bool {
+            stackName(in: labels).map { candidates.contains($0.lowercased()) } ?? false
+        }
+        return store.services.count { isCandidate($0.spec.labels) } > 0
+            || store.networks.count { isCandidate($0.spec.labels) } > 0
+            || store.secrets.count { isCandidate($0.spec.labels) } > 0
+            || store.configs.count { isCandidate($0.spec.labels) } > 0
+    }
+}

@@ -1,0 +1,87 @@
+package import Store
+import SwarmCore
+import SwarmModel
+
+/// The policies of a swarm.
+package struct PolicySet: Sendable {
+    private let store: ObjectStore
+
+    package init(_ store: ObjectStore) { self.store = store }
+
+    /// The policy in force for a stack. Nil stands for the services outside stacks.
+    package func policy(of stack: String?) -> EffectivePolicy {
+        let own = stack == StackPolicy.defaultName ? nil : stack.flatMap(stored)
+        return EffectivePolicy(own: own, default: stored(StackPolicy.defaultName))
+    }
+
+    /// Whether an admin has shared the object with one of the stacks.
+    package func isShared(_ kind: SharedKind, named name: String, withAnyOf stacks: [String]) -> Bool {
+        stacks.contains { policy(of: $0).shares(kind, name) }
+    }
+
+    /// The policy stored under exactly this name. One that cannot be decoded counts as the strictest.
+    package func stored(_ name: String) -> StackPolicy? {
+        guard let resource = store.resource(ofKind: StackPolicy.kind, named: name), resource.spec.name == name else {
+            return nil
+        }
+        return (try? resource.spec.payload(as: StackPolicy.self)) ?? StackPolicy(level: .restricted)
+    }
+}
+
+/// A stack's own policy, completed from the swarm's default.
+package struct EffectivePolicy: Sendable {
+    /// Nil if neither policy has a level.
+    package let level: AdmissionLevel?
+    package let mode: AdmissionMode
+    package let nanoCPUs: Int64?
+    package let memoryBytes: Int64?
+    private let own: StackPolicy?
+    private let allowed: [AdmissionRule]
+    private let shared: [String]
+
+    init(own: StackPolicy?, default inherited: StackPolicy?) {
+        self.own = own
+        level = own?.level ?? inherited?.level
+        mode = own?.mode ?? (own?.level == nil ? inherited?.mode : nil) ?? .enforce
+        nanoCPUs = own?.nanoCPUs ?? inherited?.nanoCPUs
+        memoryBytes = own?.memoryBytes ?? inherited?.memoryBytes
+        allowed = (own?.allowed ?? []) + (inherited?.allowed ?? [])
+        shared = (own?.shared ?? []) + (inherited?.shared ?? [])
+    }
+
+    /// What a violation of the rule leads to; nil if the rule does not apply.
+    ///
+    /// A caller that is limited to stacks is held to `baseline`. Only the stack's own policy can lift that, by the
+    /// level `privileged` or by an exemption. The default policy and the mode `warn` cannot.
+    package func mode(of rule: AdmissionRule, isCallerLimited: Bool) -> AdmissionMode? {
+        let level = level ?? .privileged
+        switch rule.group {
+        case .always: return .enforce
+        case .isolation: return isCallerLimited ? .enforce : level >= .baseline ? mode : nil
+        case .level(let first):
+            let isLifted = own?.level == .privileged || own?.allowed?.contains(rule) == true
+            if isCallerLimited, first == .baseline, !isLifted { return .enforce }
+            return level >= first && !allowed.contains(rule) ? mode : nil
+        }
+    }
+
+    /// The level that is enforced, apart from exemptions.
+    func enforcedLevel(isCallerLimited: Bool) -> AdmissionLevel {
+        let floor: AdmissionLevel = isCallerLimited && own?.level != .privileged ? .baseline : .privileged
+        return max(floor, mode == .enforce ? level ?? .privileged : .privileged)
+    }
+
+    package func shares(_ kind: SharedKind, _ name: String) -> Bool {
+        sharedNames(kind).contains { $0.hasSuffix("*") ? name.hasPrefix($0.dropLast()) : name == $0 }
+    }
+
+    func sharedNames(_ kind: SharedKind) -> [String] {
+        let prefix = kind.rawValue + ":"
+        return shared.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
+    }
+}
+
+/// The stack that an object with these labels belongs to.
+func stackName(in labels: [String: String]?) -> String? {
+    labels?[StackLabel.namespace].flatMap { $0.isEmpty ? nil : $0 }
+}

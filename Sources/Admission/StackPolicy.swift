@@ -1,0 +1,79 @@
+package import SwarmCore
+import SwarmModel
+
+/// What an admin has set for one stack, or as the swarm's default. An absent value is inherited from the default.
+package struct StackPolicy: ResourcePayload, Equatable {
+    package static let kind = "stack-policy"
+    /// The name of the swarm's default policy. No stack has it, because a service's name cannot contain a dot.
+    package static let defaultName = "swarm.default"
+    package static let maximumShared = 1000
+
+    package var level: AdmissionLevel?
+    package var mode: AdmissionMode?
+    /// The rules of the level that do not apply.
+    package var allowed: [AdmissionRule]?
+    /// Objects from outside the stack that it may use, as `KIND:NAME`. A name may end in `*`.
+    package var shared: [String]?
+    /// The CPU quota, in billionths of a CPU.
+    package var nanoCPUs: Int64?
+    package var memoryBytes: Int64?
+
+    package init(
+        level: AdmissionLevel? = nil, mode: AdmissionMode? = nil, allowed: [AdmissionRule]? = nil,
+        shared: [String]? = nil, nanoCPUs: Int64? = nil, memoryBytes: Int64? = nil
+    ) {
+        (self.level, self.mode, self.allowed, self.shared) = (level, mode, allowed, shared)
+        (self.nanoCPUs, self.memoryBytes) = (nanoCPUs, memoryBytes)
+    }
+
+    package func validate() throws(SwarmError) {
+        guard self != StackPolicy() else {
+            throw Self.invalid("it sets nothing: give a level, a quota or a shared object, or remove the policy")
+        }
+        if let nanoCPUs, nanoCPUs < 1_000_000 { throw Self.invalid("the CPU quota must be at least 0.001") }
+        if let memoryBytes, memoryBytes < 4 << 20 { throw Self.invalid("the memory quota must be at least 4MiB") }
+        for rule in allowed ?? [] {
+            if case .level = rule.group { continue }
+            throw Self.invalid("the rule \(rule.rawValue) belongs to no level, so it has no exemptions")
+        }
+        guard shared?.count ?? 0 <= Self.maximumShared else {
+            throw Self.invalid("it shares more than \(Self.maximumShared) objects: end a name in * to match many")
+        }
+        for entry in shared ?? [] where !Self.isValidShare(entry) {
+            throw Self.invalid(
+                "cannot share \(quoted(entry)): write network:NAME, secret:NAME, config:NAME or volume:NAME")
+        }
+    }
+
+    /// Throws unless a stack can have this name, or it is the default policy's.
+    package static func validate(name: String) throws(SwarmError) {
+        guard name != defaultName, (try? NameRule.checkService(name + "_x")) == nil else { return }
+        throw invalid("\(quoted(name)) is not a stack's name: use at most 61 letters, digits, - and _")
+    }
+
+    private static func isValidShare(_ entry: String) -> Bool {
+        let parts = entry.split(separator: ":", maxSplits: 1)
+        guard parts.count == 2, SharedKind(rawValue: String(parts[0])) != nil else { return false }
+        let name = parts[1].hasSuffix("*") ? parts[1].dropLast() : parts[1]
+        return name.utf8.count <= 255
+            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+    }
+
+    private static func invalid(_ reason: String) -> SwarmError {
+        SwarmError(.invalidArgument, "invalid policy: \(reason)")
+    }
+
+    package enum CodingKeys: String, CodingKey, CaseIterable {
+        case level = "Level"
+        case mode = "Mode"
+        case allowed = "Allowed"
+        case shared = "Shared"
+        case nanoCPUs = "NanoCPUs"
+        case memoryBytes = "MemoryBytes"
+    }
+}
+
+/// The kinds of objects that a policy can share with a stack.
+package enum SharedKind: String, Sendable {
+    case network, secret, config, volume
+}
