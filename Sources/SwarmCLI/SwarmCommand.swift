@@ -16,6 +16,7 @@ package enum SwarmCommand {
                 ImageVerbs.command, VolumeVerbs.command, Doctor.command, ContextVerbs.command, Migrate.command,
                 AuditVerb.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
+                PolicyVerbs.command,
                 TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,

@@ -16,7 +16,8 @@ enum StackPreflight {
     static func run(_ intent: StackIntent, _ invocation: Invocation) async throws {
         let nodes = try await invocation.client.nodes()
         for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
-        let errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
+        var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
+        errors += try await StackAdmission.errors(intent, invocation)
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
         guard !errors.isEmpty || !logWarnings.isEmpty else { return }
         // Docker Engine has drivers that swarmd lacks, and decides for itself.

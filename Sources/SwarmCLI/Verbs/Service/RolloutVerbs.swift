@@ -41,10 +41,12 @@ enum RolloutVerbs {
         invocation.console.print("\(service.spec.name): \(status?.message ?? "promoted")")
     }
 
-    static func rollBack(_ service: Service, to revision: UInt64, _ client: EngineClient) async throws {
-        _ = try await request("service rollback --to") { () throws(SwarmError) in
+    /// Returns the daemon's warnings.
+    static func rollBack(_ service: Service, to revision: UInt64, _ client: EngineClient) async throws -> [String] {
+        let answer: [UInt8] = try await request("service rollback --to") { () throws(SwarmError) in
             try await client.bytes(.post, path(service, "rollback"), ["to": String(revision)])
         }
+        return answer.isEmpty ? [] : try JSONValue(parsing: answer)["Warnings"]?.elements.compactMap(\.text) ?? []
     }
 
     /// Skips the steps of a canary that an update of `old` has just started. One that ran before is left alone.

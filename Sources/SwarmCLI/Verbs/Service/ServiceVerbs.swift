@@ -75,7 +75,8 @@ enum ServiceVerbs {
         let name = invocation.arguments[0]
         let service = try await invocation.client.service(name)
         if let revision = invocation.flag("to") {
-            try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation.client)
+            let warnings = try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation.client)
+            for warning in warnings { invocation.console.complain(warning) }
         } else {
             try await rollBack(service, invocation)
         }

@@ -76,7 +76,8 @@ extension StackVerbs {
         guard let wanted = asked ?? records.dropLast().last?.revision.number else {
             throw CommandFailure("stack \(stack) has been deployed once: there is nothing to go back to")
         }
-        let revision = try find(wanted, records, stack).revision
+        let record = try find(wanted, records, stack)
+        let revision = record.revision
         let missing = revision.missing(from: snapshot.state)
         guard missing.isEmpty else {
             throw CommandFailure(
@@ -86,6 +87,7 @@ extension StackVerbs {
         var intent = try StackIntent.make(
             revision.specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         intent.skipsCanaries = true
+        try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         try await StackPreflight.run(intent, invocation)
         guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)

@@ -1,0 +1,115 @@
+import Admission
+import EngineHTTP
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The routes under `/swarmd/policies`, and the dry run of admission.
+struct PolicyRoutes: Sendable {
+    /// The most violations that the answer to a change lists.
+    private static let maximumWarnings = 200
+
+    let node: any ControlPlane
+
+    func add(to router: inout Router) {
+        router.on(.GET, "/swarmd/policies", access: .admin) { _ in
+            try EngineRoutes.json(PolicyReport.all(in: try await node.read()))
+        }
+        router.on(.GET, "/swarmd/policies/{name}", access: .admin) { request in
+            let name = request.capture("name")
+            try StackPolicy.validate(name: name)
+            return try EngineRoutes.json(PolicyReport(name: name, in: try await node.read()))
+        }
+        router.on(.POST, "/swarmd/policies/{name}", access: .admin) { try await set($0) }
+        router.on(.DELETE, "/swarmd/policies/{name}", access: .admin) { request in
+            let name = request.capture("name")
+            guard let stored = Self.resource(name, in: try await node.read()) else {
+                throw SwarmError(.notFound, "policy \(name) not found")
+            }
+            _ = try await node.submit(.resource(.remove(kind: StackPolicy.kind, id: stored.id)), as: request.principal)
+            return try await violations(after: name)
+        }
+        router.on(.POST, "/swarmd/admission/review", access: .deployer, stacks: .filtered) { try await review($0) }
+    }
+
+    /// Creates or replaces a policy. With `version`, that must be the stored one's, or 0 if there is none.
+    private func set(_ request: Request) async throws -> Response {
+        let name = request.capture("name")
+        try StackPolicy.validate(name: name)
+        let spec = try CustomResourceSpec(name: name, try await request.decode(PolicyBody.self).policy)
+        let stored = Self.resource(name, in: try await node.read())
+        let version = stored?.version.index ?? 0
+        if request.value("version") != nil, try request.requiredVersion("policy") != version {
+            throw SwarmError(.conflict, "policy \(name) was changed by somebody else: check it and try again")
+        }
+        let change: ResourceRequest = stored.map { .update(id: $0.id, version: version, spec) } ?? .create(spec)
+        _ = try await node.submit(.resource(change), as: request.principal)
+        return try await violations(after: name)
+    }
+
+    /// The violations of the services that a changed policy applies to.
+    private func violations(after name: String) async throws -> Response {
+        // The change is committed, so a failed read must not fail the request.
+        let store = await EngineRoutes(node: node).current()
+        let reports =
+            name == StackPolicy.defaultName ? PolicyReport.all(in: store) : [PolicyReport(name: name, in: store)]
+        let lines = reports.flatMap(\.violations)
+        let rest = lines.count - Self.maximumWarnings
+        let more = rest > 0 ? ["and \(rest) more: see `swarmctl policy inspect`"] : []
+        return try EngineRoutes.json(["Warnings": Array(lines.prefix(Self.maximumWarnings)) + more])
+    }
+
+    /// With `stack`, the objects are judged as those of a deployer who is limited to that stack.
+    private func review(_ request: Request) async throws -> Response {
+        var principal = request.principal
+        if let stack = request.value("stack") {
+            if principal.covers(stack: stack) { principal.stacks = [stack] }
+            principal.role = min(principal.role, .deployer)
+        }
+        var review = try await request.decode(DeploymentReview.self)
+        review.services = review.services?.map(Self.namingPredefinedNetworks)
+        let store = try await node.read()
+        let verdicts = review.verdicts(in: store, for: principal)
+        return try EngineRoutes.json([
+            "Errors": verdicts.compactMap { $0.error?.message }, "Warnings": verdicts.flatMap(\.warningLines),
+        ])
+    }
+
+    private static func namingPredefinedNetworks(_ spec: ServiceSpec) -> ServiceSpec {
+        func named(_ attachment: NetworkAttachmentConfig) -> NetworkAttachmentConfig {
+            var attachment = attachment
+            attachment.target = attachment.target.map { PredefinedNetwork.name($0) ?? $0 }
+            return attachment
+        }
+        var result = spec
+        result.networks = spec.networks?.map(named)
+        result.taskTemplate.networks = spec.taskTemplate.networks?.map(named)
+        return result
+    }
+
+    private static func resource(_ name: String, in store: ObjectStore) -> CustomResource? {
+        store.resource(ofKind: StackPolicy.kind, named: name).flatMap { $0.spec.name == name ? $0 : nil }
+    }
+}
+
+/// A policy as a client sends it. An unknown field is refused: a misspelled one would leave a stack unprotected.
+private struct PolicyBody: Decodable {
+    private struct AnyValue: Decodable {
+        init(from decoder: any Decoder) {}
+    }
+
+    let policy: StackPolicy
+
+    init(from decoder: any Decoder) throws {
+        let known = StackPolicy.CodingKeys.allCases.map(\.rawValue)
+        let fields = try [String: AnyValue](from: decoder).keys.sorted()
+        if let field = fields.first(where: { !known.contains($0) }) {
+            let shown = String(field.prefix(64)).debugDescription
+            throw SwarmError(
+                .invalidArgument, "invalid policy: unknown field \(shown): use \(known.joined(separator: ", "))")
+        }
+        policy = try StackPolicy(from: decoder)
+    }
+}

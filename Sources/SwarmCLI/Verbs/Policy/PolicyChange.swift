@@ -1,0 +1,62 @@
+import SwarmClient
+import SwarmCore
+
+/// A stack's policy as `policy set` edits it: what no flag names stays as it is. The daemon validates the result.
+struct PolicyChange: Encodable, Sendable, Equatable {
+    static let flags: [Flag] = [
+        Flag("level", .string, "Admission level (\"privileged\", \"baseline\", \"restricted\", \"inherit\")"),
+        Flag("mode", .string, "Refuse violations of the level, or only warn (\"enforce\", \"warn\", \"inherit\")"),
+        Flag("cpus", .cpus, "CPU quota of the stack (0 to remove it)"),
+        Flag("memory", .bytes, "Memory quota of the stack (0 to remove it)"),
+        Flag("share", .list(), "Let the stack use an object from outside it (network|secret|config|volume:NAME)"),
+        Flag("unshare", .list(), "Remove an entry of --share"),
+        Flag("allow", .list(), "Exempt the stack from one rule of its level, such as host-port"),
+        Flag("disallow", .list(), "Remove an entry of --allow"),
+    ]
+
+    var level: String?
+    var mode: String?
+    var allowed: [String]?
+    var shared: [String]?
+    var nanoCPUs: Int64?
+    var memoryBytes: Int64?
+
+    init() {}
+
+    init(_ stored: JSONValue) {
+        (level, mode) = (stored["Level"]?.text, stored["Mode"]?.text)
+        allowed = stored["Allowed"]?.elements.compactMap(\.text)
+        shared = stored["Shared"]?.elements.compactMap(\.text)
+        (nanoCPUs, memoryBytes) = (stored["NanoCPUs"]?.integer, stored["MemoryBytes"]?.integer)
+    }
+
+    mutating func apply(_ flags: ParsedFlags) throws {
+        if let text = flags.text("level") { level = text == "inherit" ? nil : text }
+        if let text = flags.text("mode") { mode = text == "inherit" ? nil : text }
+        if let amount = try flags.text("cpus").map(Size.nanoCPUs) { nanoCPUs = amount == 0 ? nil : amount }
+        if let amount = try flags.text("memory").map(Size.bytes) { memoryBytes = amount == 0 ? nil : amount }
+        shared = try Self.edited(shared, flags, adding: "share", removing: "unshare")
+        allowed = try Self.edited(allowed, flags, adding: "allow", removing: "disallow")
+    }
+
+    /// Removing an entry that is not there fails, so that a typing mistake does not leave a stack its access.
+    private static func edited(
+        _ list: [String]?, _ flags: ParsedFlags, adding: String, removing: String
+    ) throws(CommandFailure) -> [String]? {
+        var entries = Set(list ?? [])
+        for entry in Set(flags.list(removing)).sorted() where entries.remove(entry) == nil {
+            throw CommandFailure("cannot \(removing) \(entry): the policy has no such entry. See `policy inspect`")
+        }
+        entries.formUnion(flags.list(adding))
+        return entries.isEmpty ? nil : entries.sorted()
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case level = "Level"
+        case mode = "Mode"
+        case allowed = "Allowed"
+        case shared = "Shared"
+        case nanoCPUs = "NanoCPUs"
+        case memoryBytes = "MemoryBytes"
+    }
+}
