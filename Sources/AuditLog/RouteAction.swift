@@ -48,6 +48,8 @@ package struct RouteAction: Sendable, Equatable {
         if pieces.first == "swarmd" { pieces.removeFirst() }
         let noun = pieces.first ?? ""
         kind = noun.hasSuffix("ies") ? noun.dropLast(3) + "y" : String(noun.hasSuffix("s") ? noun.dropLast() : noun)
+        // The name under which the store has it.
+        if kind == "policy" { kind = "stack-policy" }
         let isRead = method == "GET" || method == "HEAD"
         isRecorded = !isRead && !Self.harmless.contains(route)
         let word = pieces.dropFirst().last { !$0.hasPrefix("{") && $0 != "json" }

@@ -221,6 +221,7 @@ extension EngineRoutes {
 
     private func loadImages(_ request: Request) async throws -> Response {
         let names = try await node.images.load(Self.bytes(of: request.body))
+        RequestNotes.note("image", name: names.joined(separator: " "), labels: [:])
         let lines = names.map { name in
             let kind = name.hasPrefix("sha256:") ? "Loaded image ID" : "Loaded image"
             return "{\"stream\":\(JSONText.quoted("\(kind): \(name)\n"))}\r\n"
@@ -292,13 +293,15 @@ extension EngineRoutes {
     private func report(
         _ progress: AsyncThrowingStream<ImageProgress, any Error>, _ done: @escaping @Sendable () async -> Void
     ) -> Response {
-        Response(
+        RequestNotes.current?.change { $0.reportsInBody = true }
+        return Response(
             .ok, headers: ["Content-Type": "application/json"],
             body: .stream { writer in
                 do {
                     for try await step in progress { try await writer.write(Self.line(step)) }
                     await done()
                 } catch {
+                    RequestNotes.current?.change { $0.hasFailed = true }
                     let text = JSONText.quoted((error as? SwarmError)?.description ?? "\(error)")
                     try await writer.write("{\"errorDetail\":{\"message\":\(text)},\"error\":\(text)}\r\n")
                 }

@@ -28,7 +28,15 @@ struct LocalVisibility: Sendable {
 
     /// Finds a container by ID, name or ID prefix.
     func container(_ argument: String) async throws -> ContainerInfo {
-        let all = try await containers()
+        let info = try Self.find(argument, in: try await containers())
+        // What the daemon looks up for itself is not the request's object.
+        if principal != .daemon {
+            RequestNotes.note("container", name: info.name, id: info.id, labels: info.labels, image: info.image)
+        }
+        return info
+    }
+
+    private static func find(_ argument: String, in all: [ContainerInfo]) throws -> ContainerInfo {
         let name = argument.hasPrefix("/") ? String(argument.dropFirst()) : argument
         if let exact = all.first(where: { $0.id == name || $0.name == name }) { return exact }
         let matches = name.isEmpty ? [] : all.filter { $0.id.hasPrefix(name) }

@@ -21,10 +21,14 @@ extension EngineRoutes {
         router.on(.POST, "/volumes/create", access: .operator) { request in
             let body = try await request.decode(VolumeBody.self)
             let driver = Driver(name: body.Driver ?? "", options: body.DriverOpts)
+            if let name = body.Name, !name.isEmpty {
+                RequestNotes.note("volume", name: name, labels: body.Labels ?? [:])
+            }
             if HostAccess.reachesHost(driver) {
                 try request.requireHostAccess(to: "create a volume whose options can mount the node's files")
             }
             let volume = try await node.volumes.createVolume(body.Name, driver: driver, labels: body.Labels ?? [:])
+            RequestNotes.note("volume", name: volume.name, labels: volume.labels)
             await publish("create", volume.name, driver: volume.driver)
             return try Self.json(Self.document(volume), .created)
         }
@@ -39,9 +43,10 @@ extension EngineRoutes {
         }
         router.on(.DELETE, "/volumes/{name}", access: .operator) { request in
             let name = request.capture("name")
-            let driver = try? await node.volumes.volume(name).driver
+            let volume = try? await node.volumes.volume(name)
+            RequestNotes.note("volume", name: name, labels: volume?.labels ?? [:])
             try await node.volumes.removeVolume(name, force: request.flag("force"))
-            await publish("destroy", name, driver: driver ?? "local")
+            await publish("destroy", name, driver: volume?.driver ?? "local")
             return Response(.noContent)
         }
     }
