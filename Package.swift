@@ -177,7 +177,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "DockerAPITests",
             [
                 "DockerAPI", "EngineHTTP", "Telemetry", "SwarmCore", "SwarmModel", "SwarmNode", "Store", "Ports",
-                "LogGathering",
+                "LogGathering", "Admission",
             ],
             nio + [nioHTTP]
         ),
@@ -233,9 +233,9 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
-                "AuditLog", "Execution",
+                "AuditLog", "Execution", "EngineHTTP",
             ],
-            nio + [logging]
+            nio + [nioHTTP, logging]
         ),
     ]
 

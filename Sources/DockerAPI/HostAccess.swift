@@ -1,3 +1,4 @@
+import Admission
 import EngineHTTP
 import Ports
 import SwarmCore
@@ -19,13 +20,15 @@ enum HostAccess {
         try request.requireHostAccess(to: "enter container \(info.name), which \(found),")
     }
 
-    /// Whether a volume with this driver and these options could expose files or devices of the node.
+    /// Whether the options could name files or devices of the node. A network share cannot; a plugin's options might.
     static func reachesHost(_ driver: Driver) -> Bool {
         var mount = Mount(type: "volume", source: "volume", target: "/volume")
         mount.volumeOptions = VolumeOptions(driverConfig: driver)
         var spec = ContainerSpec()
         spec.mounts = [mount]
-        return breaksBaseline(spec)
+        return violatedRules(spec).contains { rule in
+            rule == .volumeOptions || rule == .volumeDriver && driver.options?.isEmpty == false
+        }
     }
 
     private static func reason(_ info: ContainerInfo) -> String? {
@@ -39,17 +42,17 @@ enum HostAccess {
             return "shares a namespace with the node or with another container"
         }
         let changesProfile = (host.securityOptions ?? []).contains { !$0.hasPrefix("no-new-privileges") }
-        var spec = request.spec
-        spec.mounts = nil
-        if changesProfile || host.maskedPaths != nil || host.readonlyPaths != nil || breaksBaseline(spec) {
-            return "has more privileges than the level baseline allows"
+        let rules = violatedRules(request.spec)
+        if changesProfile || host.maskedPaths != nil || host.readonlyPaths != nil || rules.contains(.securityProfile) {
+            return "replaces a default security profile"
         }
-        return nil
+        return rules.contains(.capabilities) ? "has added capabilities" : nil
     }
 
-    private static func breaksBaseline(_ container: ContainerSpec) -> Bool {
-        container.capabilityAdd?.isEmpty == false
-            || (container.mounts ?? []).contains { $0.volumeOptions?.driverConfig?.options?.isEmpty == false }
+    private static func violatedRules(_ container: ContainerSpec) -> [AdmissionRule] {
+        var service = ServiceSpec(name: "container")
+        service.taskTemplate.containerSpec = container
+        return LevelCheck.violations(of: service, at: .baseline).map(\.rule)
     }
 }
 

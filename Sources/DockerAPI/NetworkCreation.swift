@@ -157,10 +157,10 @@ extension EngineRoutes {
             spec.ipv6Enabled = true
             try body.checkIPv6MTU(overhead: spec.isOverlay ? 50 : 0)
         }
-        guard case .created(let id, _) = try await node.submit(.createNetwork(spec), as: principal) else {
+        guard case .created(let id, let warnings) = try await node.submit(.createNetwork(spec), as: principal) else {
             return Response(.internalServerError)
         }
-        return try Self.json(body.response(id: id, hasIPv6: spec.isDualStack), .created)
+        return try Self.json(body.response(id: id, hasIPv6: spec.isDualStack, warnings: warnings), .created)
     }
 }
 
@@ -180,9 +180,9 @@ extension NetworkBody {
         throw SwarmError(.invalidArgument, "invalid MTU \(mtu): a network with IPv6 needs at least \(smallest)")
     }
 
-    func response(id: String, hasIPv6: Bool) -> JSONDocument {
+    func response(id: String, hasIPv6: Bool, warnings: [String] = []) -> JSONDocument {
         let isIgnored = EnableIPv6 == true && !hasIPv6
-        let warning = isIgnored ? "--ipv6 has no effect: only overlay and bridge networks can have IPv6" : ""
-        return ["Id": .string(id), "Warning": .string(warning)]
+        let own = isIgnored ? ["--ipv6 has no effect: only overlay and bridge networks can have IPv6"] : []
+        return ["Id": .string(id), "Warning": .string((own + warnings).joined(separator: "\n"))]
     }
 }

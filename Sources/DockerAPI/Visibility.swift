@@ -1,3 +1,4 @@
+import Admission
 import EngineHTTP
 package import Store
 package import SwarmCore
@@ -46,9 +47,28 @@ package struct Visibility: Sendable {
         try Lookup.find(argument, "config", in: store.configs, where: configFilter, name: { $0.spec.name })
     }
 
-    var secretFilter: (Secret) -> Bool { { principal.owns($0.spec.labels) } }
-    var configFilter: (Config) -> Bool { { principal.owns($0.spec.labels) } }
-    var networkFilter: (Network) -> Bool { { principal.owns($0.spec.labels) || $0.spec.ingress == true } }
+    // A filter decodes the policies once, so keep it for a whole list.
+
+    var secretFilter: (Secret) -> Bool {
+        let isShared = sharing(.secret)
+        return { principal.owns($0.spec.labels) || isShared($0.spec.name) }
+    }
+
+    /// A stack's revisions hold its environment, so no pattern in a policy shares them.
+    var configFilter: (Config) -> Bool {
+        let isShared = sharing(.config)
+        return { principal.owns($0.spec.labels) || !$0.isStackRevision && isShared($0.spec.name) }
+    }
+
+    var networkFilter: (Network) -> Bool {
+        let isShared = sharing(.network)
+        return { principal.owns($0.spec.labels) || $0.spec.ingress == true || isShared($0.spec.name) }
+    }
+
+    private func sharing(_ kind: SharedKind) -> (String) -> Bool {
+        let policies = (principal.stacks ?? []).map { PolicySet(store).policy(of: $0) }
+        return { name in policies.contains { $0.shares(kind, name) } }
+    }
 }
 
 extension Principal {

@@ -1,3 +1,4 @@
+import Admission
 import EngineHTTP
 import NIOHTTP1
 import Store
@@ -95,6 +96,24 @@ import Testing
         #expect(api.node.principals.isEmpty)
     }
 
+    @Test func `what a policy shares is visible but cannot be changed`() async throws {
+        let policy = StackPolicy(shared: ["network:theirs_network", "secret:theirs_*", "config:*"])
+        let resource = CustomResource(id: "p1", spec: try CustomResourceSpec(name: "ours", policy))
+        let api = TwoStacks.api(.deployer, stacks: ["ours"], objects: [.resource(resource)])
+        for kind in ["network", "secret", "config"] {
+            #expect(await api.call(.GET, "/\(kind)s").body.contains("theirs_\(kind)"))
+            #expect(await api.call(.GET, "/\(kind)s/theirs_\(kind)").status == 200)
+            #expect(await api.call(.DELETE, "/\(kind)s/theirs_\(kind)").status == 403)
+        }
+        for path in [
+            "/secrets/theirs_secret/update", "/secrets/theirs_secret/matches", "/configs/theirs_config/update",
+        ] {
+            #expect(await api.call(.POST, path).status == 403, "\(path)")
+        }
+        #expect(await api.call(.GET, "/configs/theirs_revision").status == 404)
+        #expect(api.node.principals.isEmpty)
+    }
+
     @Test func `a local network is refused`() async {
         let (status, body) = await api.call(.POST, "/networks/create", #"{"Name":"ours_lan","Driver":"macvlan"}"#)
         #expect(status == 403 && body.contains("all stacks"))
@@ -107,7 +126,8 @@ import Testing
 
     @Test func `events are limited to nodes and the caller's stacks`() async {
         func event(_ id: String, _ type: String, stack: String? = nil, _ labels: [String: String] = [:]) -> SwarmEvent {
-            var event = SwarmEvent(type: type, action: "create", actorID: id, attributes: labels, scope: "", time: .zero)
+            var event = SwarmEvent(
+                type: type, action: "create", actorID: id, attributes: labels, scope: "", time: .zero)
             event.stack = stack
             return event
         }

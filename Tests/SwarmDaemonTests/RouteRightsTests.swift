@@ -39,7 +39,8 @@ enum DaemonRouter {
     static func table(_ routes: [Router.Declaration]) -> String {
         let rows = routes.sorted { ($0.pattern, $0.method.rawValue) < ($1.pattern, $1.method.rawValue) }.map { route in
             let roles = Role.allCases.map { Principal(.daemon, role: $0).has(route.access) ? "yes" : "no" }
-            let cells = ["`\(route.method.rawValue) \(route.pattern)`", route.access.right] + roles + ["\(route.stacks)"]
+            let cells =
+                ["`\(route.method.rawValue) \(route.pattern)`", route.access.right] + roles + ["\(route.stacks)"]
             return "| \(cells.joined(separator: " | ")) |"
         }
         let titles = ["Route", "Right"] + Role.allCases.map(\.rawValue) + ["With a stack limit"]
