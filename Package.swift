@@ -63,9 +63,12 @@ let modules: [Module] = [
     Module("Dispatching", .pure, ["SwarmCore", "SwarmModel", "Store", "GoTemplate"]),
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
+    Module("NetworkPolicy", .pure, ["SwarmCore", "Overlay"]),
     Module("NameService", .pure, ["SwarmCore"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
-    Module("ClusterDiagnosis", .pure, ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis"]),
+    Module(
+        "ClusterDiagnosis", .pure,
+        ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis", "NetworkPolicy", "SwarmNode"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
@@ -109,7 +112,7 @@ let modules: [Module] = [
         ]),
     Module(
         "LinuxNetwork", .adapter,
-        ["SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux", "Threading"],
+        ["SwarmCore", "Overlay", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading"],
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
@@ -143,7 +146,7 @@ let modules: [Module] = [
         [
             "AccessControl",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
-            "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient",
+            "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",

@@ -8,7 +8,7 @@ package struct ClusterReport {
     static let maximumFindingsPerCheck = 20
     private static let maximumNamesPerLine = 5
     private static let checks: [Finding.Check] = [
-        .nodes, .hosts, .clock, .paths, .mtu, .store, .assignments, .dns, .balancers, .forwarding,
+        .nodes, .hosts, .clock, .paths, .mtu, .store, .assignments, .dns, .balancers, .forwarding, .policy,
     ]
 
     private let store: ObjectStore
@@ -110,6 +110,7 @@ package struct ClusterReport {
         case .dns: "service names resolve as in the store on \(counted("node"))"
         case .balancers: "the kernel's backends are as in the store on \(counted("node"))"
         case .forwarding: "the kernel's VXLAN entries are as in the store on \(counted("node"))"
+        case .policy: "allow lists and quarantines are as in the store on \(counted("node"))"
         default: nil
         }
     }

@@ -16,6 +16,7 @@ struct MismatchText {
         case .dns: .dns
         case .virtualIPs, .ports: .balancers
         case .forwarding: .forwarding
+        case .allowLists, .bridgePorts: .policy
         }
     }
 
@@ -51,7 +52,7 @@ struct MismatchText {
         switch table.kind {
         case .dns:
             return "\(mismatch.key) on \(network) \(isMissing ? "does not resolve" : "wrongly resolves") to \(address)"
-        case .forwarding:
+        case .forwarding, .allowLists, .bridgePorts:
             return "\(network) has \(isMissing ? "no" : "a stale") \(value) for \(mismatch.subject ?? mismatch.key)"
         case .virtualIPs, .ports:
             return "\(subject) on \(network) \(isMissing ? "does not lead" : "wrongly leads") to \(address)"
@@ -66,7 +67,7 @@ struct MismatchText {
         case .store: "the manager's store"
         case .assignment, .endpoints: "the assignment"
         case .dns: "DNS on \(network)"
-        case .virtualIPs, .ports: "the ruleset of \(network)"
+        case .virtualIPs, .ports, .allowLists, .bridgePorts: "the ruleset of \(network)"
         case .forwarding: "the forwarding table of \(network)"
         }
     }
@@ -77,7 +78,7 @@ struct MismatchText {
             "check that manager's disk and its connection to the leader; if this stays, demote it and promote it again"
         case .assignment, .endpoints: "check that node's connection to the leader; if this stays, " + Self.restart
         case .dns: Self.restart
-        case .virtualIPs, .ports, .forwarding:
+        case .virtualIPs, .ports, .forwarding, .allowLists, .bridgePorts:
             "swarmd repairs changes by other programs within 30 s; if this stays, read its log and " + Self.restart
         }
     }

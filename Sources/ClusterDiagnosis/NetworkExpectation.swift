@@ -12,6 +12,7 @@ struct NetworkExpectation: Sendable {
     let network: Network
     private var shared: [ExpectedTable] = []
     private var forwarding: ExpectedTable?
+    private var policy: PolicyExpectation?
     /// By node: the forwarding keys of the node itself and of its tasks.
     private var localKeys: [ObjectID: [String]] = [:]
     /// By address: the task that has it, such as "task web.1 on node2".
@@ -29,17 +30,20 @@ struct NetworkExpectation: Sendable {
         let tasks = store.tasks(onNetwork: network.id).filter {
             $0.nodeID != nil && $0.status.state >= .assigned && !$0.status.state.isTerminal
         }
+        var byAddress: [String: SwarmTask] = [:]
         for task in tasks {
             guard let address = address(of: task) else { continue }
+            byAddress[address] = task
             let name = (task.isAttachment ? "container " : "task ") + task.displayName
             owners[address] = "\(name) on \(store.name(ofNode: task.nodeID ?? ""))"
         }
         addServiceTables(services, tasks, store)
+        policy = PolicyExpectation(network.id, services: services, tasks: byAddress, owners: owners)
         if network.vni != nil { addForwarding(Set(services.map(\.id)), tasks, store, dataPaths) }
     }
 
     func tables(for node: ObjectID) -> [ExpectedTable] {
-        shared + (forwarding.map { [$0.emptying(localKeys[node] ?? [])] } ?? [])
+        shared + (forwarding.map { [$0.emptying(localKeys[node] ?? [])] } ?? []) + (policy?.tables(for: node) ?? [])
     }
 
     private func address(of task: SwarmTask) -> String? {
@@ -120,7 +124,7 @@ struct NetworkExpectation: Sendable {
 
     private static func isServing(_ task: SwarmTask, _ store: ObjectStore) -> Bool {
         task.status.state == .running && task.desiredState <= .running && !task.status.isWithdrawn
-            && task.status.isNotReady != true && store.isUp(task.nodeID ?? "")
+            && task.status.isNotReady != true && store.isUp(task.nodeID ?? "") && task.quarantine == nil
     }
 }
 

@@ -18,6 +18,10 @@ package struct TableID: Sendable, Hashable, Codable {
         case ports
         /// The kernel's entries for each task and node that is reached through VXLAN.
         case forwarding
+        /// The kernel's allow list of each address, and the names that rules know it by.
+        case allowLists
+        /// The pinning and the quarantine of each local container.
+        case bridgePorts
     }
 
     package var kind: Kind

@@ -3,7 +3,7 @@ package struct Finding: Sendable, Equatable, Codable {
     package enum Check: String, Sendable, Codable, CaseIterable {
         case daemon, kernel, modules, cgroups, runtime, descriptors, firewall, ports, routes, clock, disk
         // Of `swarmctl doctor --cluster`.
-        case nodes, hosts, paths, mtu, store, assignments, dns, balancers, forwarding
+        case nodes, hosts, paths, mtu, store, assignments, dns, balancers, forwarding, policy
     }
     package enum Status: String, Sendable, Codable {
         case ok

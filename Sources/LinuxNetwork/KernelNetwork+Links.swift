@@ -152,7 +152,7 @@ extension KernelNetwork {
             try container.setUp(index, "raise \(ethernet)")
             try container.setAddress(
                 IPv4Subnet(interface.address, prefixLength: interface.prefixLength), index, isPresent: true)
-            portLinks[port] = (attachment.network.id, outer)
+            portLinks[port] = (attachment.network.id, outer, name)
         } catch {
             try? sandbox.deleteLink(name)
             throw error

@@ -137,7 +137,7 @@ extension KernelNetwork {
                 continue
             }
             network.ports.insert(port)
-            portLinks[port] = (id, link.index)
+            portLinks[port] = (id, link.index, link.name)
             if !link.isUp || link.master != bridge?.index { network.brokenPorts.insert(port) }
         }
         let uplink = links.first { link in

@@ -62,6 +62,7 @@ extension KernelNetwork {
         let path = networkPath(network.id)
         if networkHandles[network.id] == nil {
             nftables.close(path)
+            policy.forget(network.id)
             removeNetworkNamespace(path)
             networkHandles[network.id] = try createNetworkNamespace(path) { () throws(SwarmError) in
                 try Self.writeNetworkSysctls()

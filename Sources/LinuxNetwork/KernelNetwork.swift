@@ -77,10 +77,11 @@ package actor KernelNetwork {
     /// Counts up and never repeats, since the name of a dying link stays taken for a while.
     var nextPort = 0
     /// The bridge port of each container interface.
-    var portLinks: [PortID: (networkID: String, index: Int32)] = [:]
+    var portLinks: [PortID: (networkID: String, index: Int32, name: String)] = [:]
     var nftables = NFTablesPool()
     var firewall: HostFirewall
     var ipv6: KernelIPv6
+    var policy: KernelPolicy
     /// What notifications have pointed to since the last repair.
     private var damage = SuspectedDamage()
     /// The failures of the last plan, which are not logged again.
@@ -98,6 +99,7 @@ package actor KernelNetwork {
         let sweeper = FlowSweeper(logger: logger)
         self.sweeper = sweeper
         ipv6 = KernelIPv6(configuration: configuration, sweeper: sweeper, logger: logger)
+        policy = KernelPolicy(logger: logger)
         firewall = HostFirewall(
             namespace: configuration.hostNamespace, prefix: configuration.namePrefix, logger: logger)
     }
@@ -124,6 +126,7 @@ package actor KernelNetwork {
             return try NamespaceHandles(networkID: nil)
         }
         try observe()
+        policy.adopt(observed.networks.keys)
     }
 
     /// Makes the kernel match; one bad object never keeps the others from being applied.
@@ -137,6 +140,7 @@ package actor KernelNetwork {
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
         var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied)).report
         applyIPv6(desired, &report)
+        applyPolicy(desired, &report)
         return report
     }
 
@@ -185,6 +189,7 @@ package actor KernelNetwork {
         for id in damage.networkRules {
             observed.networks[id]?.balancer = nil
             observed.networks[id]?.gatewayTable = nil
+            policy.suspect(id)
         }
         do throws(SwarmError) {
             if isThorough {
@@ -204,6 +209,7 @@ package actor KernelNetwork {
             if case .setHostRuleset = operation { damage.hostRules } else { true }
         }.map(\.summary)
         repairs += applyIPv6(desired, &report)
+        repairs += applyPolicy(desired, &report)
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
         if damage.firewall, ipv6.firewall.isOpen == true { repairs += ipv6.firewall.update(isOpen: true) }
         log(repairs)
@@ -254,6 +260,7 @@ package actor KernelNetwork {
         networkHandles = [:]
         nftables = NFTablesPool()
         portLinks = [:]
+        policy = KernelPolicy(logger: logger)
         ipv6.stopRelay()
         reservations = [:]
         observed = ObservedNetworking()

@@ -29,6 +29,7 @@ package enum SwarmCommand {
                 ContainerVerbs.restart.hidden(), ContainerVerbs.start.hidden(), ContainerVerbs.stats.hidden(),
                 ContainerVerbs.stop.hidden(), ContainerVerbs.top.hidden(), ContainerVerbs.unpause.hidden(),
                 ContainerVerbs.update.hidden(), ContainerVerbs.wait.hidden(),
+                NetworkPolicyVerbs.quarantine,
                 ImageVerbs.list.named("images"), ImageVerbs.history.hidden(),
                 ImageVerbs.pull.hidden(), ImageVerbs.push.hidden(),
                 ImageVerbs.load.hidden(), ImageVerbs.importing.hidden(), ImageVerbs.tag.hidden(),

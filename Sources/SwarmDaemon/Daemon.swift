@@ -82,6 +82,8 @@ package enum Daemon {
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
         await NodeInspector.register(api, network)
         await PathProber.register(node, network)
+        await QuarantineConfirmation.register(node, network)
+        let refusals = await RefusalMonitor(node, network)
         let events = try await node.start()
         let server = try APIServer(api, sockets: sockets, containerSocket: containerSocket) {
             sockets.linkDockerSocket(logger: logger)
@@ -101,6 +103,7 @@ package enum Daemon {
                 { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
+                { await refusals.run() },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),
             StopAction { await node.lifecycle.transferLeadership() },

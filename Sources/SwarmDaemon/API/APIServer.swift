@@ -46,6 +46,8 @@ struct APIServer: Service {
         DoctorRoute.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
+        QuarantineRoutes.add(to: &router, api)
+        RefusalRoute.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         AccessRoutes(api).add(to: &router)
         AuditRoute.add(to: &router, api.node)

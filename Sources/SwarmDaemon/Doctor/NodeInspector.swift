@@ -3,6 +3,7 @@ import DNSServer
 import Diagnosis
 import Dispatching
 import LinuxNetwork
+import NetworkPolicy
 import NodeLifecycle
 import Overlay
 import Store
@@ -46,7 +47,8 @@ actor NodeInspector {
         let snapshot = try await snapshot(for: request)
         var rowBudget = InspectionRequest.maximumRows
         for digest in request.tables {
-            guard let table = read(digest.id, snapshot, request) else { continue }
+            let policy = await kernel.policyTables(of: digest.id.network)
+            guard let table = read(digest.id, snapshot, request, policy) else { continue }
             response.tables.append(table.report(against: digest, rowBudget: &rowBudget))
         }
         guard let report = await host else { throw SwarmError(.unavailable, "the node is shutting down") }
@@ -68,7 +70,9 @@ actor NodeInspector {
     }
 
     /// Nil if the table does not apply to this node now.
-    private func read(_ id: TableID, _ snapshot: Snapshot, _ request: InspectionRequest) -> ObservedTable? {
+    private func read(
+        _ id: TableID, _ snapshot: Snapshot, _ request: InspectionRequest, _ policy: PolicyTables?
+    ) -> ObservedTable? {
         let assignment = snapshot.assignment
         let network = assignment.networks.first { $0.id == id.network }
         // The assignment's own table reports a network that it lacks.
@@ -84,6 +88,10 @@ actor NodeInspector {
                 return ObservedTable(virtualIPs: KernelBalancers(listing: try reader.ruleset()).virtualIPs)
             case .ports: return ObservedTable(ports: KernelBalancers(listing: try reader.ruleset()).ports, assignment)
             case .forwarding: return snapshot.hasTunnel ? ObservedTable(try reader.forwarding()) : nil
+            case .allowLists:
+                return ObservedTable(allowListsIn: EnforcedPolicy(listing: try reader.ruleset(), loaded: policy))
+            case .bridgePorts:
+                return ObservedTable(bridgePortsIn: EnforcedPolicy(listing: try reader.ruleset(), loaded: policy))
             }
         } catch { return ObservedTable(error: error.description) }
     }

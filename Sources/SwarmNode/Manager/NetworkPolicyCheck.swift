@@ -16,6 +16,15 @@ struct NetworkPolicyCheck {
         }
     }
 
+    /// Tells the caller of an update that it will not reach the quarantined tasks.
+    func warnings(for request: ControlRequest) -> [String] {
+        guard case .updateService(let id, _, _, _) = request, store.featureLevelInUse >= .security else { return [] }
+        var count = 0
+        store.forEachTask(ofService: id) { if $0.quarantine != nil, !$0.status.state.isTerminal { count += 1 } }
+        guard count > 0, let name = store.services[id]?.spec.name else { return [] }
+        return ["service \(name) has quarantined tasks (\(count)): none is replaced or stopped before its release"]
+    }
+
     private func check(_ service: Service) throws(SwarmError) {
         let hasList = service.spec.labels?[AllowRule.label] != nil
         guard hasList || service.quarantine != nil, service.spec != store.services[service.id]?.spec,

@@ -26,15 +26,31 @@ package struct QuarantineRequest: ResourcePayload {
 struct QuarantineChange {
     let store: ObjectStore
     let time: Timestamp
+    let principal: Principal
 
-    /// Returns nil for a request about another kind of resource. Repeating a request changes nothing.
-    func outcome(of request: ResourceRequest) throws(SwarmError) -> RequestHandler.Outcome? {
+    /// Returns nil for a request about anything else. Repeating a request changes nothing.
+    func actions(for request: ControlRequest) throws(SwarmError) -> [StoreAction]? {
+        let actions: [StoreAction]
         switch request {
-        case .create(let spec) where spec.kind == Quarantine.kind:
+        case .resource(.create(let spec)) where spec.kind == Quarantine.kind:
+            try authorize(spec.name)
             let reason = try spec.payload(as: QuarantineRequest.self).reason
-            return .init(actions: try mark(spec.name, Quarantine(since: time, reason: reason)), response: .done)
-        case .remove(Quarantine.kind, let id): return .init(actions: try release(id), response: .done)
+            actions = try mark(spec.name, Quarantine(since: time, reason: reason))
+        case .resource(.remove(Quarantine.kind, let id)):
+            try authorize(id)
+            actions = try release(id)
         default: return nil
+        }
+        try store.require(Feature("a quarantine", level: .security))
+        return [try store.recordingUse(of: .security)].compactMap(\.self) + actions
+    }
+
+    private func authorize(_ id: ObjectID) throws(SwarmError) {
+        let task = store.tasks[id]
+        let labels = store.services[task?.serviceID ?? id].map(\.spec.labels) ?? task?.serviceLabels
+        guard principal.role >= .operator, principal.covers(stack: labels?[StackLabel.namespace]) else {
+            throw SwarmError(
+                .permissionDenied, "\(principal) cannot change the quarantine of \(id): that needs its stack's operator")
         }
     }
 

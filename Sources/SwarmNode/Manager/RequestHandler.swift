@@ -36,6 +36,9 @@ package struct RequestHandler {
         guard principal.role > .viewer else {
             throw SwarmError(.permissionDenied, "\(principal) has the role viewer, which cannot change the swarm")
         }
+        // A quarantine changes no spec, so no policy for specs may stand in its way.
+        let quarantines = QuarantineChange(store: store, time: time, principal: principal)
+        if let actions = try quarantines.actions(for: request) { return Outcome(actions: actions, response: .done) }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
         let features = request.requiredFeatures(in: store)
@@ -44,6 +47,8 @@ package struct RequestHandler {
         outcome.warn(warnings)
         try admission.admit(&outcome)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        try NetworkPolicyCheck(store: store).check(outcome.actions)
+        outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
         try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
         if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {

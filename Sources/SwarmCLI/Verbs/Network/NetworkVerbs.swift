@@ -5,7 +5,8 @@ import SwarmModel
 /// `swarmctl network …`.
 enum NetworkVerbs {
     static let command = Command(
-        "network", "Manage networks", children: [connect, create, disconnect, inspect, list, prune, remove])
+        "network", "Manage networks",
+        children: [connect, create, disconnect, inspect, list, prune, NetworkPolicyVerbs.refusals, remove])
 
     static let create = Command(
         "create", "Create a network", usage: "[OPTIONS] NETWORK", arguments: .exactly(1),

@@ -1,0 +1,107 @@
+package import Overlay
+package import SwarmCore
+
+/// The packets from one source that the allow list of one service has refused.
+package struct Refusal: Sendable, Equatable, Codable {
+    package static let maximumPorts = 8
+
+    /// As a rule would name it, or an address.
+    package var source: String
+    package var destination: String
+    /// The destination's stack; empty if it has none.
+    package var stack: String
+    package var packets: UInt64
+    /// The first ``maximumPorts`` that were tried, such as `5432/tcp`.
+    package var ports: [String]
+    /// When the daemon last saw the count rise.
+    package var lastSeen = Timestamp.zero
+
+    package init(source: String, destination: String, stack: String, packets: UInt64, ports: [String]) {
+        (self.source, self.destination, self.stack) = (source, destination, stack)
+        (self.packets, self.ports) = (packets, ports)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case source = "Source", destination = "Destination", stack = "Stack", packets = "Packets", ports = "Ports"
+        case lastSeen = "LastSeen"
+    }
+}
+
+/// Sums refusals by pair, and keeps the pairs that were seen last.
+package struct RefusalLedger: Sendable {
+    package static let maximumPairs = 1000
+
+    private var pairs: [[String]: Refusal] = [:]
+
+    package init() {}
+
+    /// Ordered by destination and source.
+    package var refusals: [Refusal] {
+        pairs.values.sorted { ($0.destination, $0.source) < ($1.destination, $1.source) }
+    }
+
+    package mutating func add(_ refusals: [Refusal]) {
+        for refusal in refusals {
+            let key = [refusal.source, refusal.destination]
+            var sum = refusal
+            if let known = pairs[key] {
+                (sum.packets, sum.lastSeen) = (known.packets &+ refusal.packets, max(known.lastSeen, refusal.lastSeen))
+                let ports = known.ports + refusal.ports.filter { !known.ports.contains($0) }
+                sum.ports = Array(ports.prefix(Refusal.maximumPorts))
+            }
+            pairs[key] = sum
+        }
+        guard pairs.count > Self.maximumPairs else { return }
+        let oldest = pairs.sorted { ($0.value.lastSeen, $0.value.packets) < ($1.value.lastSeen, $1.value.packets) }
+        for (key, _) in oldest.dropLast(Self.maximumPairs) { pairs[key] = nil }
+    }
+}
+
+/// Turns the kernel's counters of one network, which go by address, into new refusals by name.
+package struct RefusalReader: Sendable {
+    private static let maximumDeparted = 4096
+
+    /// The counts at the last reading, by the words of their keys.
+    private var counts: [[String]: UInt64] = [:]
+    /// The first owner of each address that was given up since the last reading.
+    private var departed: [IPv4Address: PolicyIdentity] = [:]
+
+    package init() {}
+
+    package mutating func remember(_ endpoints: [PolicyEndpoint]) {
+        for endpoint in endpoints where departed.count < Self.maximumDeparted && departed[endpoint.id] == nil {
+            departed[endpoint.id] = endpoint.identity
+        }
+    }
+
+    /// `listing` is the output of all ``PolicyTables/refusalQueries``. Returns what was counted since the last call.
+    package mutating func read(_ listing: String, _ tables: PolicyTables) -> [Refusal] {
+        var (current, refusals): ([[String]: UInt64], [Refusal]) = ([:], [])
+        for words in RulesetListing(listing).elements(in: AddressFilter.tableName) {
+            let (key, number) = (RulesetListing.key(of: words), words.drop { $0 != "packets" }.dropFirst().first)
+            guard key.count >= 2, let count = number.flatMap({ UInt64($0) }) else { continue }
+            current[key] = count
+            // A lower count belongs to an entry that expired and came back.
+            let fresh = counts[key].map { $0 <= count ? count - $0 : count } ?? count
+            guard fresh > 0 else { continue }
+            let destination = identity(at: key[1], tables)
+            var stack = ""
+            if case .service(_, let own)? = destination { stack = own }
+            refusals.append(
+                Refusal(
+                    source: identity(at: key[0], tables)?.description ?? key[0],
+                    destination: destination?.description ?? key[1], stack: stack, packets: fresh,
+                    ports: key.count == 4 ? ["\(key[3])/\(Self.transport(key[2]))"] : []))
+        }
+        (counts, departed) = (current, [:])
+        return refusals
+    }
+
+    private func identity(at address: String, _ tables: PolicyTables) -> PolicyIdentity? {
+        tables.endpoint(at: address)?.identity ?? tables.ipv4Address(of: address).flatMap { departed[$0] }
+    }
+
+    private static func transport(_ number: String) -> String {
+        RulesetListing.transports.first { String($0.number) == number }?.rawValue ?? number
+    }
+}

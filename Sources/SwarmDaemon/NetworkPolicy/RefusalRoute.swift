@@ -1,0 +1,41 @@
+import EngineHTTP
+import FoundationEssentials
+import NIOHTTP1
+import NetworkPolicy
+import Store
+import SwarmCore
+import SwarmModel
+
+/// `GET /swarmd/refusals`: the packets that allow lists have refused, by pair and summed over all nodes.
+enum RefusalRoute {
+    private struct Report: Encodable {
+        var refusals: [Refusal]
+        /// The host names of nodes that are up but did not respond.
+        var silentNodes: [String]
+
+        enum CodingKeys: String, CodingKey { case refusals = "Refusals", silentNodes = "SilentNodes" }
+    }
+
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        router.on(.GET, "/swarmd/refusals", access: .viewer, stacks: .filtered) { request in
+            let store = try await api.read()
+            // Below that level no service has had an allow list, and nodes may lack the call.
+            let nodes =
+                store.featureLevelInUse < .security ? [] : store.nodes.sorted.filter { $0.status.state != "down" }
+            let results = await api.node.nodeCalls.callAll(
+                RefusalMonitor.call, on: nodes.map(\.id), timeout: .seconds(3), totalTimeout: .seconds(10)
+            ) { _ in true }
+            var (ledger, silent): (RefusalLedger, [String]) = (RefusalLedger(), [])
+            for node in nodes {
+                guard case .success(let refusals)? = results[node.id] else {
+                    silent.append(node.description.hostname ?? node.id)
+                    continue
+                }
+                ledger.add(refusals.filter { request.principal.covers(stack: $0.stack.isEmpty ? nil : $0.stack) })
+            }
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+            return .json(bytes: Array(try encoder.encode(Report(refusals: ledger.refusals, silentNodes: silent))))
+        }
+    }
+}
