@@ -64,6 +64,7 @@ let modules: [Module] = [
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
     Module("NetworkPolicy", .pure, ["SwarmCore", "Overlay"]),
+    Module("OverlayEncryption", .pure, ["SwarmCore"]),
     Module("NameService", .pure, ["SwarmCore"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
     Module(
@@ -112,7 +113,11 @@ let modules: [Module] = [
         ]),
     Module(
         "LinuxNetwork", .adapter,
-        ["SwarmCore", "Overlay", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading"],
+        ["SwarmCore", "Overlay", "OverlayEncryption", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading"],
+        [logging]),
+    Module(
+        "WireGuard", .adapter,
+        ["SwarmCore", "OverlayEncryption", "LinuxNetwork", "LibCrypto", "ClusterSecurity", "CLinux", "Threading"],
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
@@ -147,6 +152,7 @@ let modules: [Module] = [
             "AccessControl",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
+            "OverlayEncryption", "WireGuard",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
@@ -156,6 +162,7 @@ let modules: [Module] = [
     Module(
         "SwarmCLI", .adapter,
         [
+            "OverlayEncryption",
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
             "RegistryLogins", "LogDrivers", "Tar",
         ],

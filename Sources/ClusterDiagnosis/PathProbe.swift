@@ -1,4 +1,5 @@
 import Diagnosis
+import Overlay
 package import SwarmCore
 package import SwarmModel
 
@@ -32,6 +33,8 @@ package struct ProbeAddresses: Sendable, Equatable, Codable {
         package var port: UInt16
         package var vni: UInt32
         package var bridge: MACAddress
+        /// The first of the node's two WireGuard ports, if the network is encrypted.
+        package var wireGuardPort: UInt16?
 
         package init(address: IPv4Address, port: UInt16, vni: UInt32, bridge: MACAddress) {
             (self.address, self.port, self.vni, self.bridge) = (address, port, vni, bridge)
@@ -84,6 +87,9 @@ package struct ProbeResult: Sendable, Equatable, Codable {
         }
         guard let mtu = overlayMTU, let tunnel = target.tunnel else { return observation }
         var lost = blocked("VXLAN traffic", tunnel.address.description, "\(tunnel.port)/udp")
+        if let port = tunnel.wireGuardPort {
+            lost = blocked("WireGuard traffic", tunnel.address.description, "\(port)-\(Int(port) + 1)/udp")
+        }
         if let largestFrame {
             observation.checks.insert(.mtu)
             guard largestFrame < mtu else { return observation }
@@ -91,7 +97,8 @@ package struct ProbeResult: Sendable, Equatable, Codable {
             lost.check = .mtu
             lost.message =
                 "overlay packets of \(mtu) bytes do not reach \(name); the largest that arrived had \(largestFrame)"
-            let (needed, carried) = (mtu + ProbeFrame.overhead, largestFrame + ProbeFrame.overhead)
+            let overhead = tunnel.wireGuardPort == nil ? ProbeFrame.overhead : EncryptedTunnel.overhead
+            let (needed, carried) = (mtu + overhead, largestFrame + overhead)
             lost.remedy =
                 "make the path carry \(needed) bytes, or set the MTU of the data-path interface to \(carried) on "
                 + "every node"

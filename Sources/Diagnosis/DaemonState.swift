@@ -30,6 +30,8 @@ package struct DaemonState: Sendable {
     package var managerPort: UInt16 = 2377
     package var gossipPort: UInt16 = 7946
     package var dataPathPort: UInt16 = 4789
+    /// WireGuard's ports, while the node has encrypted networks.
+    package var encryptionPorts: [HostPort] = []
     /// The name of the service that publishes each port.
     package var publishedPorts: [HostPort: String] = [:]
     package var networks: [Network] = []

@@ -40,7 +40,7 @@ struct NetworkChecks {
         guard !isLoopbackOnly else { return nil }
         let sources: [IPv4Address?] = daemon.peers.isEmpty ? [nil] : daemon.peers
         var chain: String?
-        let blocked = daemon.swarmPorts.filter { port in
+        let blocked = (daemon.swarmPorts + daemon.encryptionPorts).filter { port in
             let packets = sources.map { Packet(port: port, source: $0, input: uplink) }
             let dropping = packets.lazy.compactMap { firewall.chainThatDrops($0, at: .input) }.first
             chain = chain ?? dropping

@@ -11,11 +11,16 @@ extension KernelNetwork {
     private static let tunnelWaitMicroseconds: UInt32 = 50_000
 
     /// The device is made in the node's namespace and put into the network's, so that its datagrams use the node's
-    /// addresses and routes.
+    /// addresses and routes. That of an encrypted network is made in the ``EncryptedUnderlay`` instead.
     func openTunnel(_ network: DesiredNetwork, _ tunnel: ObservedTunnel) throws(SwarmError) {
         let vni = tunnel.vni
-        let (host, sandbox) = (try startedHost().netlink, try handles(network.id).netlink)
-        try createTunnel(host, vni, tunnel, network)
+        let sandbox = try handles(network.id).netlink
+        let encrypted = EncryptedUnderlay.path(in: configuration.runDirectory)
+        let underlay =
+            network.isEncrypted
+            ? try openInNetworkNamespace(encrypted) { () throws(SwarmError) in try NetlinkSocket() }
+            : try startedHost().netlink
+        try createTunnel(underlay, vni, tunnel, network)
         do throws(SwarmError) {
             let index = try sandbox.index(of: Names.tunnel)
             try sandbox.setMaster(index, try sandbox.index(of: Names.bridge))

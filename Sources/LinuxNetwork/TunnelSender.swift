@@ -9,12 +9,16 @@ package final class TunnelSender {
 
     private let descriptor: Int32
 
-    package init(from address: IPv4Address) throws(SwarmError) {
-        let kind = Int32(SOCK_DGRAM.rawValue)
-        var descriptor = clinux_open_bound(kind, address.value.bigEndian)
-        // Behind NAT no link has the address, and the kernel chooses one by route.
-        if descriptor < 0 { descriptor = clinux_open_bound(kind, 0) }
-        guard descriptor >= 0 else { throw systemError("open a UDP socket") }
+    /// `namespace` is the path of the underlay, or nil for the host.
+    package init(from address: IPv4Address, namespace: String? = nil) throws(SwarmError) {
+        let descriptor = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
+            let kind = Int32(SOCK_DGRAM.rawValue)
+            var descriptor = clinux_open_bound(kind, address.value.bigEndian)
+            // Behind NAT no link has the address, and the kernel chooses one by route.
+            if descriptor < 0 { descriptor = clinux_open_bound(kind, 0) }
+            guard descriptor >= 0 else { throw systemError("open a UDP socket") }
+            return descriptor
+        }
         var mode = IP_PMTUDISC_DONT
         _ = unsafe setsockopt(
             descriptor, Int32(IPPROTO_IP), IP_MTU_DISCOVER, &mode, socklen_t(MemoryLayout<Int32>.size))

@@ -15,6 +15,7 @@ import ServiceLifecycle
 import SwarmCore
 import SwarmNode
 import UnixSignals
+import WireGuard
 
 /// The whole daemon: brings its parts up in order and, on SIGTERM, down again without touching containers.
 package enum Daemon {
@@ -52,6 +53,7 @@ package enum Daemon {
         let network = KernelNetwork(
             configuration: .init(runDirectory: configuration.runDirectory + "/network"), logger: logger)
         try await network.start()
+        let wireGuard = configuration.wireGuard.mesh(in: network.configuration.runDirectory)
         var runtime = RuntimeConfiguration(
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
             containerdSocket: configuration.containerdSocket, cgroupParent: configuration.cgroupParent)
@@ -64,6 +66,7 @@ package enum Daemon {
         if configuration.removesEverything {
             for info in try await service.containers() { try await service.remove(info.id, force: true) }
             await service.shutdown(everything: true)
+            await WireGuardMesh(wireGuard, logger: logger).remove()
             await network.shutdown(removeEverything: true)
             sockets.unlinkDockerSocket()
             return
@@ -72,10 +75,12 @@ package enum Daemon {
             host: HostResolverFile(),
             namespacePath: { network.namespacePath(of: $0) }, logger: logger)
         let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
+        let encryptor = await OverlayEncryptor(wireGuard, clock: LoopClock(), logger: logger)
         let ports = NodePorts(
             clock: LoopClock(), storage: DiskLogStorage(), peers: peers,
-            network: KernelContainerNetwork(kernel: network, server: names), runtime: service,
-            prober: SystemProber(runtime: service, peers: peers), terminate: { DaemonProcess.exit(code: 1) })
+            network: KernelContainerNetwork(kernel: network, server: names, encryptor: encryptor), runtime: service,
+            prober: SystemProber(runtime: service, peers: peers), terminate: { DaemonProcess.exit(code: 1) },
+            encryptor: encryptor)
         let node = await LocalNode(
             NodeContext(
                 configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger))
@@ -84,6 +89,7 @@ package enum Daemon {
         await PathProber.register(node, network)
         await QuarantineConfirmation.register(node, network)
         let refusals = await RefusalMonitor(node, network)
+        await encryptor.connect(to: node)
         let events = try await node.start()
         let server = try APIServer(api, sockets: sockets, containerSocket: containerSocket) {
             sockets.linkDockerSocket(logger: logger)

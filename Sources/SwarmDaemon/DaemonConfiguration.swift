@@ -28,6 +28,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var insecureRegistries: [String] = []
     package var registries = RegistryOptions()
     var backups = BackupSettings()
+    var wireGuard = WireGuardSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.

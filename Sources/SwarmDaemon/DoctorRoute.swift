@@ -26,19 +26,21 @@ enum DoctorRoute {
     }
 
     static func report(_ api: NodeAPI) async throws -> DoctorReport {
-        let daemon = await state(of: api)
+        let encryption = await EncryptionChecks.collect(on: api.node)
+        let daemon = await state(of: api, encryptionPorts: encryption?.requiredPorts ?? [])
         let configuration = api.node.context.configuration
         let host = try await NIOThreadPool.singleton.runIfActive {
             HostInspector.inspect(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
         }
-        return DoctorReport(host, daemon)
+        return DoctorReport(host, daemon).adding(encryption?.findings ?? [])
     }
 
-    @NodeLoop private static func state(of api: NodeAPI) async -> DaemonState {
+    @NodeLoop private static func state(of api: NodeAPI, encryptionPorts: [HostPort]) async -> DaemonState {
         let (node, driver) = (api.node, api.node.driver)
         var state = DaemonState()
+        state.encryptionPorts = encryptionPorts
         let local = api.localState()
         state.isLocked = node.isLocked
         state.isInSwarm = local.state != .inactive

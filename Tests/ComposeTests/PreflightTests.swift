@@ -65,7 +65,6 @@ import Testing
 
     @Test(arguments: [
         ("driver: weave", "driver weave"), ("driver: bridge", "on one node"), ("ipam: {driver: x}", "IPAM driver x"),
-        ("driver_opts: {encrypted: ''}", "cannot be encrypted"),
         ("driver_opts: {com.docker.network.driver.mtu: 5}", "packet size"),
         ("ipam: {config: [subnet: 10.1.0.0/24, subnet: 10.2.0.0/24]}", "2 subnets"),
         ("ipam: {config: [subnet: 10.9.1.0/24]}", "overlaps with that of network old"),

@@ -131,10 +131,11 @@ import Testing
         let bodies = try plan().items.compactMap { item -> NetworkCreation? in
             if case .copy(.createNetwork(let body)) = item.outcome { body } else { nil }
         }
-        #expect(bodies.map(\.Name) == ["b", "0", "a"])
-        #expect(bodies.map { $0.IPAM.Config.first?.Subnet } == ["10.0.2.0/24", "", nil])
-        #expect(bodies.allSatisfy { $0.Options.isEmpty })
-        #expect(try lines().contains { $0.hasPrefix("skip    network c: swarmd cannot encrypt") })
+        #expect(bodies.map(\.Name) == ["b", "c", "0", "a"])
+        #expect(bodies.map { $0.IPAM.Config.first?.Subnet } == ["10.0.2.0/24", "10.0.3.0/24", "", nil])
+        #expect(bodies.map(\.Options) == [[:], ["encrypted": ""], [:], [:]])
+        target.networks = network("9", "c", "10.0.3.0/24")
+        #expect(try lines().contains { $0.hasPrefix("skip    network c: a network of that name exists and is not") })
     }
 
     @Test mutating func `nodes are matched by host name or by the user's mapping`() throws {

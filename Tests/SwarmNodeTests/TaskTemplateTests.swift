@@ -151,11 +151,11 @@ import Testing
 }
 
 @Suite struct NetworkRefusalTests {
-    @Test func `an encrypted network is refused rather than made in clear text`() {
+    @Test func `encryption is refused for a driver that would send clear text`() {
         var node = NodeHarness()
         node.start()
         var spec = NetworkSpec(name: "secret")
-        spec.driverConfiguration = Driver(name: "overlay", options: ["encrypted": ""])
+        spec.driverConfiguration = Driver(name: "macvlan", options: ["encrypted": ""])
         guard case .failure(let error)? = node.request(.createNetwork(spec)) else {
             Issue.record("accepted")
             return

@@ -39,9 +39,6 @@ package enum CreationCheck {
         } else if !spec.isOverlay {
             result.append("a stack cannot create a network with the driver \(spec.driverName); use overlay")
         }
-        if spec.driverConfiguration?.options?["encrypted"] != nil {
-            result.append("overlay traffic cannot be encrypted; remove the option and encrypt in the application")
-        }
         if let driver = spec.ipamOptions?.driver?.name, !["", "default"].contains(driver) {
             result.append("no node has the IPAM driver \(driver); use default")
         }

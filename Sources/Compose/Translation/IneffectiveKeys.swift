@@ -2,7 +2,7 @@
 ///
 /// Keys that never have one are marked in the schema instead; see `Row.meaningless`.
 struct IneffectiveKeys {
-    /// The options of an overlay network that the daemon reads. It rejects `encrypted` itself.
+    /// The options of an overlay network that the daemon reads.
     private static let overlayOptions: Set = [
         "com.docker.network.driver.mtu", "com.docker.network.driver.overlay.vxlanid_list", "encrypted",
     ]

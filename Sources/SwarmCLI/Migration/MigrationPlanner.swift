@@ -46,6 +46,11 @@ package struct MigrationPlanner {
         }
         for node in matching.sourceNodes { planLabels(of: node) }
         planNetworks(source.networks.filter { $0.isUserDefined && isSelected(.network, $0.spec.name, $0.spec.labels) })
+        if source.hasEncryptedIngress, !target.hasEncryptedIngress {
+            plan.steps.append(
+                "Encrypt the ingress network, as it is in the source. While no service publishes a port, remove it and "
+                    + "run: swarmctl network create --driver overlay --ingress --opt encrypted ingress")
+        }
         for config in source.configs.map(\.spec).sorted(by: { $0.name < $1.name })
         where isSelected(.config, config.name, config.labels) {
             plan.add(.config, config.name, outcome(of: config))
@@ -143,13 +148,13 @@ package struct MigrationPlanner {
             let isSame =
                 present.scope == "swarm" && present.driverName == original.driverName
                 && (present.isInternal == true) == (original.isInternal == true)
+            if isSame, original.isOverlay, original.isEncrypted, !present.isEncrypted {
+                return .skip("a network of that name exists and is not encrypted. Remove it")
+            }
             return isSame
                 ? .exists : .skip("a network of that name with another scope, driver or --internal exists. Remove it")
         }
         let remedy = "If you can do without, create the network yourself"
-        if original.driverConfiguration?.options?["encrypted"] != nil {
-            return .skip("swarmd cannot encrypt overlay traffic. \(remedy)")
-        }
         do throws(SwarmError) {
             if try DualStack.subnet(in: original.ipamOptions?.configs ?? []) != nil, original.driverName == "macvlan",
                 original.configFrom == nil

@@ -39,6 +39,8 @@ package struct SwarmInventory: Sendable {
 
     package init() {}
 
+    var hasEncryptedIngress: Bool { networks.contains { $0.spec.ingress == true && $0.spec.isEncrypted } }
+
     /// Decodes what `InventoryReader` returns.
     package init(document: JSONValue) throws(SwarmError) {
         guard document["Format"] == .integer(Self.format) else {

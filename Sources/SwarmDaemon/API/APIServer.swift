@@ -44,6 +44,7 @@ struct APIServer: Service {
     ) -> Router {
         var router = EngineRoutes.router(api, authenticate: authenticate)
         DoctorRoute.add(to: &router, api)
+        EncryptionRoutes.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)

@@ -4,6 +4,7 @@ import LinuxNetwork
 import Membership
 import NIOPosix
 import NodeLifecycle
+import Overlay
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -37,12 +38,14 @@ final class PathProber {
     private let kernel: KernelNetwork
     private let pinger: GossipPinger
     private let gossipPort: UInt16
+    private let wireGuardPort: UInt16
     /// The oldest is first.
     private var receivers: [(token: UInt64, receiver: FrameReceiver)] = []
 
     private init(_ node: LocalNode, _ kernel: KernelNetwork) {
         (clock, driver, self.kernel) = (node.context.clock, node.driver, kernel)
         gossipPort = node.context.configuration.gossipPort
+        wireGuardPort = node.context.configuration.wireGuard.port
         pinger = GossipPinger(clock, driver)
     }
 
@@ -68,6 +71,10 @@ final class PathProber {
             (try reader.bridge().mac, try reader.frameReceiver(etherType: ProbeFrame.etherType))
         }
         addresses.tunnel = ProbeAddresses.Tunnel(address: address, port: record.dataPathPort, vni: vni, bridge: bridge)
+        if ingress.spec.isEncrypted {
+            addresses.tunnel?.port = EncryptedTunnel.port
+            addresses.tunnel?.wireGuardPort = wireGuardPort
+        }
         if receivers.count >= Self.maximumReceivers { discard(receivers[0].token) }
         receivers.append((token, receiver))
         _ = clock.schedule(after: Self.receiverLifetime) { self.discard(token) }
@@ -109,13 +116,15 @@ final class PathProber {
         }
     }
 
-    /// Returns the largest MTU of this node's overlays; nil if it has none.
+    /// Returns the largest MTU of this node's overlays that travel as the ingress network does; nil if it has none.
     private func sendFrames(_ request: Probe) async throws(SwarmError) -> Int? {
         guard let own = driver.session.flatMap({ IPv4Address($0.record.dataPathAddress) }) else { return nil }
-        let readers = overlays.map { NetworkReader($0.id, of: kernel) }
+        let isEncrypted = overlays.contains { $0.spec.ingress == true && $0.spec.isEncrypted }
+        let readers = overlays.filter { $0.spec.isEncrypted == isEncrypted }.map { NetworkReader($0.id, of: kernel) }
+        let underlay = isEncrypted ? EncryptedUnderlay.path(in: kernel.configuration.runDirectory) : nil
         return try await Self.offLoop {
             guard let mtu = readers.compactMap({ try? $0.bridge().mtu }).max() else { return nil }
-            let sender = try TunnelSender(from: own)
+            let sender = try TunnelSender(from: own, namespace: underlay)
             for size in ProbeFrame.sizes(upTo: mtu) {
                 let frame = ProbeFrame(token: request.token, sender: request.sender, size: size)
                 for tunnel in request.targets.compactMap(\.tunnel) {

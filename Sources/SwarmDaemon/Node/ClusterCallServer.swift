@@ -10,6 +10,7 @@ import Transport
 /// Checks who makes a call between nodes, and passes it to the part that answers it.
 @NodeLoop
 final class ClusterCallServer {
+    weak var overlayKeys: OverlayKeyServer?
     weak var certificates: Certificates?
     weak var nodeCalls: NodeCalls?
     weak var audit: Audit?
@@ -67,6 +68,9 @@ final class ClusterCallServer {
         }
         if AuditReplication.calls.contains(call.name), let audit {
             return try await audit.replication.answer(call, from: caller)
+        }
+        if call.name == OverlayKeyServer.callName, let overlayKeys {
+            return try await overlayKeys.answer(call.body, from: caller.nodeID)
         }
         switch call.name {
         case ClusterCall.followRoots:

@@ -25,6 +25,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let nodeCalls: NodeCalls
     let backups: Backups
     let scheduledBackups: ScheduledBackups
+    let overlayKeys: OverlayKeyServer
     private let announcer: NodeAnnouncer
     private let rotator: RootRotator
     private let autolock: Autolock
@@ -60,6 +61,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         rotator = RootRotator(context, driver, certificates)
         autolock = Autolock(context, driver, lifecycle)
         gossipKeys = GossipKeyUpdater(context, driver)
+        overlayKeys = OverlayKeyServer(context, driver)
         settings = SwarmSettings(context, driver, autolock)
         backups = Backups(context, driver, lifecycle)
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
@@ -68,6 +70,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         opener.calls.audit = audit
         CanaryCounts.answer(nodeCalls, from: context.ports.network)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
+        opener.calls.overlayKeys = overlayKeys
+        EncryptionRoutes.answer(nodeCalls, from: overlayKeys)
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
         lifecycle.observer = self

@@ -9,6 +9,7 @@ import SwarmNode
 struct KernelContainerNetwork: ContainerNetwork {
     let kernel: KernelNetwork
     let server: NameServer
+    let encryptor: OverlayEncryptor
     let connections = ConnectionCounter()
 
     func apply(
@@ -16,7 +17,13 @@ struct KernelContainerNetwork: ContainerNetwork {
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
         // Names go before their addresses do, and a new namespace is served only once it exists.
         await server.forget(allBut: names)
-        let report = await kernel.apply(networking)
+        let encryptionFailure = await encryptor.prepare(for: networking)
+        var report = await kernel.apply(networking)
+        if let encryptionFailure {
+            for network in networking.networks.values where network.isEncrypted {
+                report.networks[network.id] = "cannot encrypt network \(network.name): \(encryptionFailure)"
+            }
+        }
         var failures = report.sandboxes
         for (id, reason) in report.networks {
             for (container, sandbox) in networking.sandboxes

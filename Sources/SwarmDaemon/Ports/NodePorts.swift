@@ -20,6 +20,8 @@ struct NodePorts: Sendable {
     var prober: any Prober
     /// Ends the daemon with a failure.
     var terminate: @Sendable () -> Void
+    /// Nil where the network has no tunnels to encrypt.
+    var encryptor: OverlayEncryptor?
 }
 
 protocol NodeClock: Sendable {

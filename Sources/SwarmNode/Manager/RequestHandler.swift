@@ -175,12 +175,11 @@ package struct RequestHandler {
         guard store.networks.named(spec.name) == nil else {
             throw SwarmError(.conflict, "network with name \(spec.name) already exists")
         }
-        if spec.driverConfiguration?.options?["encrypted"] != nil {
-            // Clear text where somebody asked for a seal would be worse than no network.
+        if spec.isEncrypted, !spec.isOverlay {
             throw Self.rpc(
-                .failedPrecondition,
-                "network \(spec.name) cannot be encrypted: the nodes of this swarm cannot seal overlay traffic; "
-                    + "create it without --opt encrypted, or encrypt in the application")
+                .invalidArgument,
+                "network \(spec.name) cannot be encrypted: only overlay networks can; use --driver overlay, or create "
+                    + "it without --opt encrypted")
         }
         let subnets = (spec.ipamOptions?.configs ?? []).compactMap { IPv4Subnet($0.subnet ?? "") }
         guard subnets.count <= 1 else {

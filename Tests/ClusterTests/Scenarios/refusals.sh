@@ -77,7 +77,7 @@ refused 'invalid MountType: "foo"' service create -d --name a --mount type=foo,d
 refused 'TaskSpec: restart-window cannot be negative' service create -d --name a --restart-window -1s busybox
 refused 'already exists' service create -d --name full busybox
 refused 'expanding hostname failed' service create -d --name a --hostname '{{.Foo' busybox
-refused 'cannot be encrypted' network create -d overlay --opt encrypted a
+refused 'only overlay networks' network create -d bridge --scope swarm --opt encrypted a
 refused 'Pool overlaps with other one on this address space' network create -d overlay --subnet 10.99.0.0/24 a
 refused 'cannot have 2 subnets' network create -d overlay --subnet 10.101.0.0/24 --subnet 10.102.0.0/24 a
 refused 'invalid CIDR address' network create -d overlay --subnet 300.0.0.0/24 a

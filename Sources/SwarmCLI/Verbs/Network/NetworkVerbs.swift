@@ -6,7 +6,10 @@ import SwarmModel
 enum NetworkVerbs {
     static let command = Command(
         "network", "Manage networks",
-        children: [connect, create, disconnect, inspect, list, prune, NetworkPolicyVerbs.refusals, remove])
+        children: [
+            connect, create, disconnect, inspect, NetworkKeys.list, list, prune, NetworkPolicyVerbs.refusals, remove,
+            NetworkKeys.rotate,
+        ])
 
     static let create = Command(
         "create", "Create a network", usage: "[OPTIONS] NETWORK", arguments: .exactly(1),

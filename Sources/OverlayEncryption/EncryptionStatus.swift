@@ -1,0 +1,63 @@
+package import SwarmCore
+
+/// The response of `GET /swarmd/encryption` and `POST /swarmd/encryption/rotate`.
+package struct EncryptionStatus: Sendable, Equatable, Codable {
+    package struct Node: Sendable, Equatable, Codable {
+        package var id: String
+        package var hostname: String
+        package var state: State
+        package var implementation: WireGuardImplementation?
+        package var address: IPv4Address
+        /// These three describe the node's newest key.
+        package var generation: UInt64?
+        package var publicKey: WireGuardKey?
+        package var port: UInt16?
+        package var error: String?
+
+        enum CodingKeys: String, CodingKey {
+            case id = "ID"
+            case hostname = "Hostname"
+            case state = "State"
+            case implementation = "Implementation"
+            case address = "Address"
+            case generation = "Generation"
+            case publicKey = "PublicKey"
+            case port = "Port"
+            case error = "Error"
+        }
+    }
+
+    package enum State: String, Sendable, Codable {
+        case ready, rotating, failed, down
+    }
+
+    package var generation: UInt64
+    package var startedAt: Timestamp
+    /// The nodes that have encrypted networks.
+    package var nodes: [Node]
+
+    package init(_ directory: KeyDirectory, isUp: (String) -> Bool, hostname: (String) -> String) {
+        (generation, startedAt) = (directory.generation.number, directory.generation.startedAt)
+        let unfinished = Set(directory.unfinishedNodes(isUp: isUp))
+        nodes = directory.reports.sorted { $0.key < $1.key }.compactMap { id, report in
+            let key = report.node.keys.last
+            guard key != nil || report.error != nil else { return nil }
+            let working: State = unfinished.contains(id) ? .rotating : .ready
+            return Node(
+                id: id, hostname: hostname(id), state: !isUp(id) ? .down : report.error == nil ? working : .failed,
+                implementation: report.implementation, address: report.node.address, generation: key?.generation,
+                publicKey: key?.publicKey, port: key?.port, error: report.error)
+        }
+    }
+
+    /// The nodes that are up and have not finished the latest rotation.
+    package var unfinishedNodes: [Node] {
+        nodes.filter { $0.state == .rotating || $0.state == .failed && $0.generation ?? generation < generation }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case generation = "Generation"
+        case startedAt = "StartedAt"
+        case nodes = "Nodes"
+    }
+}
