@@ -79,7 +79,7 @@ let modules: [Module] = [
             "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
             "Admission",
         ]),
-    Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode"]),
+    Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "Admission", "ImageRules"]),
     // The world in which seeds find what nobody thought of
     Module(
         "Simulation", .pure,

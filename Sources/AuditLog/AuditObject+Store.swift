@@ -1,3 +1,5 @@
+import Admission
+import ImageRules
 package import Store
 import SwarmCore
 import SwarmModel
@@ -13,7 +15,7 @@ extension AuditObject {
             self.init("network", name: network.spec.name, id: network.id, labels: network.spec.labels)
         case .secret(let secret): self.init("secret", name: secret.spec.name, id: secret.id, labels: secret.spec.labels)
         case .config(let config): self.init("config", name: config.spec.name, id: config.id, labels: config.spec.labels)
-        case .task(let task): self.init("task", id: task.id)
+        case .task(let task): self.init("task", name: task.displayName, id: task.id, labels: task.serviceLabels)
         case .resource(let resource): self.init(resource.spec, id: resource.id)
         }
     }
@@ -25,7 +27,7 @@ extension AuditObject {
         case .createNetwork(let spec): self.init("network", name: spec.name, labels: spec.labels)
         case .createSecret(let spec): self.init("secret", name: spec.name, labels: spec.labels)
         case .createConfig(let spec): self.init("config", name: spec.name, labels: spec.labels)
-        case .resource(.create(let spec)): self.init(spec, id: "")
+        case .resource(.create(let spec)) where spec.kind != Quarantine.kind: self.init(spec, id: "")
         default: return nil
         }
     }
@@ -38,6 +40,9 @@ extension AuditObject {
             case "network": (store.networks[reference] ?? store.networks.named(reference)).map { .network($0) }
             case "secret": (store.secrets[reference] ?? store.secrets.named(reference)).map { .secret($0) }
             case "config": (store.configs[reference] ?? store.configs.named(reference)).map { .config($0) }
+            case Quarantine.kind:
+                (store.services[reference] ?? store.services.named(reference)).map { .service($0) }
+                    ?? store.tasks[reference].map { .task($0) }
             case "node": store.nodes[reference].map { .node($0) }
             default:
                 (store.resources[reference] ?? store.resource(ofKind: kind, named: reference)).map { .resource($0) }
@@ -53,7 +58,10 @@ extension AuditObject {
 
     private init(_ spec: CustomResourceSpec, id: String) {
         self.init(spec.kind, name: spec.name, id: id, labels: spec.labels)
-        if spec.kind == "stack-policy" { stack = name }
+        if spec.kind == StackPolicy.kind, name != StackPolicy.defaultName { stack = name }
+        if spec.kind == ImagePolicy.kind, let policy = try? StoredImagePolicy(CustomResource(id: id, spec: spec)) {
+            (name, stack) = (policy.stack ?? name, policy.stack ?? "")
+        }
         guard spec.kind == "token" || spec.kind == "certificate-role",
             let grant = try? Packed.decode(Grant.self, from: spec.payload.bytes)
         else { return }

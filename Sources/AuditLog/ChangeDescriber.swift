@@ -35,19 +35,20 @@ package struct CommitTracker: Sendable {
 package struct ChangeDescriber: Sendable {
     private static let authorsMax = 256
 
-    /// Records with only the author filled in.
-    private var authors: [PackedValue: (record: AuditRecord, verb: String?)] = [:]
+    /// Records that hold only what the author says.
+    private var authors: [PackedValue: AuditRecord] = [:]
 
     package init() {}
 
     /// Returns nil if the commit changed nothing, because what it was based on had changed.
     package mutating func record(of authored: AuthoredChange) -> AuditRecord? {
         guard let change = authored.changes.first(where: Self.isSubject), let object = change.after ?? change.before,
-            var (record, verb) = template(authored.author)
+            var record = template(authored.author)
         else { return nil }
         record.time = authored.time
         record.position = AuditPosition(stream: record.position.stream, sequence: authored.index, after: authored.after)
         record.object = AuditObject(object)
+        var verb = "update"
         if let before = change.before, let after = change.after {
             record.fields = ChangedFields.between(before, after)
             // An update that moves an object out of its stack still concerns that stack.
@@ -59,28 +60,25 @@ package struct ChangeDescriber: Sendable {
         } else {
             verb = "create"
         }
-        record.action = record.object.kind + "." + (verb ?? "update")
+        if record.action.isEmpty { record.action = record.object.kind + "." + verb }
         return record
     }
 
-    /// A request may also touch tasks and record a feature level. That is not what it asked for.
+    /// A request may first record a feature level. What it asked for comes next, and then what follows from that.
     private static func isSubject(_ change: StoreChange) -> Bool {
-        switch change.after ?? change.before {
-        case .task, nil: false
-        case .resource(let resource): resource.spec.kind != FeatureUse.kind
-        default: true
-        }
+        guard case .resource(let resource) = change.after else { return true }
+        return resource.spec.kind != FeatureUse.kind
     }
 
-    private mutating func template(_ packed: PackedValue) -> (AuditRecord, String?)? {
+    private mutating func template(_ packed: PackedValue) -> AuditRecord? {
         if let known = authors[packed] { return known }
         guard let author = try? Packed.decode(ChangeAuthor.self, from: packed.bytes) else { return nil }
-        var record = AuditRecord("", .ok, at: .zero)
+        var record = AuditRecord(author.action ?? "", .ok, at: .zero)
         record.setCaller(author.principal.identity, author.principal)
         (record.node, record.nodeID) = (author.hostname, author.nodeID)
         record.position.stream = AuditPosition.logPrefix + String(author.epoch)
         if authors.count >= Self.authorsMax { authors.removeAll(keepingCapacity: true) }
-        authors[packed] = (record, author.verb)
-        return (record, author.verb)
+        authors[packed] = record
+        return record
     }
 }

@@ -10,12 +10,12 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
     package var hostname: String
     /// The epoch of the log. A restored or forced swarm may use an index again, but only in a later epoch.
     package var epoch: UInt64
-    /// What was asked, where the change itself does not tell: `rollback` or `promote`.
-    package var verb: String?
+    /// What was asked, where the change itself does not tell, such as `service.rollback`.
+    package var action: String?
 
-    package init(_ principal: Principal, nodeID: ObjectID, hostname: String, epoch: UInt64, verb: String? = nil) {
+    package init(_ principal: Principal, nodeID: ObjectID, hostname: String, epoch: UInt64, action: String? = nil) {
         (self.principal, self.nodeID, self.hostname) = (principal, nodeID, hostname)
-        (self.epoch, self.verb) = (epoch, verb)
+        (self.epoch, self.action) = (epoch, action)
     }
 
     /// Short, because every client's write carries them.
@@ -24,7 +24,7 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
         case nodeID = "n"
         case hostname = "h"
         case epoch = "e"
-        case verb = "v"
+        case action = "a"
     }
 }
 
@@ -36,21 +36,25 @@ struct ChangeAuthorPacker: Sendable {
     mutating func pack(
         _ principal: Principal, of request: ControlRequest, on node: ObjectID, _ epoch: UInt64, in store: ObjectStore
     ) -> PackedValue? {
-        var verb: String?
-        switch request {
-        case .attachment: return nil
-        case .joinSwarm(let join) where store.nodes.contains(join.nodeID): return nil
-        case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: verb = "rollback"
-        case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: verb = "promote"
-        default: break
-        }
+        if case .attachment = request { return nil }
+        if case .joinSwarm(let join) = request, store.nodes.contains(join.nodeID) { return nil }
         var hostname = ""
         store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
         let caller = Principal(principal.identity, role: principal.role, credential: principal.credential)
-        let author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, verb: verb)
+        let author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: Self.action(request))
         if let last, last.author == author { return last.packed }
         let packed = (try? Packed.encode(author, expecting: 224)).flatMap(PackedValue.init(bytes:))
         last = (author, packed)
         return packed
+    }
+
+    private static func action(_ request: ControlRequest) -> String? {
+        switch request {
+        case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: "service.rollback"
+        case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: "service.promote"
+        case .resource(.create(let spec)) where spec.kind == Quarantine.kind: "quarantine.create"
+        case .resource(.remove(Quarantine.kind, _)): "quarantine.remove"
+        default: nil
+        }
     }
 }
