@@ -11,6 +11,9 @@ import SwarmNode
 ///
 /// It keeps the message of a refusal only. Other errors may repeat what the client sent.
 struct APIAuditor: RequestAuditor {
+    /// These pass on a registry's refusal, which is not the swarm's and may repeat the login.
+    private static let registryRoutes = ["/auth", "/images/search", "/distribution/{name...}/json"]
+
     private let audit: Audit
     private let driver: NodeDriver
     private let clock: any NodeClock
@@ -21,13 +24,13 @@ struct APIAuditor: RequestAuditor {
         let (method, pattern) = (attempt.route.method, attempt.route.pattern)
         if method == .HEAD || method == .GET && !RouteAction.recordedReads.contains(pattern) {
             let outcome = await serve()
-            if Self.result(of: outcome) == .refused { await add(attempt, outcome, RequestNotes.Content()) }
+            if Self.result(attempt, outcome) == .refused { await add(attempt, outcome, RequestNotes.Content()) }
             return outcome.response
         }
         let notes = RequestNotes()
         var outcome = await notes.collect(serve)
         let content = notes.take()
-        guard Self.result(of: outcome) == .ok else {
+        guard Self.result(attempt, outcome) == .ok else {
             await add(attempt, outcome, content)
             return outcome.response
         }
@@ -48,19 +51,21 @@ struct APIAuditor: RequestAuditor {
         return outcome.response
     }
 
-    private static func result(of outcome: RequestOutcome) -> AuditRecord.Result {
-        switch outcome.response.status.code {
-        case ..<400: .ok
-        case 401, 403, 429: .refused
-        default: outcome.principal == nil ? .refused : .failed
-        }
+    private static func result(_ attempt: RequestAttempt, _ outcome: RequestOutcome) -> AuditRecord.Result {
+        let status = outcome.response.status.code
+        guard status >= 400 else { return .ok }
+        guard let principal = outcome.principal else { return .refused }
+        guard [401, 403, 429].contains(status) else { return .failed }
+        let isFromRegistry =
+            registryRoutes.contains(attempt.route.pattern) && (try? attempt.route.check(principal)) != nil
+        return isFromRegistry ? .failed : .refused
     }
 
     private func add(
         _ attempt: RequestAttempt, _ outcome: RequestOutcome, _ notes: RequestNotes.Content, hasFailed: Bool = false
     ) async {
         var action = RouteAction(method: attempt.route.method.rawValue, pattern: attempt.route.pattern)
-        let result = hasFailed ? .failed : Self.result(of: outcome)
+        let result = hasFailed ? .failed : Self.result(attempt, outcome)
         guard action.isRecorded || result == .refused else { return }
         action.refine(query: attempt.query)
         var record = AuditRecord(action.name, result, at: clock.timestamp())
