@@ -61,6 +61,17 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(operations().count >= 3)
     }
 
+    @Test mutating func `an encrypted network has a smaller MTU, and never keeps a device on the host's port`() {
+        desired.networks["app"]?.isEncrypted = true
+        observed.networks["app"] = ObservedNetwork()
+        observed.networks["app"]?.tunnel = ObservedTunnel(vni: 4097, port: 4789, address: nil, isBridged: true)
+        let opened = operations().compactMap { operation -> [Int]? in
+            if case .openTunnel(let network, let tunnel) = operation { [network.mtu, Int(tunnel.port)] } else { nil }
+        }
+        #expect(opened == [[8870, Int(EncryptedTunnel.port)]])
+        #expect(operations().contains(.closeTunnel(networkID: "app")))
+    }
+
     @Test mutating func `what the loopback link takes is not what the underlay carries`() {
         observed.linkMTUs = [ip("198.18.0.1"): 65_536]
         for case .createNetwork(let network, _) in operations() { #expect(network.mtu == 1450) }
