@@ -95,8 +95,8 @@ package struct ImageScanner: Sendable, Equatable, Codable {
         guard !authority.contains("@") else {
             throw ImagePolicy.invalid("the scanner's URL must not contain a login. Use the scanner's token instead")
         }
-        guard Self.isAuthority(authority), url.utf8.count <= Self.maximumURLBytes, Self.isPrintable(url),
-            !url.contains(where: "#<>\"\\^`{|}".contains)
+        guard ImageReference("\(authority)/a/b") != nil, url.utf8.count <= Self.maximumURLBytes,
+            Self.isPrintable(url), !url.contains(where: "#<>\"\\^`{|}".contains)
         else {
             throw ImagePolicy.invalid(
                 "the scanner's URL must have the form https://HOST[:PORT]/PATH or http://HOST[:PORT]/PATH, and at "
@@ -113,11 +113,6 @@ package struct ImageScanner: Sendable, Equatable, Codable {
         guard effectiveTimeout >= .milliseconds(100), effectiveTimeout <= Self.maximumTimeout else {
             throw ImagePolicy.invalid("the scanner's timeout must be between 100ms and 1m")
         }
-    }
-
-    private static func isAuthority(_ text: Substring) -> Bool {
-        guard text.hasPrefix("[") else { return ImageReference("\(text)/a/b") != nil }
-        return text.contains("]")
     }
 
     private static func isPrintable(_ text: String) -> Bool { text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f } }

@@ -1,8 +1,8 @@
 import COpenSSL
 
-/// A public key that verifies signatures: ECDSA on P-256, P-384 or P-521, RSA with PKCS #1 v1.5 padding, or Ed25519.
+/// A public key that verifies signatures: ECDSA on P-256, P-384 or P-521, or RSA with PKCS #1 v1.5 padding.
 package struct VerificationKey: Sendable, Hashable {
-    private enum Digest: Sendable { case sha256, sha384, sha512, builtIn }
+    private enum Digest: Sendable { case sha256, sha384, sha512 }
 
     private static let rsaBits: ClosedRange<Int32> = 2048...8192
 
@@ -20,8 +20,7 @@ package struct VerificationKey: Sendable, Hashable {
         case (EVP_PKEY_EC, NID_X9_62_prime256v1): digests = [.sha256]
         case (EVP_PKEY_EC, NID_secp384r1): digests = [.sha384, .sha256]
         case (EVP_PKEY_EC, NID_secp521r1): digests = [.sha512, .sha256]
-        case (EVP_PKEY_ED25519, _): digests = [.builtIn]
-        default: throw .malformed("the key is not ECDSA on P-256, P-384 or P-521, RSA of 2048 to 8192 bits, or Ed25519")
+        default: throw .malformed("the key is neither ECDSA on P-256, P-384 or P-521 nor RSA of 2048 to 8192 bits")
         }
         subjectPublicKeyInfo = bytes
     }
@@ -43,7 +42,6 @@ package struct VerificationKey: Sendable, Hashable {
         case .sha256: unsafe EVP_sha256()
         case .sha384: unsafe EVP_sha384()
         case .sha512: unsafe EVP_sha512()
-        case .builtIn: nil
         }
     }
 
