@@ -71,6 +71,7 @@ let modules: [Module] = [
         "ClusterDiagnosis", .pure,
         ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis", "NetworkPolicy", "SwarmNode"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
+    Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
@@ -97,6 +98,7 @@ let modules: [Module] = [
     Module(
         "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "RegistryLogins"],
         nio + [nioHTTP, nioSSL, httpClient, logging]),
+    Module("ImageVerification", .adapter, ["SwarmCore", "SwarmModel", "ImageRules", "LibCrypto", "RegistryClient"]),
     Module(
         "Persistence", .adapter,
         ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite", "Threading"]),
@@ -153,6 +155,7 @@ let modules: [Module] = [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard",
+            "ImageRules", "ImageVerification", "CISBenchmark",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
@@ -164,7 +167,7 @@ let modules: [Module] = [
         [
             "OverlayEncryption",
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
-            "RegistryLogins", "LogDrivers", "Tar",
+            "RegistryLogins", "LogDrivers", "Tar", "ImageRules",
         ],
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation", "SwarmCore"]),
@@ -192,6 +195,11 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             nio + [nioHTTP]
         ),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
+        (
+            "ImageVerificationTests",
+            ["ImageVerification", "ImageRules", "RegistryClient", "LibCrypto", "SwarmCore", "SwarmModel"],
+            nio + [nioHTTP]
+        ),
         ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
         ("ThreadingTests", ["Threading"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
@@ -243,7 +251,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
-                "AuditLog", "Execution", "EngineHTTP",
+                "AuditLog", "Execution", "EngineHTTP", "ImageRules",
             ],
             nio + [nioHTTP, logging]
         ),

@@ -87,6 +87,8 @@ package enum Daemon {
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
         await NodeInspector.register(api, network)
         await PathProber.register(node, network)
+        await CISRoute.register(api)
+        await node.containerImages.usePullLogins { await service.lastPullLogin(for: $0) }
         await QuarantineConfirmation.register(node, network)
         let refusals = await RefusalMonitor(node, network)
         await encryptor.connect(to: node)
@@ -108,6 +110,7 @@ package enum Daemon {
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
+                { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
                 { await refusals.run() },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },

@@ -18,6 +18,7 @@ enum StackPreflight {
         for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
         errors += try await StackAdmission.errors(intent, invocation)
+        if errors.isEmpty { errors = try await StackImageReview.errors(intent, invocation) }
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
         guard !errors.isEmpty || !logWarnings.isEmpty else { return }
         // Docker Engine has drivers that swarmd lacks, and decides for itself.

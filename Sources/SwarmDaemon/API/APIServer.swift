@@ -45,6 +45,8 @@ struct APIServer: Service {
         var router = EngineRoutes.router(api, authenticate: authenticate)
         DoctorRoute.add(to: &router, api)
         EncryptionRoutes.add(to: &router, api)
+        CISRoute.add(to: &router, api)
+        ImagePolicyRoutes.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)

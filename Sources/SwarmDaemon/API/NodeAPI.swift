@@ -41,6 +41,7 @@ struct NodeAPI: ControlPlane {
             return .done
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
+        case .createService, .updateService: return try await node.serviceImages.submit(request, as: principal)
         default:
             return try await node.driver.write(needsManager: true) {
                 .request(ticket: $0, request, freshTokens: nil, principal: principal)
@@ -63,7 +64,7 @@ struct NodeAPI: ControlPlane {
     func createContainer(_ request: ContainerRequest) async throws(SwarmError) {
         RequestNotes.note("container", name: request.name, id: request.id, labels: request.labels, image: request.image)
         RequestNotes.current?.change { $0.container = request.spec }
-        try await node.containers.create(request)
+        try await node.containers.create(node.containerImages.admit(request, images: images))
     }
 
     func startContainer(_ id: String) async throws(SwarmError) { try await node.containers.start(id) }

@@ -14,6 +14,7 @@ final class ClusterCallServer {
     weak var certificates: Certificates?
     weak var nodeCalls: NodeCalls?
     weak var audit: Audit?
+    weak var containerImages: ContainerImageGate?
     private let context: NodeContext
     private let driver: NodeDriver
     private let enrolment: Enrolment
@@ -88,6 +89,7 @@ final class ClusterCallServer {
         guard let cluster = store.cluster, let node = store.nodes[caller.nodeID] else {
             throw Self.removed(caller.nodeID)
         }
+        if let response = try await containerImages?.answer(call, in: store) { return response }
         switch call.name {
         case ClusterCall.renew:
             let asked = try ClusterCall.decode(RenewalRequest.self, call.body)

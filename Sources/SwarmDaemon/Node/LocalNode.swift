@@ -19,6 +19,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let settings: SwarmSettings
     let standalone: StandaloneDriver
     let containers: Containers
+    let serviceImages: ServiceImageGate
+    let containerImages: ContainerImageGate
     let networks: LocalNetworks
     let logs: Logs
     let audit: Audit
@@ -51,6 +53,9 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         audit = Audit(context, driver)
         nodeCalls = NodeCalls(context, driver)
         announcer = NodeAnnouncer(context, driver)
+        let imageChecker = ImageChecker(context)
+        serviceImages = ServiceImageGate(driver: driver, checker: imageChecker)
+        containerImages = ContainerImageGate(driver, imageChecker, ImagePolicyPresence(context, driver, nodeCalls))
         let issuer = CertificateIssuer(context, driver)
         let opener = SessionOpener(
             context, driver, standalone, tasks,
@@ -65,6 +70,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         settings = SwarmSettings(context, driver, autolock)
         backups = Backups(context, driver, lifecycle)
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
+        opener.calls.containerImages = containerImages
         opener.calls.certificates = certificates
         opener.calls.nodeCalls = nodeCalls
         opener.calls.audit = audit

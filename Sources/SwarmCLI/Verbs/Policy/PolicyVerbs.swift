@@ -6,7 +6,8 @@ enum PolicyVerbs {
     /// The name that the API has for the swarm's default policy.
     static let defaultName = "swarm.default"
 
-    static let command = Command("policy", "Manage admission policies", children: [inspect, list, remove, set])
+    static let command = Command(
+        "policy", "Manage admission policies", children: [ImagePolicyVerbs.command, inspect, list, remove, set])
 
     private static let defaultFlag = Flag("default", .bool, "Use the swarm's default policy instead of a stack's")
     private static let stacks = ArgumentCount(range: 1...Int.max) { $0.isOn("default") }

@@ -11,6 +11,7 @@ enum Doctor {
     static let command = Command(
         "doctor", "Check this node, or the whole swarm, and print a remedy for each problem",
         flags: [
+            Flag("cis", .bool, "Check the swarm and its services against the CIS Docker Benchmark; needs a manager"),
             Flag("cluster", .bool, "Check all nodes and the paths between them; needs a manager"),
             Inspection.formatFlag,
             Flag(
@@ -18,13 +19,35 @@ enum Doctor {
                 default: "10s"),
         ]
     ) { invocation in
+        if invocation.isOn("cis") {
+            let report = try await cisReport(invocation)
+            return try show(report, text: report.text, hasProblems: report.hasProblems, invocation)
+        }
         let report = invocation.isOn("cluster") ? try await clusterReport(invocation) : try await report(invocation)
+        try show(report, text: report.text, hasProblems: !report.problems.isEmpty, invocation)
+    }
+
+    private static func show(
+        _ report: some Encodable, text: String, hasProblems: Bool, _ invocation: Invocation
+    ) throws {
         switch invocation.flag("format")?.trimmed ?? "" {
-        case "": invocation.console.write(report.text)
+        case "": invocation.console.write(text)
         case "json": invocation.console.print(try JSONValue(encoding: report).compact)
         case let format: invocation.console.print(try OutputTemplate(format).render(try JSONValue(encoding: report)))
         }
-        guard report.problems.isEmpty else { throw CommandFailure("") }
+        if hasProblems { throw CommandFailure("") }
+    }
+
+    private static func cisReport(_ invocation: Invocation) async throws -> CISReport {
+        guard !invocation.isOn("cluster"), invocation.flag("wait") == nil else {
+            throw CommandFailure("--cis cannot be combined with --cluster or --wait")
+        }
+        let client = invocation.client
+        do throws(SwarmError) { return try await client.get("/swarmd/doctor/cis") } catch {
+            guard error.code == .notFound else { throw error }
+            throw CommandFailure(
+                "the daemon at \(client.host) cannot check the benchmark: upgrade it to this version of swarmd")
+        }
     }
 
     private static func clusterReport(_ invocation: Invocation) async throws -> DoctorReport {

@@ -1,0 +1,65 @@
+import FoundationEssentials
+import ImageRules
+import RegistryClient
+import SwarmCore
+
+/// Requests a scanner's verdict on an image.
+struct ScannerClient: Sendable {
+    private static let maximumResponseBytes = 64 << 10
+    private static let maximumReasonLength = 400
+
+    struct Query: Encodable, Sendable {
+        var image: String
+        var repository: String
+        var tag: String?
+        var digest: String
+        var stack: String?
+        var service: String?
+
+        enum CodingKeys: String, CodingKey {
+            case image = "Image"
+            case repository = "Repository"
+            case tag = "Tag"
+            case digest = "Digest"
+            case stack = "Stack"
+            case service = "Service"
+        }
+    }
+
+    private struct Verdict: Decodable {
+        var allowed: Bool
+        var reason: String?
+
+        enum CodingKeys: String, CodingKey {
+            case allowed = "Allowed"
+            case reason = "Reason"
+        }
+    }
+
+    let scanner: ImageScanner
+    let settings: RegistrySettings
+
+    /// Returns nil if the scanner allows the image, and otherwise its reason.
+    func rejection(of query: Query) async throws(SwarmError) -> String? {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        guard let json = try? encoder.encode(query) else { throw SwarmError(.internal, "failed to encode the request") }
+        let webhook = Webhook(url: scanner.url, bearerToken: scanner.token, settings: settings)
+        let body = try await Deadline.run(within: scanner.effectiveTimeout, "the scanner") {
+            () async throws(SwarmError) in
+            try await webhook.post(Array(json), responseLimit: Self.maximumResponseBytes)
+        }
+        guard let verdict = try? JSONDecoder().decode(Verdict.self, from: Data(body)) else {
+            throw SwarmError(.unknown, "the scanner's response is not a JSON object with the Boolean \"Allowed\"")
+        }
+        return verdict.allowed ? nil : printable(verdict.reason ?? "")
+    }
+
+    /// One short line for terminals and the audit log. A scanner may quote the request's token.
+    private func printable(_ reason: String) -> String {
+        let text = scanner.token.map { reason.replacing($0, with: "<hidden>") } ?? reason
+        let words = text.unicodeScalars.split { $0 == " " || $0.properties.generalCategory == .control }
+        let line = words.map { String($0) }.joined(separator: " ")
+        return line.isEmpty ? "no reason given" : String(line.prefix(Self.maximumReasonLength))
+    }
+}

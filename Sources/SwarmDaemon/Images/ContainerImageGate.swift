@@ -1,0 +1,105 @@
+import ImageRules
+import ImageVerification
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// Applies the image policies to standalone containers.
+///
+/// A worker has no policies and must not get a scanner's token, so a manager checks the image for it.
+@NodeLoop
+final class ContainerImageGate {
+    private nonisolated static let call = "images.check"
+    /// A local image has several digests if it was pulled under several.
+    private nonisolated static let maximumDigests = 4
+
+    private struct Query: Codable, Sendable {
+        var image: String
+        /// The digests under which the node pulled this image from the repository that it names.
+        var localDigests: [String]
+        var stack: String?
+        var registryAuth: String?
+    }
+
+    /// Holds a refusal as a value, because after an error the next manager would be called.
+    private struct Response: Codable, Sendable {
+        var image: String?
+        var refusal: String?
+    }
+
+    let presence: ImagePolicyPresence
+    private var pullLogin: @Sendable (String) async -> String? = { _ in nil }
+    private let driver: NodeDriver
+    private let checker: ImageChecker
+
+    init(_ driver: NodeDriver, _ checker: ImageChecker, _ presence: ImagePolicyPresence) {
+        (self.driver, self.checker, self.presence) = (driver, checker, presence)
+    }
+
+    /// A request to create a container has no registry login. `login` returns that of a repository's last pull.
+    func usePullLogins(_ login: @escaping @Sendable (String) async -> String?) { pullLogin = login }
+
+    /// Returns the request with its image pinned to the digest that was verified, if a policy verifies images.
+    func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest {
+        guard await presence.hasPolicies() else { return request }
+        var query = Query(image: request.image, localDigests: [], stack: request.labels[StackLabel.namespace])
+        if let reference = ImageReference(request.image) {
+            query.localDigests = try await images.image(request.image).repoDigests.compactMap { ImageReference($0) }
+                .filter { $0.repository == reference.repository }.compactMap(\.digest)
+            query.registryAuth = await pullLogin(reference.repository)
+        }
+        let response: Response
+        do throws(SwarmError) { response = try await send(query) } catch {
+            throw ImageRequirements.refusal(
+                of: request.image, ["the swarm has an image policy, but no manager could check the image: \(error)"])
+        }
+        guard let image = response.image else { throw SwarmError(.permissionDenied, response.refusal ?? "") }
+        var request = request
+        (request.image, request.spec.image) = (image, image)
+        return request
+    }
+
+    /// Answers a worker's call. Returns nil for calls that are not about images.
+    func answer(_ call: PeerCall, in store: ObjectStore) async throws(SwarmError) -> [UInt8]? {
+        switch call.name {
+        case ImagePolicyPresence.call: return try ClusterCall.encode(ImagePolicyPresence.hasPolicies(in: store))
+        case Self.call: return try ClusterCall.encode(await check(ClusterCall.decode(Query.self, call.body), in: store))
+        default: return nil
+        }
+    }
+
+    private func send(_ query: Query) async throws(SwarmError) -> Response {
+        if driver.isManager { return try await check(query, in: driver.read()) }
+        let body = try await ManagerClient(driver: driver).call(
+            Self.call, body: ClusterCall.encode(query), timeout: ImageVerifier.maximumDuration)
+        return try ClusterCall.decode(Response.self, body)
+    }
+
+    private nonisolated func check(_ query: Query, in store: ObjectStore) async -> Response {
+        do { return Response(image: try await verifiedImage(query, in: store)) } catch {
+            return Response(refusal: error.description)
+        }
+    }
+
+    /// The container runs the local image. So its digest is verified, and not what the tag names in the registry now.
+    private nonisolated func verifiedImage(_ query: Query, in store: ObjectStore) async throws(SwarmError) -> String {
+        let requirements = try store.imageRequirements(stack: query.stack)
+        guard !requirements.isEmpty else { return query.image }
+        let reference = try requirements.checkReference(query.image)
+        guard requirements.needsVerification else { return query.image }
+        let local = query.localDigests.prefix(Self.maximumDigests).map { "\(reference.familiar)@\($0)" }
+        var failure = ImageRequirements.refusal(
+            of: query.image,
+            ["the local image was not pulled from \(reference.repository), so it cannot be verified. Pull it first"])
+        for image in reference.digest == nil ? local : [query.image] {
+            do {
+                return try await checker.verify(
+                    image, against: requirements, registryAuth: query.registryAuth, stack: query.stack, service: nil)
+            } catch { failure = error }
+        }
+        throw failure
+    }
+}

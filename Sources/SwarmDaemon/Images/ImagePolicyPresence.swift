@@ -1,0 +1,100 @@
+import Dispatching
+import FoundationEssentials
+import ImageRules
+import ImageVerification
+import Logging
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Tracks whether the swarm has any image policy, and keeps the answer on disk.
+///
+/// A node that reaches no manager decides by it: without a policy it creates standalone containers, and with one it
+/// refuses them.
+@NodeLoop
+final class ImagePolicyPresence {
+    /// A node's query to a manager.
+    nonisolated static let call = "images.policies"
+    /// A manager's notification to a node.
+    private static let changed = NodeCall<Bool, Bool>("image-policies")
+    private nonisolated static let timeout: Duration = .seconds(2)
+    private static let notificationTimeout: Duration = .seconds(5)
+    private static let checkInterval: Duration = .seconds(2)
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let nodeCalls: NodeCalls
+    /// The file exists while the swarm has a policy. It is erased with the rest of the swarm's state.
+    private nonisolated let path: String
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls) {
+        (self.context, self.driver, self.nodeCalls) = (context, driver, nodeCalls)
+        path = context.paths.directory + "/has-image-policy"
+        nodeCalls.register(Self.changed) { [weak self] exists throws(SwarmError) in
+            await self?.record(exists)
+            return exists
+        }
+    }
+
+    nonisolated static func hasPolicies(in store: ObjectStore) -> Bool {
+        !store.resources(ofKind: ImagePolicy.kind).isEmpty
+    }
+
+    /// The managers' answer or, if none answers in time, the last one known.
+    func hasPolicies() async -> Bool {
+        await refresh() ?? (Self.hasPolicies(in: driver.store) || FileManager.default.fileExists(atPath: path))
+    }
+
+    /// Notifies the nodes that are up. The others query a manager when they reconnect.
+    func notifyNodes(of store: ObjectStore) async {
+        let exists = Self.hasPolicies(in: store)
+        let nodes = store.nodes.sorted.filter { $0.status.state != "down" }.map(\.id)
+        _ = await nodeCalls.callAll(
+            Self.changed, on: nodes, timeout: Self.timeout, totalTimeout: Self.notificationTimeout
+        ) { _ in exists }
+    }
+
+    /// Queries a manager once for each new session with the leader, until the task is cancelled.
+    func follow() async {
+        var refreshed: SessionID?
+        while await context.clock.sleep(for: Self.checkInterval) {
+            guard let session = driver.machine?.session.session, session != refreshed else { continue }
+            if await refresh() != nil { refreshed = session }
+        }
+    }
+
+    private func refresh() async -> Bool? {
+        guard driver.session != nil else { return nil }
+        let exists = try? await Deadline.run(within: Self.timeout, "the manager") { () async throws(SwarmError) in
+            try await self.query()
+        }
+        if let exists { await record(exists) }
+        return exists
+    }
+
+    private func query() async throws(SwarmError) -> Bool {
+        if driver.isManager { return Self.hasPolicies(in: try await driver.read()) }
+        do { return try ClusterCall.decode(Bool.self, await ManagerClient(driver: driver).call(Self.call)) } catch {
+            // A swarm with a manager of an older release cannot have a policy.
+            guard error.code == .unimplemented else { throw error }
+            return false
+        }
+    }
+
+    private func record(_ exists: Bool) async {
+        guard driver.session != nil, exists != FileManager.default.fileExists(atPath: path) else { return }
+        context.files.save(path) { [path, logger = context.logger] in
+            do {
+                if exists {
+                    try Data().write(to: URL(filePath: path))
+                } else {
+                    try FileManager.default.removeItem(atPath: path)
+                }
+            } catch {
+                logger.error("failed to record whether the swarm has an image policy", metadata: ["error": "\(error)"])
+            }
+        }
+        await context.files.finish()
+    }
+}

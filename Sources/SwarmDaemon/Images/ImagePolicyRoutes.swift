@@ -1,0 +1,84 @@
+import DockerAPI
+import EngineHTTP
+import FoundationEssentials
+import ImageRules
+import ImageVerification
+import NIOCore
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The routes of image policies. Without a stack in the path, a change is to the swarm's policy.
+enum ImagePolicyRoutes {
+    private static let maximumSpecBytes = 8 << 20
+
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        let path = "/swarmd/image-policies"
+        router.on(.GET, path, access: .viewer, stacks: .filtered) { try await list($0, api) }
+        router.on(.POST, path, access: .admin) { try await set($0, stack: nil, api) }
+        router.on(.POST, path + "/{stack}", access: .admin) { try await set($0, stack: $0.capture("stack"), api) }
+        router.on(.DELETE, path, access: .admin) { try await remove($0, stack: nil, api) }
+        router.on(.DELETE, path + "/{stack}", access: .admin) { try await remove($0, stack: $0.capture("stack"), api) }
+        router.on(.POST, "/swarmd/image-review", access: .deployer, stacks: .filtered) { try await review($0, api) }
+    }
+
+    /// Checks the image of a service's spec, and changes nothing.
+    private static func review(_ request: Request, _ api: NodeAPI) async throws -> Response {
+        let body = try await request.body.collect(upTo: maximumSpecBytes)
+        guard let spec = try? JSONDecoder().decode(ServiceSpec.self, from: Data(body.readableBytesView)) else {
+            throw SwarmError(.invalidArgument, "cannot review the image: the body must be a service's spec in JSON")
+        }
+        if !request.principal.covers(stack: spec.labels?[StackLabel.namespace]) {
+            try request.requireAllStacks(to: "review the image of a service outside its stacks")
+        }
+        try await api.node.serviceImages.review(spec, registryAuth: request.head.headers.first(name: "x-registry-auth"))
+        return Response(.noContent)
+    }
+
+    private static func list(_ request: Request, _ api: NodeAPI) async throws -> Response {
+        var listings: [ImagePolicyListing] = []
+        for resource in try await api.read().resources(ofKind: ImagePolicy.kind) {
+            let stored = try StoredImagePolicy(resource)
+            guard stored.stack == nil || request.principal.covers(stack: stored.stack) else { continue }
+            listings.append(
+                ImagePolicyListing(stack: stored.stack, updatedAt: resource.updatedAt, policy: stored.policy))
+        }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return .json(bytes: Array(try encoder.encode(listings.sorted { $0.stack ?? "" < $1.stack ?? "" })))
+    }
+
+    /// Replaces the whole policy.
+    private static func set(_ request: Request, stack: String?, _ api: NodeAPI) async throws -> Response {
+        let body = try await request.body.collect(upTo: ImagePolicyDocument.maximumBytes)
+        let policy = try ImagePolicyDocument.parse(Array(body.readableBytesView))
+        let name = StoredImagePolicy.resourceName(stack: stack)
+        guard (try? NameRule.checkFile(name)) != nil else {
+            throw ImagePolicy.invalid(
+                "the stack's name must have at most 62 of the characters [a-zA-Z0-9-_.], and end in a letter or digit")
+        }
+        let change: ResourceRequest
+        if let old = try await api.read().resource(ofKind: ImagePolicy.kind, named: name) {
+            change = .update(id: old.id, version: old.version.index, try .init(name: old.spec.name, policy))
+        } else {
+            change = .create(try CustomResourceSpec(name: name, policy))
+        }
+        return try await submit(change, request, api)
+    }
+
+    private static func remove(_ request: Request, stack: String?, _ api: NodeAPI) async throws -> Response {
+        let name = StoredImagePolicy.resourceName(stack: stack)
+        guard let old = try await api.read().resource(ofKind: ImagePolicy.kind, named: name) else {
+            throw SwarmError(.notFound, "\(stack.map { "stack \($0)" } ?? "the swarm") has no image policy")
+        }
+        return try await submit(.remove(kind: ImagePolicy.kind, id: old.id), request, api)
+    }
+
+    private static func submit(_ change: ResourceRequest, _ request: Request, _ api: NodeAPI) async throws -> Response {
+        _ = try await api.submit(.resource(change), as: request.principal)
+        if let store = try? await api.read() { await api.node.containerImages.presence.notifyNodes(of: store) }
+        return Response(.noContent)
+    }
+}

@@ -1,0 +1,119 @@
+import ImageRules
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Submits a service's creation, update or rollback, and verifies its image if the leader requires that.
+///
+/// The first attempt has no approval. It costs a swarm without image policies nothing, and the leader applies all its
+/// other checks before any registry or scanner is called.
+struct ServiceImageGate: Sendable {
+    /// A policy can change during a verification.
+    private static let maximumVerifications = 3
+
+    let driver: NodeDriver
+    let checker: ImageChecker
+
+    /// The spec that a request would store, and the login with which nodes would pull its image.
+    private struct Change {
+        var spec: ServiceSpec
+        var registryAuth: String?
+        var old: Service?
+        /// False for a rollback to the previous spec, which the leader takes from its store.
+        var canBePinned = true
+    }
+
+    func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        var (request, principal) = (request, principal)
+        principal.imageApproval = nil
+        for _ in 0..<Self.maximumVerifications {
+            do { return try await write(request, as: principal) } catch {
+                guard error.code == .failedPrecondition,
+                    let verified = try await verify(request, unless: principal.imageApproval)
+                else { throw error }
+                (request, principal.imageApproval) = (verified.request, verified.approval)
+            }
+        }
+        return try await write(request, as: principal)
+    }
+
+    /// Throws what the creation of this service, or an update to this spec, would throw because of its image.
+    func review(_ spec: ServiceSpec, registryAuth: String?) async throws(SwarmError) {
+        let store = try await driver.read()
+        let stack = spec.labels?[StackLabel.namespace]
+        let requirements = try store.imageRequirements(stack: stack)
+        guard !requirements.isEmpty, let image = spec.taskTemplate.containerSpec?.image else { return }
+        let old = store.services.named(spec.name).flatMap { $0.spec.labels?[StackLabel.namespace] == stack ? $0 : nil }
+        switch ImageRequirements.Extent(from: old?.spec, to: spec) {
+        case .nothing: break
+        case .reference: try requirements.checkReference(image)
+        case .everything:
+            _ = try await checker.verify(
+                image, against: requirements, registryAuth: registryAuth ?? old?.registryAuth, stack: stack,
+                service: spec.name)
+        }
+    }
+
+    private func write(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        try await driver.write(needsManager: true) {
+            .request(ticket: $0, request, freshTokens: nil, principal: principal)
+        }
+    }
+
+    /// Returns nil if the request needs no approval other than the one that it had.
+    private func verify(
+        _ request: ControlRequest, unless approval: ImageApproval?
+    ) async throws(SwarmError) -> (request: ControlRequest, approval: ImageApproval)? {
+        let store = try await driver.read()
+        guard var change = Self.change(of: request, in: store),
+            let image = change.spec.taskTemplate.containerSpec?.image
+        else { return nil }
+        let stack = change.spec.labels?[StackLabel.namespace]
+        let requirements = try store.imageRequirements(stack: stack)
+        guard ImageRequirements.Extent(from: change.old?.spec, to: change.spec) == .everything,
+            !requirements.isApproved(image, by: approval)
+        else { return nil }
+        guard change.canBePinned || ImageReference(image)?.digest != nil else {
+            throw ImageRequirements.refusal(
+                of: image,
+                ["the previous spec has no digest to verify. Use `service update --image` instead of a rollback"])
+        }
+        let pinned = try await checker.verify(
+            image, against: requirements, registryAuth: change.registryAuth, stack: stack,
+            service: change.spec.name.isEmpty ? nil : change.spec.name)
+        change.spec.taskTemplate.containerSpec?.image = pinned
+        return (try await rewritten(request, with: change), requirements.approval(of: pinned))
+    }
+
+    private static func change(of request: ControlRequest, in store: ObjectStore) -> Change? {
+        switch request {
+        case .createService(let spec, let auth): return Change(spec: spec, registryAuth: auth)
+        case .updateService(let id, _, let spec, let options):
+            guard let old = store.services[id] else { return nil }
+            let previousAuth = old.previousRegistryAuth ?? old.registryAuth
+            if options.rollback {
+                return old.previousSpec.map {
+                    Change(spec: $0, registryAuth: previousAuth, old: old, canBePinned: false)
+                }
+            }
+            let kept = options.registryAuthFrom == "previous-spec" ? previousAuth : old.registryAuth
+            let given = options.registryAuth.flatMap { $0.isEmpty ? nil : $0 }
+            return Change(spec: spec, registryAuth: given ?? kept, old: old)
+        default: return nil
+        }
+    }
+
+    private func rewritten(_ request: ControlRequest, with change: Change) async throws(SwarmError) -> ControlRequest {
+        guard case .updateService(let id, var version, _, let options) = request, let old = change.old else {
+            return .createService(change.spec, registryAuth: change.registryAuth)
+        }
+        // The leader may have written the service's status during a slow verification. That is no conflict.
+        if old.version.index == version, let now = try await driver.read().services[id], now.spec == old.spec,
+            now.previousSpec == old.previousSpec
+        {
+            version = now.version.index
+        }
+        return .updateService(id: id, version: version, change.spec, options)
+    }
+}

@@ -1,0 +1,71 @@
+import ImageRules
+import ImageVerification
+import NIOHTTP1
+import SwarmCore
+import Testing
+
+private let digest = "sha256:" + String(repeating: "a", count: 64)
+private let image = "app:1@\(digest)"
+
+private func policy(_ scanner: FakeRegistry, timeout: Int64 = 60_000_000_000) -> ImagePolicy {
+    ImagePolicy(
+        scanner: ImageScanner(url: "http://\(scanner.host)/check?key=s3cret", token: "s3cret", timeout: timeout))
+}
+
+private func reply(_ json: String, status: HTTPResponseStatus = .ok) -> FakeRegistry.Reply {
+    .init(status: status, body: Array(json.utf8))
+}
+
+@Suite struct ScannerTests {
+    @Test func `the scanner gets the documented request, and its approval admits the image`() async throws {
+        let answer: FakeRegistry.Answer = { _ in reply(#"{"Allowed":true,"Other":1}"#) }
+        try await FakeRegistry.with(answer) { scanner in
+            #expect(try await verify(image, policy(scanner)) == image)
+            let request = try #require(scanner.requests.first)
+            #expect(request.method == .POST && request.header("authorization") == "Bearer s3cret")
+            let expected = """
+                {"Digest":"\(digest)","Image":"docker.io/library/\(image)","Repository":"docker.io/library/app",\
+                "Service":"shop_web","Stack":"shop","Tag":"1"}
+                """
+            #expect(request.body == expected)
+        }
+    }
+
+    @Test(arguments: [
+        (reply(#"{"Allowed":false,"Reason":"CVE-1\n\u001b for s3cret"}"#), "rejected it: CVE-1 for <hidden>"),
+        (reply("{}"), "is not a JSON object"),
+        (reply(#"{"Allowed":"true"}"#), "is not a JSON object"),
+        (reply(#"{"Allowed":true}"#, status: .internalServerError), "status 500"),
+        (reply(#"{"Allowed":true}"# + String(repeating: " ", count: 64 << 10)), "is larger than"),
+        (FakeRegistry.Reply(status: .temporaryRedirect, headers: [("location", "/other")]), "status 307"),
+    ])
+    func `every other response is a refusal without the credential`(response: FakeRegistry.Reply, text: String)
+        async throws
+    {
+        let answer: FakeRegistry.Answer = { _ in response }
+        try await FakeRegistry.with(answer) { scanner in
+            let message = try await verify(image, policy(scanner))
+            #expect(message.contains(text) && !message.contains("s3cret"))
+            #expect(scanner.requests.count == 1)
+        }
+    }
+
+    @Test func `a response that never ends is a refusal after the timeout`() async throws {
+        let answer: FakeRegistry.Answer = { _ in .init(body: Array(#"{"Allowed":true}"#.utf8), contentLength: 100) }
+        try await FakeRegistry.with(answer) { scanner in
+            let message = try await verify(image, policy(scanner, timeout: 100_000_000))
+            #expect(message.hasSuffix("the scanner did not respond within 100ms"))
+        }
+    }
+
+    @Test func `the scanner is not called for an image that fails another requirement`() async throws {
+        let repository = SignedRepository()
+        try await FakeRegistry.with(repository.reply) { server in
+            var both = policy(server)
+            both.keys = [CosignSample.p256.publicKey]
+            let message = try await verify("\(server.host)/app:1", both)
+            #expect(message.hasSuffix("it has no cosign signature"))
+            #expect(!server.requests.contains { $0.method == .POST })
+        }
+    }
+}
