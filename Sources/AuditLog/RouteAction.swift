@@ -35,7 +35,7 @@ package struct RouteAction: Sendable, Equatable {
     /// Routes that change nothing although their method may.
     private static let harmless: Set<String> = [
         "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
-        "POST /swarmd/admission/review",
+        "POST /swarmd/admission/review", "POST /swarmd/image-review",
     ]
 
     package init(method: String, pattern: String) {
