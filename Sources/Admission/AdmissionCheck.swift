@@ -3,13 +3,14 @@ package import SwarmCore
 package import SwarmModel
 
 /// Decides whether a caller may store an object, by the policies and objects of one state of the swarm.
-package struct AdmissionCheck: Sendable {
+package struct AdmissionCheck {
     private let store: ObjectStore
     private let principal: Principal
     private let policies: PolicySet
+    private let known: KnownStacks
 
     package init(store: ObjectStore, principal: Principal) {
-        (self.store, self.principal, policies) = (store, principal, PolicySet(store))
+        (self.store, self.principal, policies, known) = (store, principal, PolicySet(store), KnownStacks(store))
     }
 
     private var isLimited: Bool { principal.stacks != nil }
@@ -59,7 +60,7 @@ package struct AdmissionCheck: Sendable {
         let policy = policies.policy(of: stack)
         var found = grantViolation(spec.options).map { [$0] } ?? []
         if isLimited || policy.level != nil {
-            let isolation = IsolationCheck(store: store, stack: stack, policy: policy)
+            let isolation = IsolationCheck(store: store, known: known, stack: stack, policy: policy)
             if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
             found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: spec)
         }
@@ -114,7 +115,7 @@ package struct AdmissionCheck: Sendable {
         var verdict = ownership(of: "\(kind.rawValue) \(name)", labels, was: nil)
         guard isLimited, verdict.refusals.isEmpty else { return verdict }
         let stack = stackName(in: labels)
-        let isolation = IsolationCheck(store: store, stack: stack, policy: policies.policy(of: stack))
+        let isolation = IsolationCheck(store: store, known: known, stack: stack, policy: policies.policy(of: stack))
         let isRevision = kind == .config && labels?[StackLabel.revision] != nil
         if let violation = isolation.violation(ofName: name, isRevision: isRevision) {
             verdict.add(violation, .enforce)

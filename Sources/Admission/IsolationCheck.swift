@@ -7,6 +7,7 @@ struct IsolationCheck {
     private static let wildcard = "#"
 
     let store: ObjectStore
+    let known: KnownStacks
     /// Nil for the objects outside stacks.
     let stack: String?
     let policy: EffectivePolicy
@@ -61,7 +62,7 @@ struct IsolationCheck {
         guard policy.shares(.network, network.name) else {
             guard stackName(in: network.labels) == stack else { return [notOwned(.network, network.name)] }
             let problem = "joins the \(network.driverName) network \(quoted(network.name))"
-            return [Violation(.networkDriver, problem, Self.sharing(.network, network.name))]
+            return [Violation(.networkDriver, problem, sharing(.network, network.name))]
         }
         // A task's host name is a DNS record on each of its networks, too.
         let hostname = spec.taskTemplate.containerSpec?.hostname.map { [Self.expanded($0, for: spec)] } ?? []
@@ -74,9 +75,10 @@ struct IsolationCheck {
 
     /// Whether others on a shared network could look up this name and mean something else.
     private func mayShadow(_ name: String, _ spec: ServiceSpec) -> Bool {
-        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_#".contains($0)) }) else { return true }
+        let marks = stack != nil && isOwnName(name) ? "-_#." : "-_#"
+        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }) else { return true }
         if let other = store.services.named(name), stackName(in: other.spec.labels) != stack { return true }
-        return !isOwnName(name) && isInKnownStack(name, longerThan: 0)
+        return !isOwnName(name) && known.containsOwner(of: name, longerThan: 0)
     }
 
     // MARK: Volumes
@@ -119,12 +121,13 @@ struct IsolationCheck {
 
     private func notOwned(_ kind: SharedKind, _ name: String) -> Violation {
         let owner = stack.map { "is not part of stack \($0)" } ?? "belongs to a stack"
-        return Violation(.ownership, "uses \(kind.rawValue) \(quoted(name)), which \(owner)", Self.sharing(kind, name))
+        return Violation(.ownership, "uses \(kind.rawValue) \(quoted(name)), which \(owner)", sharing(kind, name))
     }
 
-    private static func sharing(_ kind: SharedKind, _ name: String) -> String {
+    private func sharing(_ kind: SharedKind, _ name: String) -> String {
         let pattern = name.firstRange(of: "{{").map { name[..<$0.lowerBound] + "*" } ?? name
-        return "ask an admin for `swarmctl policy set --share \(quoted("\(kind.rawValue):\(pattern)"))`"
+        let entry = quoted("\(kind.rawValue):\(pattern)")
+        return "ask an admin for `swarmctl policy set --share \(entry) \(stack ?? "--default")`"
     }
 
     private func isOwnName(_ name: String) -> Bool {
@@ -132,21 +135,7 @@ struct IsolationCheck {
     }
 
     /// A name belongs to the longest stack that it begins with: `a_b_db` is not stack `a`'s once `a_b` exists.
-    private func isReserved(_ name: String) -> Bool { isInKnownStack(name, longerThan: stack?.utf8.count ?? 0) }
-
-    /// A stack is known by its policy or by any of its objects. Names are unique without regard to case.
-    private func isInKnownStack(_ name: String, longerThan length: Int) -> Bool {
-        let bytes = Array(name.lowercased().utf8.prefix(NameRule.maximumLength))
-        let ends = bytes.indices.filter { $0 > length && bytes[$0] == UInt8(ascii: "_") }
-        let candidates = Set(ends.map { String(decoding: bytes[..<$0], as: UTF8.self) })
-        guard !candidates.isEmpty else { return false }
-        if candidates.contains(where: { store.resource(ofKind: StackPolicy.kind, named: $0) != nil }) { return true }
-        func isCandidate(_ labels: [String: String]?) -> Bool {
-            stackName(in: labels).map { candidates.contains($0.lowercased()) } ?? false
-        }
-        return store.services.count { isCandidate($0.spec.labels) } > 0
-            || store.networks.count { isCandidate($0.spec.labels) } > 0
-            || store.secrets.count { isCandidate($0.spec.labels) } > 0
-            || store.configs.count { isCandidate($0.spec.labels) } > 0
+    private func isReserved(_ name: String) -> Bool {
+        known.containsOwner(of: name, longerThan: stack?.utf8.count ?? 0)
     }
 }

@@ -30,10 +30,10 @@ package struct PolicyReport: Sendable, Encodable {
         let stack = name == StackPolicy.defaultName ? nil : name
         var services: [Service] = []
         store.services.forEach { if stackName(in: $0.spec.labels) == stack { services.append($0) } }
-        self.init(name: name, services: services, in: store)
+        self.init(name: name, services: services, in: store, AdmissionCheck(store: store, principal: .daemon))
     }
 
-    private init(name: String, services: [Service], in store: ObjectStore) {
+    private init(name: String, services: [Service], in store: ObjectStore, _ check: AdmissionCheck) {
         let policies = PolicySet(store)
         let effective = policies.policy(of: name)
         self.name = name
@@ -45,7 +45,6 @@ package struct PolicyReport: Sendable, Encodable {
             services.reduce(0) { $0.saturatingSum(resource.usage(of: $1, in: store)) }
         }
         usage = Amounts(nanoCPUs: total(.cpu), memoryBytes: total(.memory))
-        let check = AdmissionCheck(store: store, principal: .daemon)
         var lines = services.sorted { $0.spec.name < $1.spec.name }.flatMap { service in
             let verdict = check.verdictWithoutUsage(on: service.spec, replacing: nil)
             return (verdict.refusals + verdict.warnings).prefix(Verdict.maximumListed).map {
@@ -69,8 +68,9 @@ package struct PolicyReport: Sendable, Encodable {
         let hasDefault = names.contains(StackPolicy.defaultName)
         if hasDefault { names.formUnion(services.keys) }
         names.remove(StackPolicy.defaultName)
+        let check = AdmissionCheck(store: store, principal: .daemon)
         return ((hasDefault ? [StackPolicy.defaultName] : []) + names.sorted()).map { name in
-            PolicyReport(name: name, services: services[name] ?? [], in: store)
+            PolicyReport(name: name, services: services[name] ?? [], in: store, check)
         }
     }
 

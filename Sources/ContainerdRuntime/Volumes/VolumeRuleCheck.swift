@@ -32,6 +32,7 @@ struct VolumeRuleCheck {
         SwarmError(
             .permissionDenied,
             "cannot mount volume \(name): on this node it \(reason), which the admission policy does not allow. "
-                + "Use another name, or ask an admin to share it with `swarmctl policy set --share volume:\(name)`")
+                + "Use another name, or ask an admin for `swarmctl policy set --share volume:\(name) "
+                + "\(rule.stack ?? "--default")` and then run `service update --force`")
     }
 }

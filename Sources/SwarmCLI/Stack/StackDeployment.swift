@@ -93,7 +93,8 @@ struct StackDeployment {
         switch kind {
         case .network:
             guard let spec = intent.specs.networks.first(where: { $0.name == name }) else { return }
-            _ = try await client.create("/networks/create", body: spec.creation)
+            let created = try await client.create("/networks/create", body: spec.creation)
+            for warning in created.warnings { invocation.console.complain(warning) }
         case .secret:
             guard let spec = intent.specs.secrets.first(where: { $0.name == name }) else { return }
             secretIDs[name] = try await client.create("/secrets/create", body: spec).id
