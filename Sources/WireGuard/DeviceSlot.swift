@@ -61,7 +61,7 @@ final class DeviceSlot {
         implementation = nil
     }
 
-    /// Nil if the device is missing, or its process does not answer.
+    /// Nil if the device is missing or not listening, or its process does not answer.
     private func adopt(in underlay: EncryptedUnderlay) -> ObservedDevice? {
         guard underlay.hasDevice(name) else { return nil }
         let process = implementation == .kernel ? nil : userspace.process
@@ -72,7 +72,9 @@ final class DeviceSlot {
             log("WireGuard device adopted")
         }
         if process != nil { userspace.trimLog() }
-        return try? read(in: underlay)
+        guard let found = try? read(in: underlay) else { return nil }
+        // A device that was set down still reports its port.
+        return found.port != 0 && EncryptedUnderlay.isPortFree(found.port) ? nil : found
     }
 
     private func read(in underlay: EncryptedUnderlay) throws(SwarmError) -> ObservedDevice {

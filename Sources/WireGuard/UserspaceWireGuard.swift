@@ -53,8 +53,8 @@ final class UserspaceWireGuard {
         }
     }
 
-    /// The process checks once a second whether its device is up in another namespace. Then it takes a random port.
-    /// Only from that moment does it report a port that is in use.
+    /// The process takes a random port when it considers its device up, which it checks once a second. Only from that
+    /// moment does it report a port that is in use.
     func waitUntilListening() throws(SwarmError) {
         guard wait(until: { ((try? read())?.port ?? 0) != 0 }) else {
             throw SwarmError(.deadlineExceeded, "wireguard-go did not bring up \(name); see \(logFile)")
