@@ -80,6 +80,17 @@ import Testing
         #expect(CreationCheck.errors(specs, StackPlan(specs, over: state), over: state) == [])
     }
 
+    @Test(arguments: ["''", "'true'", "'false'"])
+    func `an encrypted network can be created, and one that exists without encryption is named`(value: String) throws {
+        let network = "networks: {n: {driver_opts: {encrypted: \(value)}}}"
+        let specs = try specs("services: {a: {image: x, networks: [n]}}\n" + network)
+        #expect(CreationCheck.errors(specs, StackPlan(specs, over: StackState()), over: StackState()) == [])
+        let clear = StackState(networks: [Network(id: "n", spec: NetworkSpec(name: "st_n"))])
+        #expect(CreationCheck.warnings(specs, over: clear).joined().contains("stays clear text"))
+        let encrypted = StackState(networks: specs.networks.map { Network(id: "n", spec: $0) })
+        #expect(CreationCheck.warnings(specs, over: encrypted) == [])
+    }
+
     @Test func `a secret driver is named`() throws {
         let specs = try specs("secrets: {s: {driver: vault}}")
         let found = CreationCheck.errors(specs, StackPlan(specs, over: StackState()), over: StackState())

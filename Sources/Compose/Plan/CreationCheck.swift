@@ -30,6 +30,15 @@ package enum CreationCheck {
         return result
     }
 
+    /// One line for each network that the stack wants encrypted, but that exists without encryption.
+    package static func warnings(_ specs: StackSpecs, over state: StackState) -> [String] {
+        let clear = Set(state.networks.filter { !$0.spec.isEncrypted }.map(\.spec.name))
+        return specs.networks.filter { $0.isEncrypted && clear.contains($0.name) }.map {
+            "network \($0.name): it exists without encryption and cannot be changed, so its traffic stays clear text; "
+                + "remove the stack and deploy it again"
+        }
+    }
+
     private static func problems(of spec: NetworkSpec, beside others: [NetworkSpec]) -> [String] {
         var result: [String] = []
         if ["bridge", "macvlan"].contains(spec.driverName) {

@@ -16,6 +16,9 @@ enum StackPreflight {
     static func run(_ intent: StackIntent, _ invocation: Invocation) async throws {
         let nodes = try await invocation.client.nodes()
         for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
+        for warning in CreationCheck.warnings(intent.specs, over: intent.snapshot.state) {
+            invocation.console.complain(warning)
+        }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
         errors += try await StackAdmission.errors(intent, invocation)
         if errors.isEmpty { errors = try await StackImageReview.errors(intent, invocation) }
