@@ -194,6 +194,10 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             ],
             nio + [nioHTTP]
         ),
+        (
+            "AccessControlTests", ["AccessControl", "EngineHTTP", "SwarmCore", "SwarmModel"],
+            [product("NIOCore", "swift-nio"), nioHTTP]
+        ),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
         (
             "ImageVerificationTests",
@@ -248,6 +252,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         (
             "SwarmDaemonTests",
             [
+                "AccessControl",
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",

@@ -70,6 +70,7 @@ if command -v micromamba >/dev/null; then
       - --global.checkNewVersion=false
     stop_signal: SIGKILL
     ports: ["8080:80"]
+    x-swarmd: {api: {role: viewer}}
     volumes:
       - /var/run/docker.sock:/var/run/docker.sock:ro
       - $traefik:/traefik:ro
