@@ -60,7 +60,8 @@ def compare(client: Client, name: str, cycle: list[tuple[str, str, object]], tok
         without, with_token = (total / 1000 / count / len(cycle) for total in nanoseconds)
         # The first round warms up.
         if round_number > 0:
-            print(f"{name}-without {without:.1f}\n{name}-with {with_token:.1f}\n{name}-ratio {with_token / without:.3f}")
+            print(f"{name}-without {without:.1f}\n{name}-with {with_token:.1f}")
+            print(f"{name}-ratio {with_token / without:.3f}")
 
 
 def main() -> None:
