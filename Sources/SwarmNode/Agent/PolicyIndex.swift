@@ -85,7 +85,9 @@ struct PolicyIndex: Sendable {
 
     private mutating func index(_ network: ObjectID) -> AddressOwners {
         var owners = AddressOwners(networkID: network)
-        for service in services { owners.replace(.service(service.id), nil, with: member(service), nextList: &nextList) }
+        for service in services {
+            owners.replace(.service(service.id), nil, with: member(service), nextList: &nextList)
+        }
         for id in tasks.keys.sorted() { owners.replace(.task(id), nil, with: tasks[id]?.member, nextList: &nextList) }
         return owners
     }

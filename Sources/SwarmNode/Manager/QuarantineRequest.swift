@@ -50,7 +50,8 @@ struct QuarantineChange {
         let labels = store.services[task?.serviceID ?? id].map(\.spec.labels) ?? task?.serviceLabels
         guard principal.role >= .operator, principal.covers(stack: labels?[StackLabel.namespace]) else {
             throw SwarmError(
-                .permissionDenied, "\(principal) cannot change the quarantine of \(id): that needs its stack's operator")
+                .permissionDenied, "\(principal) cannot change the quarantine of \(id): that needs its stack's operator"
+            )
         }
     }
 
