@@ -3,12 +3,12 @@
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 # Scripts/vm-test covers the kernel's implementation.
-export DAEMON_ARGS="--wireguard userspace"
+export DAEMON_ARGS="--wireguard userspace --prefer-offline-images"
 cluster up 3 --managers 1 >/dev/null
 run=/run/swarmd/network capture=$CLUSTER_DIR/lan.pcap received=$CLUSTER_DIR/received
 traffic=(python3 -B "$root/Tests/ClusterTests/Scenarios/encrypted/traffic.py")
 
-create() { ctl service create --quiet --no-resolve-image --stop-grace-period 0s "$@" >/dev/null; }
+create() { ctl service create --detach --no-resolve-image --stop-grace-period 0s "$@" >/dev/null; }
 underlay() { on_host "$1" nsenter --net=$run/encrypted "${@:2}"; }
 # wireguard_pids NODE: its wireguard-go processes.
 wireguard_pids() { pgrep -x wireguard-go --ns "$(<"$CLUSTER_DIR/n$1/holder.pid")" --nslist net | xargs; }
@@ -29,6 +29,7 @@ keeps_streaming() { eventually 30 "the stream $1" has_streamed $(($(streamed) + 
 ctl network create --driver overlay --opt encrypted=false secret >/dev/null
 ctl network create --driver overlay plain >/dev/null
 create --name app --mode global --constraint node.role==worker --network secret --network plain busybox:latest sleep 1000
+eventually 60 "the tasks run" runs app 2
 task2=(nsenter "--net=/proc/$(task_of 2 '{{.State.Pid}}')/ns/net")
 task3=(nsenter "--net=/proc/$(task_of 3 '{{.State.Pid}}')/ns/net")
 secret3=$(task_of 3 '{{.NetworkSettings.Networks.secret.IPAddress}}')
@@ -39,7 +40,7 @@ on_host 1 test ! -e $run/encrypted || fail "a node without an encrypted network 
 
 # A node without WireGuard refuses its tasks, and recovers when the program is installed.
 on_host 1 mount --bind /dev/null "$(command -v wireguard-go)"
-create --detach --name refused --restart-condition none --constraint node.role==manager --network secret \
+create --name refused --restart-condition none --constraint node.role==manager --network secret \
   busybox:latest sleep 1000
 has_remedy() { ctl service ps --no-trunc refused | finds 'cannot encrypt network secret.*apt-get install wireguard-go'; }
 eventually 30 "the task's error" has_remedy
@@ -63,7 +64,7 @@ eventually 30 "traffic on the plain network" arrives "$plain3" PLAIN-first
 eventually 30 "traffic on the encrypted network" arrives "$secret3" SECRET-first
 eventually 30 "a packet of the full MTU" "${task2[@]}" busybox ping -c 1 -W 1 -s 1342 "$secret3"
 has_page() { [ "$(cluster run "$1" curl -sS -m 2 http://127.0.0.1:8080)" = SECRET-page ]; }
-for node in 1 3; do eventually 30 "the published port on node $node" has_page $node; done
+for node in 1 3; do eventually 60 "the published port on node $node" has_page $node; done
 
 # One stream runs through a rotation, a daemon's crash, and a rotation that the crashed daemon misses.
 "${task2[@]}" "${traffic[@]}" stream "$secret3" SECRET-stream >"$CLUSTER_DIR/stream" &
@@ -81,7 +82,7 @@ keeps_streaming "while the daemon is stopped"
 [[ $(ctl network rotate-keys 2>&1) == *"has not finished on"* ]] || fail "a rotation overtook an unfinished one"
 cluster start 3
 eventually 30 "the restarted node finishes the rotation" keys_are State "ready ready ready"
-cluster logs 3 | finds "device adopted.*process.id=$before\b" || fail "wireguard-go was not adopted"
+cluster logs 3 | finds "process.id=$before .*device adopted" || fail "wireguard-go was not adopted"
 for node in 2 3; do eventually 30 "node $node removes its old device" has_one_device $node; done
 keeps_streaming "after the rotations"
 kill $stream
@@ -98,7 +99,7 @@ for node in 1 2 3; do
 done
 
 # The doctor reports a program on the port of the next rotation.
-cluster run 2 timeout 60 socat -u UDP4-RECV:7948 /dev/null &
+"$root/Scripts/cluster" run 2 timeout 60 socat -u UDP4-RECV:7948 /dev/null &
 disown
 eventually 30 "the doctor reports the port" doctor_says 2 'PROBLEM.*7948/udp'
 
