@@ -22,45 +22,40 @@ package struct AuditLine {
     // MARK: Writing
 
     package static func append(_ record: AuditRecord, to output: inout [UInt8]) {
-        func put(_ text: String) { output.append(contentsOf: text.utf8) }
-        func member(_ start: String, _ text: String, limit: Int = textBytesMax) {
-            guard !text.isEmpty else { return }
-            put(start)
-            escape(text, limit: limit, to: &output)
-            output.append(quote)
-        }
-        put(#"{"Time":""#)
-        put(record.time.descriptionWithFixedFraction)
-        put(#"","ID":""#)
-        put(record.position.stream)
-        put(":")
-        put(String(record.position.sequence))
-        put("\"")
-        if record.position.after != record.position.sequence - 1 { put(#","After":\#(record.position.after)"#) }
-        member(#","Actor":""#, record.actor)
-        member(#","TokenID":""#, record.tokenID)
-        member(#","Role":""#, record.role)
-        member(#","Client":""#, record.client)
-        member(#","Node":""#, record.node)
-        member(#","NodeID":""#, record.nodeID)
-        member(#","Action":""#, record.action)
-        member(#","Kind":""#, record.object.kind)
-        member(#","Name":""#, record.object.name)
-        member(#","ObjectID":""#, record.object.id)
-        member(#","Stack":""#, record.object.stack)
-        member(#","Detail":""#, record.object.detail)
+        output.put(#"{"Time":""#)
+        output.put(record.time.descriptionWithFixedFraction)
+        output.put(#"","ID":""#)
+        output.put(record.position.stream)
+        output.put(":")
+        output.put(String(record.position.sequence))
+        output.put("\"")
+        if record.position.after != record.position.sequence - 1 { output.put(#","After":\#(record.position.after)"#) }
+        output.member(#","Actor":""#, record.actor)
+        output.member(#","TokenID":""#, record.tokenID)
+        output.member(#","Role":""#, record.role)
+        output.member(#","Client":""#, record.client)
+        output.member(#","Node":""#, record.node)
+        output.member(#","NodeID":""#, record.nodeID)
+        output.member(#","Action":""#, record.action)
+        output.member(#","Kind":""#, record.object.kind)
+        output.member(#","Name":""#, record.object.name)
+        output.member(#","ObjectID":""#, record.object.id)
+        output.member(#","Stack":""#, record.object.stack)
+        output.member(#","Detail":""#, record.object.detail)
         if !record.fields.isEmpty {
             let isCut = record.fields.count > fieldsMax
             let fields = isCut ? record.fields.prefix(fieldsMax - 1) + ["…"] : record.fields[...]
-            put(#","Fields":["#)
-            for (index, field) in fields.enumerated() { member(index == 0 ? "\"" : ",\"", field.isEmpty ? "." : field) }
-            put("]")
+            output.put(#","Fields":["#)
+            for (index, field) in fields.enumerated() {
+                output.member(index == 0 ? "\"" : ",\"", field.isEmpty ? "." : field)
+            }
+            output.put("]")
         }
-        member(#","Result":""#, record.result.rawValue)
-        if record.status != 0 { put(#","Status":\#(record.status)"#) }
-        member(#","Reason":""#, record.reason, limit: reasonBytesMax)
-        if record.count != 1 { put(#","Count":\#(record.count)"#) }
-        put("}\n")
+        output.member(#","Result":""#, record.result.rawValue)
+        if record.status != 0 { output.put(#","Status":\#(record.status)"#) }
+        output.member(#","Reason":""#, record.reason, limit: reasonBytesMax)
+        if record.count != 1 { output.put(#","Count":\#(record.count)"#) }
+        output.put("}\n")
     }
 
     /// Appends the content of a JSON string, in at most `limit` bytes. Whatever a terminal or a log shipper could
@@ -159,5 +154,18 @@ package struct AuditLine {
             rest = rest.dropFirst(text.utf8.count)
             return true
         }
+    }
+}
+
+/// Swift 6.3 miscompiles these as local functions that capture the output: callers then do not see what was appended.
+extension [UInt8] {
+    fileprivate mutating func put(_ text: String) { append(contentsOf: text.utf8) }
+
+    /// Appends `start`, the text and a closing quotation mark, unless the text is empty.
+    fileprivate mutating func member(_ start: String, _ text: String, limit: Int = AuditLine.textBytesMax) {
+        guard !text.isEmpty else { return }
+        put(start)
+        AuditLine.escape(text, limit: limit, to: &self)
+        put("\"")
     }
 }

@@ -17,7 +17,7 @@ trap 'kill $follower 2>/dev/null || true' EXIT
 create=(service create --detach --no-resolve-image --replicas 0 --label com.docker.stack.namespace=audit)
 as "$deployer" cluster docker 2 "${create[@]}" --name audit_web -e PASSWORD=hunter2 busybox:latest sleep 1 >/dev/null
 as "$deployer" cluster ctl 3 service update --detach --env-add PASSWORD=hunter2-again audit_web >/dev/null
-refused baseline as "$deployer" docker "${create[@]}" --name audit_root -e PASSWORD=hunter2 \
+refused host-path as "$deployer" docker "${create[@]}" --name audit_root -e PASSWORD=hunter2 \
   --mount type=bind,src=/,dst=/host busybox:latest
 refused administer as "$deployer" ctl audit
 is "a malformed token" 401 "$(http_status 3 hunter2 '/services/a%0Ab%1B%22' -X DELETE)"
@@ -30,7 +30,7 @@ refused . cluster docker 4 pull 127.0.0.1:1/audit:1
 expect 1 '.Action == "token.create" and .Name == "audit-ci" and .Detail == "role deployer, stacks audit"'
 expect 1 '.Action == "service.create" and .Actor == "token:audit-ci" and .Node == "node2" and .Stack == "audit"'
 expect 2 '.Action == "service.update" and .Node == "node3" and any(.Fields[]; . == "TaskTemplate.ContainerSpec.Env")'
-expect 3 '.Name == "audit_root" and .Result == "refused" and .Stack == "audit" and (.Reason | test("baseline"))'
+expect 3 '.Name == "audit_root" and .Result == "refused" and .Stack == "audit" and (.Reason | test("host-path"))'
 expect 2 '.Status == 401 and .Name == "a\nb\u001b\""'
 for action in create exec copy-from remove; do
   expect 3 ".Action == \"container.$action\" and .Name == \"audit-box\" and .Node == \"node4\" and .Result == \"ok\""
