@@ -42,7 +42,7 @@ package enum AccessLevel: Sendable, CaseIterable {
     }
 
     /// Throws status 403 if the principal's role is too low for `operation`.
-    func check(_ principal: Principal, operation: @autoclosure () -> String) throws(APIError) {
+    fileprivate func check(_ principal: Principal, operation: @autoclosure () -> String) throws(APIError) {
         guard let required = requiredRole, principal.role < required else { return }
         throw APIError(
             .forbidden,
@@ -65,7 +65,7 @@ extension Principal {
     package func has(_ right: AccessLevel) -> Bool { right.requiredRole.map { role >= $0 } ?? true }
 
     /// Throws status 403 if the principal is limited to some stacks.
-    func checkAllStacks(operation: @autoclosure () -> String) throws(APIError) {
+    fileprivate func checkAllStacks(operation: @autoclosure () -> String) throws(APIError) {
         guard let stacks else { return }
         throw APIError(
             .forbidden,

@@ -165,7 +165,7 @@ package struct Router: Sendable {
         do {
             let principal = try await principal(identity, head, for: declaration)
             caller = principal
-            try declaration.access.check(principal, operation: "\(head.method.rawValue) \(declaration.pattern)")
+            try declaration.check(principal)
             let check = revocation?.applies(to: principal) == true ? revocation : nil
             var response = try await route.handler(makeRequest(principal, check?.checking(body, of: principal) ?? body))
             if let check { response.body = check.checking(response.body, of: principal) }

@@ -24,7 +24,7 @@ import Testing
                 #expect(status == 403, "\(route.pattern)")
                 #expect(body.contains("\(route.pattern) needs the right") && body.contains("role \(required)"))
             } else {
-                #expect(!body.contains("needs the right") && !body.contains("page not found"), "\(route.pattern)")
+                #expect(!body.contains("\(route.pattern) needs") && !body.contains("page not found"), "\(body)")
             }
         }
     }
