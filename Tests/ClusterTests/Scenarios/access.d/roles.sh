@@ -38,7 +38,8 @@ for client in ctl docker; do
   refused 'no such|not found' as "$deployer" $client service logs theirs_web
   refused 'the right "logs"' as "$viewer" $client service logs ours_web
   refused 'the right "exec"' as "$deployer" $client exec "$ours" true
-  is "$client: the operator's exec" hunter2 "$(as "$operator" $client exec "$ours" printenv DB_PASSWORD)"
+  is "$client: the operator's exec" DB_PASSWORD=hunter2 \
+    "$(as "$operator" $client exec "$ours" env | grep DB_PASSWORD)"
   refused 'No such container' as "$operator" $client exec "$theirs" true
   is "$client: the viewer's environment" "DB_PASSWORD=<redacted>" \
     "$(as "$viewer" $client inspect ours_web | jq -r '.[0].Spec.TaskTemplate.ContainerSpec.Env[0]')"
