@@ -52,8 +52,11 @@ as "$team" docker service create "${idle[@]}" --label $label --name team_files -
 is_rejected() { docker service ps --no-trunc team_files | finds 'was created with mount options'; }
 eventually 30 "the node refuses the existing bind" is_rejected
 ctl policy set --share volume:team_files team >/dev/null
-as "$team" docker service update --detach --force team_files >/dev/null
-eventually 60 "the shared volume is mounted" runs team_files 1
+as "$team" docker service update --detach --force --update-monitor 100ms team_files >/dev/null
+# The leader's last write to the service must not come between a later update's read and its write.
+is_updated() { [ "$(docker service inspect --format '{{.UpdateStatus.State}}' team_files)" = completed ]; }
+eventually 60 "the shared volume is mounted" is_updated
+is "tasks with the shared volume" 1 "$(running team_files)"
 
 # A new level reports the running services, and in the mode warn both clients print what they violate.
 ctl policy set --level restricted --mode warn team 2>&1 | finds -F 'service team_files [root-user]' ||
