@@ -16,6 +16,11 @@ package enum EngineRefusal {
         return SwarmError(code, "Error response from daemon: \(message)", reason: reason)
     }
 
+    /// Whether the engine lacks the route, rather than the object that the request names.
+    package static func isUnknownRoute(_ response: SwarmError) -> Bool {
+        response.code == .notFound && response.message.hasSuffix("page not found")
+    }
+
     private static func code(status: Int, message: String) -> SwarmError.Code {
         // The status of this one depends on the engine's version.
         if message.contains("update out of sequence") { return .outdatedVersion }

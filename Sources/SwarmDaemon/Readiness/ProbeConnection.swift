@@ -64,7 +64,8 @@ struct ProbeConnection: Sendable {
         let descriptor: Int32 = unsafe clinux_open_connected(address, port, true)
         let number: Int32 = errno
         if home >= 0, clinux_setns(home, networkNamespaceType) != 0 {
-            fatalError("a thread cannot return from a task's network namespace")
+            // The thread would otherwise run the daemon's work inside the task's network.
+            preconditionFailure("a thread cannot return from a task's network namespace")
         }
         guard descriptor >= 0 else { throw Failure(number) }
         return descriptor

@@ -76,7 +76,7 @@ enum RolloutVerbs {
         _ command: String, _ send: () async throws(SwarmError) -> Answer
     ) async throws -> Answer {
         do { return try await send() } catch {
-            guard error.code == .notFound, error.message.contains("page not found") else { throw error }
+            guard EngineRefusal.isUnknownRoute(error) else { throw error }
             throw CommandFailure("this daemon does not support \(command): connect to a current release of swarmd")
         }
     }
