@@ -43,8 +43,18 @@ publish() {
   ctl image import -c 'ENV PATH=/bin' -c "ENV BUILD=$1" - "$app:$1" <"$CLUSTER_DIR/busybox.tar" >/dev/null
   ctl image push "$app:$1" | grep -o 'sha256:[0-9a-f]\{64\}' | tail -1
 }
-# Through a follower, and without the client's own lookup of the digest.
-service() { cluster ctl 2 service "$1" -d --with-registry-auth --no-resolve-image "${@:2}"; }
+# in_sequence CMD...: repeats CMD if the leader wrote a rolling update's status between its read and its write.
+in_sequence() {
+  local output
+  for _ in {1..10}; do
+    if output=$("$@" 2>&1); then return; fi
+    [[ $output == *"out of sequence"* ]] || break
+  done
+  echo "$output" >&2
+  return 1
+}
+# Through another manager, and without the client's own lookup of the digest.
+service() { in_sequence cluster ctl 2 service "$1" -d --with-registry-auth --no-resolve-image "${@:2}"; }
 create() { service create --name "$1" --label $label --init --constraint node.hostname==node4 "$2" sleep 1000; }
 image_of() { ctl service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' "$1"; }
 run_on_worker() { cluster docker 4 run --rm --network none --label $label "$1" env | sed -n 's/^BUILD=//p'; }
@@ -58,7 +68,7 @@ refused "allows only images" run_on_worker busybox
 refused "invalid image policy: key 1" ctl policy image set --stack img --key "$work/registry.yml"
 is "the policy after a malformed one" true \
   "$(ctl policy image inspect --stack img --format '{{.Policy.RequireDigest}}')"
-create img_web "$app@$unsigned" >/dev/null
+create img_web "$app@$unsigned"
 
 echo "-- the CIS benchmark"
 eventually 60 "the service" runs img_web 1
@@ -91,11 +101,11 @@ if command -v micromamba >/dev/null; then
   refused "not signed with a trusted key" service update --image "$app:bundle" img_web
   ctl policy image set --stack img --key "$work/other.pub" --key "$work/ours.pub" >/dev/null
   refused "has no cosign signature" create img_other "$app:unsigned"
-  service update --image "$app:bundle" img_web >/dev/null
+  service update --image "$app:bundle" img_web
   is "the pinned image" "$app:bundle@$bundle" "$(image_of img_web)"
-  refused "has no cosign signature" docker service rollback -d img_web
+  refused "has no cosign signature" in_sequence docker service rollback -d img_web
   printf 'services:\n  a: {image: "%s"}\n  b: {image: "%s"}\n' "$app:classic" "$app:unsigned" >"$work/stack.yml"
-  refused "service img_b: image .* has no cosign signature" \
+  refused "service img_b: .* has no cosign signature" \
     ctl stack deploy --with-registry-auth -c "$work/stack.yml" img
   is "the services after a refused stack" img_web "$(ctl service ls --filter label=$label --format '{{.Name}}')"
 
@@ -108,7 +118,7 @@ if command -v micromamba >/dev/null; then
   mv "$work/renamed.json" "$work/manifest.json"
   tar -C "$work" -rf "$work/forged.tar" manifest.json
   cluster ctl 4 image load -i "$work/forged.tar" >/dev/null
-  service update --image "$app:classic" img_web >/dev/null
+  service update --image "$app:classic" img_web
   runs_signed() { cluster ctl 4 exec "$(cluster ctl 4 ps -q --filter name=img_web)" env | finds -x BUILD=classic; }
   eventually 60 "the signed image" runs_signed
   cluster docker 4 pull -q "$app:classic" >/dev/null
@@ -122,7 +132,7 @@ echo "-- a scanner"
 ctl policy image set --stack img --scanner http://198.18.0.200:8099/check --scanner-token-file - \
   <<<scanner-s3cret >/dev/null
 refused "rejected it: CVE-0 in stack img" service update --image "$app:bundle" img_web
-service update --image "$app:unsigned" img_web >/dev/null
+service update --image "$app:unsigned" img_web
 if { ctl policy image ls --format json; ctl audit; cluster logs 1; cluster logs 2; } | finds scanner-s3cret; then
   fail "the scanner's token is shown"
 fi
@@ -130,8 +140,8 @@ fi
 echo "-- without the registry and the scanner"
 kill "${helpers[@]}"
 wait "${helpers[@]}" || true
-ctl service scale -d img_web=0 >/dev/null
-service update --env-add A=1 img_web >/dev/null
+in_sequence ctl service scale -d img_web=0
+service update --env-add A=1 img_web
 refused "requires a scanner's verdict, but the request failed" create img_other "$app@$unsigned"
 refused "the tag could not be resolved" create img_other "$app:unsigned"
 
