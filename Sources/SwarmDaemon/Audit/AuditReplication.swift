@@ -105,16 +105,16 @@ final class AuditReplication {
 
     // MARK: Fetching
 
-    /// Fetches what the other managers have and this one lacks. Returns those with which that was not completed.
+    /// Fetches what the other managers have and this one lacks. Returns those from which it now has everything.
     @discardableResult
-    func fetch(within limit: Duration) async -> [ObjectID] {
+    func fetch(within limit: Duration) async -> Set<ObjectID> {
         guard driver.isManager else { return [] }
         let deadline = context.clock.now() + limit
         let fetches = managers().map { manager in (manager.nodeID, Task { await fetch(from: manager, until: deadline) })
         }
-        var incomplete: [ObjectID] = []
-        for (id, fetch) in fetches where await !fetch.value { incomplete.append(id) }
-        return incomplete
+        var completed: Set<ObjectID> = []
+        for (id, fetch) in fetches where await fetch.value { completed.insert(id) }
+        return completed
     }
 
     private func fetch(from manager: PeerRoute, until deadline: Instant) async -> Bool {

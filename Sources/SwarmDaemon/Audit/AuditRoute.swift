@@ -73,7 +73,10 @@ enum AuditRoute {
         guard node.driver.isManager else {
             return "this node is not a working manager, so it may have only its own records: ask a manager for all"
         }
-        let incomplete = await node.audit.replication.fetch(within: fetchLimit)
+        let completed = await node.audit.replication.fetch(within: fetchLimit)
+        let ownID = node.driver.session?.record.nodeID
+        let managers = node.driver.store.nodes.sorted.filter { $0.spec.role == "manager" }.map(\.id)
+        let incomplete = managers.filter { $0 != ownID && !completed.contains($0) }
         guard !incomplete.isEmpty else { return nil }
         return "the newest records may be missing: these managers are unreachable, run an older release, or have more "
             + "to send: \(incomplete.joined(separator: ", "))"

@@ -57,9 +57,8 @@ enum AuditVerb {
             return try await invocation.client.audit(query)
         } catch {
             guard error.code == .notFound else { throw error }
-            throw CommandFailure(
-                "the daemon at \(invocation.client.host) has no audit log: upgrade it, or ask a manager that is upgraded"
-            )
+            let host = invocation.client.host
+            throw CommandFailure("the daemon at \(host) has no audit log: upgrade it, or ask an upgraded manager")
         }
     }
 }

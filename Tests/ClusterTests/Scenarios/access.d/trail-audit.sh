@@ -38,6 +38,7 @@ done
 expect 1 '.Action == "image.pull" and .Name == "127.0.0.1:1/audit:1" and .Result == "failed"'
 is "the filters" "service.create audit_web,service.update audit_web" \
   "$(ctl audit --actor audit-ci --stack audit --result ok --format '{{.Action}} {{.Name}}' | paste -sd,)"
+# The record with a newline in its name.
 is "the table's rows" 2 "$(ctl audit --since "$since" --action service.remove --tail 1 | wc -l)"
 refused 'use one of ok, refused' ctl audit --result denied
 eventually 30 "the follower sees a worker's record" grep -qx "container.exec audit-box" "$CLUSTER_DIR/audit.follow"
