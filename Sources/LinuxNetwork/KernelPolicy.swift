@@ -74,8 +74,10 @@ struct KernelPolicy {
     ) throws(SwarmError) -> Bool {
         let (id, namespace) = (target.network.id, target.namespace)
         let former = loaded[id]?.tables
-        let wanted = PolicyTables(target.network, ports: target.ports, policy, after: former)
-        if let wanted, let former, !uncertain.contains(id), let steps = wanted.transactions(from: former) {
+        let trusted = uncertain.contains(id) ? nil : former
+        let wanted = PolicyTables(
+            target.network, ports: target.ports, policy, after: trusted, random: .random(in: .min ... .max))
+        if let wanted, let former = trusted, let steps = wanted.transactions(from: former) {
             do throws(SwarmError) {
                 for step in steps { try nftables.run(step, in: namespace) }
                 loaded[id]?.reader.remember(wanted.departed(since: former))

@@ -7,13 +7,16 @@ import SwarmCore
 /// number of its service or stack (`meta mark`). A rule is a set element with both numbers. A task therefore needs at
 /// most three elements for each family, and a packet's cost does not depend on the number of rules.
 ///
-/// Every packet is checked, so a revoked rule also ends established connections.
+/// An allowed connection gets a stamp (`ct mark`), with which its further packets skip the lookups. The stamp changes
+/// whenever a rule or an address goes. All connections are then checked again, which ends the revoked ones.
 struct AddressFilter: Sendable {
     static let tableName = "inet swarm_policy"
     static let neighbourDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }"
     /// The most entries in each set of refusals. When the set with ports is full, only pairs are counted.
     static let (maximumRefusedPorts, maximumRefusedPairs) = (1024, 4096)
     private static let anybody: UInt32 = 1
+    /// The tunnel's route lookup would see the mark.
+    private static let passing = "meta mark set 0 meta priority set 0 accept"
 
     /// The two directions of a connection, with the header fields that hold its ends.
     private struct Direction {
@@ -28,8 +31,10 @@ struct AddressFilter: Sendable {
     /// The sources that rules name, with the count of those rules.
     private var sources: [PolicyIdentity: (number: UInt32, users: Int)] = [:]
     private var nextNumber = AddressFilter.anybody + 1
+    /// The rules use it with the highest bit set, which the load balancer's marks never have.
+    private var stamp: UInt32
 
-    init(_ shape: NetworkShape) { self.shape = shape }
+    init(_ shape: NetworkShape, firstStamp: UInt32) { (self.shape, stamp) = (shape, firstStamp) }
 
     /// Sources keep their numbers for as long as a rule names them.
     func updated(to new: ProtectedNetwork) -> AddressFilter {
@@ -44,6 +49,8 @@ struct AddressFilter: Sendable {
             filter.sources[grant.source]?.users -= 1
             if filter.sources[grant.source]?.users == 0 { filter.sources[grant.source] = nil }
         }
+        let departed = new.endpoints.changes(since: network.endpoints).lazy.compactMap(\.old)
+        if !changes.isEmpty || departed.contains(where: { !elements(of: $0).isEmpty }) { filter.stamp &+= 1 }
         return filter
     }
 
@@ -61,6 +68,10 @@ struct AddressFilter: Sendable {
             after += network.endpoints.flatMap(elements)
         }
         changes.replace(before, with: after, in: Self.tableName)
+        // With the deletions, or a connection could get the new stamp under the old rules.
+        if stampedChains != old.stampedChains {
+            changes.deletions += stampedChains.flatMap { $0.rewrite(in: Self.tableName) }
+        }
         guard (removed + added).contains(where: { $0.grants.contains(where: \.hasRange) }) else { return }
         for direction in [Direction.request, .response] {
             let wanted = ranges(direction)
@@ -106,10 +117,7 @@ struct AddressFilter: Sendable {
             ("set full_grants", "type mark . classid"),
             ("set port_grants", "type mark . classid . inet_proto . inet_service"),
         ]
-        var chains = [
-            // The tunnel's route lookup would see the mark.
-            PolicyChain(name: "admit", rules: ["meta mark set 0 meta priority set 0 accept"])
-        ]
+        var chains = [PolicyChain(name: "let_pass", rules: [Self.passing]), admission]
         for direction in [Direction.request, .response] { chains += [ranges(direction), grants(direction)] }
         for family in shape.families {
             let (suffix, type) = (family.suffix, family.addressType)
@@ -132,22 +140,35 @@ struct AddressFilter: Sendable {
     /// The names of the sets that count refused packets.
     var refusalSets: [String] { shape.families.flatMap { ["refused_ports" + $0.suffix, "refused_pairs" + $0.suffix] } }
 
+    /// Nil on the ingress network, whose return path needs the connections' marks.
+    private var stampText: String? { shape.ingressAddress == nil ? String(stamp | 1 << 31) : nil }
+    private var stampedChains: [PolicyChain] { [admission, forwarded] }
+
+    private var admission: PolicyChain {
+        PolicyChain(name: "admit", rules: [(stampText.map { "ct mark set \($0) " } ?? "") + Self.passing])
+    }
+
+    private var forwarded: PolicyChain {
+        let rules = ["ct direction reply goto responses", "ct state new tcp flags & syn == 0 jump resumed"]
+        return PolicyChain(
+            name: "forwarded", hook: "forward priority filter",
+            rules: (stampText.map { ["ct mark \($0) accept"] } ?? []) + rules + lookups(.request))
+    }
+
     private var entrances: [PolicyChain] {
-        func lookups(_ direction: Direction, verdict: String? = nil) -> [String] {
-            shape.families.map { family in
-                "meta priority set \(family.header) \(direction.server) map @lists\(family.suffix) "
-                    + (verdict ?? "goto \(direction.name)\(family.suffix)")
-            }
-        }
-        return [
+        [
             PolicyChain(name: "responses", rules: lookups(.response)),
             // Conntrack would take a server's packet of a forgotten connection for a new one that the server opened.
             PolicyChain(name: "resumed", rules: lookups(.response, verdict: "meta l4proto tcp reject with tcp reset")),
-            PolicyChain(
-                name: "forwarded", hook: "forward priority filter",
-                rules: ["ct direction reply goto responses", "ct state new tcp flags & syn == 0 jump resumed"]
-                    + lookups(.request)),
+            forwarded,
         ]
+    }
+
+    private func lookups(_ direction: Direction, verdict: String? = nil) -> [String] {
+        shape.families.map { family in
+            "meta priority set \(family.header) \(direction.server) map @lists\(family.suffix) "
+                + (verdict ?? "goto \(direction.name)\(family.suffix)")
+        }
     }
 
     private func check(_ direction: Direction, _ family: PolicyFamily) -> PolicyChain {
@@ -160,10 +181,10 @@ struct AddressFilter: Sendable {
         rules += ["\(client) map @services\(suffix)", "\(client) map @stacks\(suffix)", "\(Self.anybody)"].map {
             "meta mark set \($0) jump \(direction.name)_grants"
         }
-        rules += [
-            "\(direction.link)name \"\(Uplink.innerName)\" ct status dnat goto admit", "ct state related goto admit",
-        ]
-        if family.header == "ip6" { rules.append("\(Self.neighbourDiscovery) goto admit") }
+        rules.append("\(direction.link)name \"\(Uplink.innerName)\" ct status dnat goto admit")
+        // An ICMP error must not stamp the connection that it is about.
+        rules.append("ct state related goto let_pass")
+        if family.header == "ip6" { rules.append("\(Self.neighbourDiscovery) goto let_pass") }
         if direction.name == Direction.response.name {
             rules += ["meta l4proto tcp reject with tcp reset", "drop"]
         } else {

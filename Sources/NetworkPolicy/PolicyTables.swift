@@ -36,8 +36,11 @@ package struct PolicyTables: Sendable {
     package let quarantined: [BridgePort]
 
     /// Returns nil if the network needs no rules. `former` are the tables that the kernel holds.
+    ///
+    /// `random` keeps new tables from trusting the stamps that earlier ones have left on connections.
     package init?(
-        _ network: DesiredNetwork, ports all: [BridgePort], _ policy: DesiredPolicy, after former: PolicyTables?
+        _ network: DesiredNetwork, ports all: [BridgePort], _ policy: DesiredPolicy, after former: PolicyTables?,
+        random: UInt32
     ) {
         let protected = policy.networks[network.id]
         quarantined = all.filter { policy.quarantined.contains($0.containerID) }
@@ -53,7 +56,7 @@ package struct PolicyTables: Sendable {
         }
         ports = PortFilter(shape: shape, ports: open)
         let base = former?.ports.shape == shape ? former?.addresses : nil
-        addresses = protected.map { (base ?? AddressFilter(shape)).updated(to: $0) }
+        addresses = protected.map { (base ?? AddressFilter(shape, firstStamp: random)).updated(to: $0) }
     }
 
     /// Replaces both tables in one transaction.

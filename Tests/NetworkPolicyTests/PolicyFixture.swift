@@ -55,8 +55,13 @@ struct PolicyFixture {
             return BridgePort(link: "p\(number)", containerID: "c\(number)", interface: interface)
         }
         let former = tables
-        tables = PolicyTables(network, ports: ports, policy, after: former)
+        tables = PolicyTables(network, ports: ports, policy, after: former, random: 0)
         return former.flatMap { tables?.transactions(from: $0) }
+    }
+
+    /// Like ``apply()``, with only the commands that change elements.
+    mutating func elementChanges() -> [[Substring]]? {
+        apply()?.map { $0.split(separator: "\n").filter { $0.contains(" element ") } }
     }
 
     mutating func replacement() throws -> String {

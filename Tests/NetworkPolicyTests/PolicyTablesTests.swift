@@ -57,8 +57,23 @@ struct PolicyTablesTests {
         fixture.makeDualStack()
         fixture.apply()
         fixture.put(2, prometheus)
-        let commands = ["4 { 10.0.0.2 }\n", "6 { fd00::2 }\n"].map { "delete element inet swarm_policy services" + $0 }
-        #expect(fixture.apply() == [commands.joined()])
+        let commands: [Substring] = [
+            "delete element inet swarm_policy services4 { 10.0.0.2 }",
+            "delete element inet swarm_policy services6 { fd00::2 }",
+        ]
+        #expect(fixture.elementChanges() == [commands])
+    }
+
+    @Test func `connections are checked again once a rule or a source has gone`() {
+        var fixture = PolicyFixture.shop()
+        fixture.apply()
+        fixture.put(4, nil)
+        #expect(fixture.apply() == [])
+        fixture.put(2, nil)
+        #expect(fixture.apply()?.last?.contains("forwarded ct mark \((1 << 31) + 2) accept") == true)
+        fixture.allow(list: 2, [])
+        let steps = fixture.apply() ?? []
+        #expect(steps.map { $0.contains("admit ct mark set \((1 << 31) + 3) ") } == [false, true])
     }
 
     @Test func `new rules are in place before the old ones go`() {
@@ -73,7 +88,8 @@ struct PolicyTablesTests {
             add element inet swarm_policy stacks4 { 10.0.0.4 : 3 }
 
             """
-        #expect(fixture.apply() == [first, "delete element inet swarm_policy port_grants { 2 . 1 . 6 . 5432 }\n"])
+        let second: Substring = "delete element inet swarm_policy port_grants { 2 . 1 . 6 . 5432 }"
+        #expect(fixture.elementChanges() == [first.split(separator: "\n"), [second]])
     }
 
     @Test func `a range of ports is a rule in each direction`() {
@@ -101,7 +117,8 @@ struct PolicyTablesTests {
         var fixture = PolicyFixture.shop()
         #expect(!(try fixture.replacement()).contains(rule))
         (fixture.network.isIngress, fixture.network.nodeAddress) = (true, PolicyFixture.address(254))
-        #expect(try fixture.replacement().contains(rule))
+        let text = try fixture.replacement()
+        #expect(text.contains(rule) && !text.contains("ct mark"))
     }
 
     @Test func `names from labels never appear in the rules`() throws {
