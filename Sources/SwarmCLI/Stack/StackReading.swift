@@ -22,6 +22,13 @@ package struct RevisionRecord: Sendable {
         revision.number = number
         (self.revision, self.config) = (revision, config)
     }
+
+    /// A list leaves out the data that the caller may not read. The engine gives the reason for a single config.
+    static func requireData(of configs: [Config], _ client: EngineClient) async throws {
+        if let hidden = configs.first(where: { RevisionConfig.number($0) != nil && $0.spec.data == nil }) {
+            let _: Config = try await client.get("/configs/\(hidden.id)")
+        }
+    }
 }
 
 /// What the engine has of a stack.
@@ -40,10 +47,7 @@ package struct StackSnapshot: Sendable {
         async let own = client.configs(filters: label)
         async let services = client.services(filters: label)
         let ours = try await own
-        // A list leaves out the data that the caller may not read. The engine gives the reason for a single config.
-        if let hidden = ours.first(where: { RevisionConfig.number($0) != nil && $0.spec.data == nil }) {
-            let _: Config = try await client.get("/configs/\(hidden.id)")
-        }
+        try await RevisionRecord.requireData(of: ours, client)
         let known = Set(ours.map(\.id))
         let state = StackState(
             networks: try await networks.map(\.network), secrets: try await secrets,

@@ -97,6 +97,7 @@ extension StackVerbs {
     private static func revisions(_ stack: String, _ invocation: Invocation) async throws -> [RevisionRecord]
     {
         let configs = try await invocation.client.configs(filters: [label(stack)])
+        try await RevisionRecord.requireData(of: configs, invocation.client)
         let records = configs.compactMap { RevisionRecord($0) }.sorted {
             $0.revision.number < $1.revision.number
         }
