@@ -44,7 +44,7 @@ refused 'malformed' as nonsense docker service ls
 refused 'another swarm' as "swarmd_$(printf '%064d' 0)" ctl service ls
 
 echo "-- a service with a role"
-task() { cluster ctl 4 ps -q --filter name=tokens-proxy; }
+task() { cluster ctl 4 ps -q --filter "name=${1:-tokens-plain}"; }
 # in_task PATH [CURL-ARGS...]: a request on the socket that the task has at this path.
 in_task() {
   curl -s -m 10 --unix-socket "/proc/$task_pid/root$1" "${@:2}" http://engine/swarmd/whoami | jq -r '"\(.Name) \(.Role)"'
@@ -59,9 +59,11 @@ service() {
 }
 service --name tokens-proxy --mount type=bind,src=/var/run/docker.sock,dst=/docker.sock,ro \
   --mount "type=bind,src=$CLUSTER_DIR/n4/swarmd.sock,dst=/direct.sock"
+service --name tokens-plain
 service --name tokens-run --restart-condition none --mount type=bind,src=/var/run,dst=/host
 eventually 30 "the task with a role" runs tokens-proxy 1
-task_pid=$(cluster ctl 4 inspect --format '{{.State.Pid}}' "$(task)")
+eventually 30 "the task without mounts" runs tokens-plain 1
+task_pid=$(cluster ctl 4 inspect --format '{{.State.Pid}}' "$(task tokens-proxy)")
 has_own_role || fail "the task's sockets answer '$(in_task /docker.sock)' and '$(in_task /direct.sock)'"
 is "a token on the service's socket" "token tokens-operator operator" \
   "$(in_task /docker.sock -H "Authorization: Bearer $operator")"
@@ -130,4 +132,4 @@ is_refused() { [ "$(http_status "$1" "$viewer" /info)" = 401 ]; }
 for node in "$follower" 4; do eventually 60 "node $node to learn of the revocation" is_refused "$node"; done
 
 ctl certificate-role rm bot '*' >/dev/null
-ctl service rm tokens-proxy tokens-run >/dev/null
+ctl service rm tokens-proxy tokens-plain tokens-run >/dev/null
