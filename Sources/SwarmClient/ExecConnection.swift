@@ -81,9 +81,10 @@ package struct ExecConnection: Sendable {
                 let status = Self.status(bytes[..<end])
                 var rest = Array(bytes[end...])
                 if status == 101 || status == 200 { return rest }
-                while rest.count < headBytesMax, let part = try await reader.next() {
+                while rest.count < headBytesMax, (try? JSONValue(parsing: rest)) == nil,
+                    let part = try await reader.next()
+                {
                     rest += Array(part.readableBytesView)
-                    if (try? JSONValue(parsing: rest)) != nil { break }
                 }
                 throw EngineRefusal.error(status: status, body: rest)
             }

@@ -5,7 +5,9 @@ import Testing
 @Suite struct LimitedBindTests {
     /// A host on which `/var/run` is a link, dockerd has its own socket, and `/run/swarmd.sock` does not exist yet.
     private func bind(_ source: String) -> LimitedBind {
-        let links = ["/var/run": "/run", "/srv/link": "/run/swarmd.sock", "/srv/state": "/run/swarmd"]
+        let links = [
+            "/var/run": "/run", "/var/run/": "/run", "/srv/link": "/run/swarmd.sock", "/srv/state": "/run/swarmd",
+        ]
         return LimitedBind(
             source: source, adminSockets: ["/var/run/swarmd.sock", "/srv/api/admin.sock"], directory: "/run/swarmd/api"
         ) { links[$0] }

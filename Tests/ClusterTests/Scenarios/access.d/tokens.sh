@@ -95,7 +95,7 @@ accepts_operator || fail "failures lock a valid token out"
 echo "-- dial-stdio"
 is "the role behind dial-stdio" viewer "$(printf 'GET /swarmd/whoami HTTP/1.0\r\n\r\n' |
   as "$viewer" ctl system dial-stdio | tail -1 | jq -r .Role)"
-refused 'malformed' as nonsense ctl system dial-stdio </dev/null
+refused 'malformed' as nonsense timeout 30 "$SWARM_BIN/swarmctl" -H "$(cluster sock 1)" system dial-stdio </dev/null
 
 echo "-- revocation and expiry"
 # stream NAME TOKEN CMD...: runs CMD until the daemon ends it.
