@@ -70,6 +70,11 @@ enum QuarantineRoutes {
             "node \($0) has not confirmed the change. It takes effect there when that node reaches a manager; "
                 + "check with `swarmctl doctor --cluster`"
         }
+        if entry.since == nil {
+            entry.warnings? += tasks.filter { $0.hasOwnQuarantine && !$0.status.state.isTerminal }.map {
+                "task \($0.displayName) has a quarantine of its own, and stays cut off until you release it"
+            }
+        }
         return try json(entry)
     }
 

@@ -27,10 +27,12 @@ def ctl(*arguments):
 
 
 def eventually(what, condition):
+    """Returns the condition's first true value."""
     deadline = time.monotonic() + PATIENCE
-    while not condition():
+    while not (value := condition()):
         assert time.monotonic() < deadline, f"{what}: not within {PATIENCE} s"
         time.sleep(0.05)
+    return value
 
 
 def enter(descriptor):
@@ -84,10 +86,9 @@ class Task(Place):
     """A container, with its interface and addresses on one subnet."""
 
     def __init__(self, node, name, prefix="10.77.0."):
-        ids = cluster("ctl", node, "ps", "-q", "--filter", f"name={name}").stdout.split()
-        assert len(ids) == 1, f"containers of {name} on node {node}: {ids}"
-        self.container = ids[0]
-        self.pid = cluster("ctl", node, "container", "inspect", "-f", "{{.State.Pid}}", ids[0]).stdout.strip()
+        listing = ("ctl", node, "ps", "-q", "--filter", f"name={name}")
+        (container,) = eventually(f"{name} runs on node {node}", lambda: cluster(*listing).stdout.split())
+        self.pid = cluster("ctl", node, "container", "inspect", "-f", "{{.State.Pid}}", container).stdout.strip()
         super().__init__(f"{name} on node {node}", f"/proc/{self.pid}/ns/net")
         self.others = []
         for link in json.loads(self.run("ip", "-j", "address")):

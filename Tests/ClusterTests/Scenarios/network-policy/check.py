@@ -21,7 +21,7 @@ outside = Place("a client outside", f"/run/netns/{os.environ['CLUSTER_NAME']}-cl
 servers = {port: db.listen(port) for port in (5432, 5433, 6000, 7005, 7011, 9187)}
 listeners = [outside.listen(9000), lone.listen(81)]
 datagrams, upstream = db.listen(5353, socket.SOCK_DGRAM), outside.listen(53, socket.SOCK_DGRAM)
-vip = web[1].resolve("db")[0]
+(vip,) = eventually("db resolves", lambda: web[1].resolve("db"))
 db_addresses = [db.ip, vip, ipv6(db.ip), ipv6(vip)]
 published = [(outside, f"198.18.0.1{node}", 8080) for node in NODES] + [
     (outside, "198.18.0.12", 8082),
@@ -120,6 +120,13 @@ def forgeries():
     return names, {name for name in names if name in data}
 
 
+def refusals():
+    """The rows by source and destination, or nothing if a node did not respond."""
+    result = cluster("ctl", 1, "network", "refusals", "--format", "json")
+    lines = [] if result.stderr else result.stdout.splitlines()
+    return {(row["Source"], row["Destination"]): row for row in map(json.loads, lines)}
+
+
 def forwards_dns(task):
     with task.open(socket.AF_INET, socket.SOCK_DGRAM) as client:
         label = os.urandom(8).hex().encode()
@@ -154,10 +161,7 @@ assert not forgeries()[1], forgeries()[1]
 assert web[3].resolve("tasks.db") == [db.ip]
 
 step("refusals are counted by pair")
-rows = {
-    (row["Source"], row["Destination"]): row
-    for row in map(json.loads, ctl("network", "refusals", "--format", "json").splitlines())
-}
+rows = eventually("all nodes report their refusals", refusals)
 assert rows["shop/other", "shop/db"]["Packets"] >= 12 and "5432/tcp" in rows["shop/other", "shop/db"]["Ports"], rows
 assert ("container visitor", "shop/db") in rows and ("shop/friend", "shop/lone") in rows, rows
 metrics = cluster("run", 1, "curl", "-sf", "127.0.0.1:9323/metrics").stdout
