@@ -421,8 +421,8 @@ import Testing
             await cluster.networks[1].shutdown(removeEverything: true)
             #expect(cluster.host(2, "nft list ruleset") == "")
             let deadline = Date().addingTimeInterval(3)
-            while cluster.host(2, "ip -o link | wc -l") != "2", Date() < deadline {}
-            #expect(cluster.host(2, "ip -o link | wc -l") == "2")
+            while cluster.host(2, "ip -o link 2>/dev/null | wc -l") != "2", Date() < deadline {}
+            #expect(cluster.host(2, "ip -o link 2>/dev/null | wc -l") == "2")
         }
     }
 
