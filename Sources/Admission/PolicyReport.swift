@@ -51,6 +51,13 @@ package struct PolicyReport: Sendable, Encodable {
                 "\(verdict.subject) \($0)"
             }
         }
+        if effective.enforcedLevel(isCallerLimited: false) == .restricted {
+            let earlier = services.filter { $0.isRestricted != true && !$0.spec.isExternal }.map(\.spec.name).sorted()
+            lines += earlier.map {
+                "service \($0) predates the level restricted, so its tasks can gain privileges: "
+                    + "run `swarmctl service update --force \($0)`"
+            }
+        }
         for resource in QuotaResource.allCases {
             guard let limit = resource.quota(in: effective), total(resource) > limit else { continue }
             let owner = name == StackPolicy.defaultName ? "the group of services outside stacks" : "stack \(name)"

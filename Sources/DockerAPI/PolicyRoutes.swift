@@ -72,9 +72,20 @@ struct PolicyRoutes: Sendable {
         review.services = review.services?.map(Self.namingPredefinedNetworks)
         let store = try await node.read()
         let verdicts = review.verdicts(in: store, for: principal)
+        Self.noteRefusals(verdicts, labels: review.services?.first?.labels ?? review.networks?.first?.labels)
         return try EngineRoutes.json([
             "Errors": verdicts.compactMap { $0.error?.message }, "Warnings": verdicts.flatMap(\.warningLines),
         ])
+    }
+
+    /// A client that is refused here sends no further request, so this is the audit log's only record of its attempt.
+    private static func noteRefusals(_ verdicts: [Verdict], labels: [String: String]?) {
+        let reasons = verdicts.filter { !$0.refusals.isEmpty }.map { verdict in
+            "\(verdict.subject) violates \(Set(verdict.refusals.map(\.rule.rawValue)).sorted().joined(separator: ", "))"
+        }
+        guard !reasons.isEmpty else { return }
+        RequestNotes.note("admission", name: labels?[StackLabel.namespace] ?? "", labels: labels ?? [:])
+        RequestNotes.current?.change { $0.refusal = reasons.joined(separator: "; ") }
     }
 
     private static func namingPredefinedNetworks(_ spec: ServiceSpec) -> ServiceSpec {

@@ -24,6 +24,8 @@ package final class RequestNotes: Sendable {
         /// The response begins before the work is done, so its status does not tell the result.
         package var reportsInBody = false
         package var hasFailed = false
+        /// Why the request was refused, if the response has a status of success all the same.
+        package var refusal: String?
 
         package init() {}
     }

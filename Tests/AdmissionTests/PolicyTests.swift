@@ -84,6 +84,16 @@ import Testing
         #expect(reports.last?.violations.first?.hasPrefix("service shop_web [host-path]") == true)
     }
 
+    @Test mutating func `a report names the services that predate the level restricted`() throws {
+        swarm.add(TestSwarm.spec("shop_old"))
+        var confined = Service(id: "shop_new", spec: TestSwarm.spec("shop_new"))
+        confined.isRestricted = true
+        swarm.add(.service(confined))
+        try swarm.set(StackPolicy(level: .restricted))
+        let lines = PolicyReport(name: "shop", in: swarm.store).violations.filter { $0.contains("predates") }
+        #expect(lines.count == 1 && lines.first?.hasPrefix("service shop_old") == true)
+    }
+
     @Test mutating func `a review resolves names among new and stored objects`() {
         swarm.add(.secret(Secret(id: "s1", spec: SecretSpec(name: "bank_key", labels: TestSwarm.labels("bank")))))
         let service = TestSwarm.spec { spec in

@@ -30,7 +30,7 @@ struct APIAuditor: RequestAuditor {
         let notes = RequestNotes()
         var outcome = await notes.collect(serve)
         let content = notes.take()
-        guard Self.result(attempt, outcome) == .ok else {
+        guard Self.result(attempt, outcome) == .ok, content.refusal == nil else {
             await add(attempt, outcome, content)
             return outcome.response
         }
@@ -65,7 +65,7 @@ struct APIAuditor: RequestAuditor {
         _ attempt: RequestAttempt, _ outcome: RequestOutcome, _ notes: RequestNotes.Content, hasFailed: Bool = false
     ) async {
         var action = RouteAction(method: attempt.route.method.rawValue, pattern: attempt.route.pattern)
-        let result = hasFailed ? .failed : Self.result(attempt, outcome)
+        let result = hasFailed ? .failed : notes.refusal != nil ? .refused : Self.result(attempt, outcome)
         guard action.isRecorded || result == .refused else { return }
         action.refine(query: attempt.query)
         var record = AuditRecord(action.name, result, at: clock.timestamp())
@@ -75,7 +75,9 @@ struct APIAuditor: RequestAuditor {
         if outcome.principal != nil { await complete(&record.object, from: notes) }
         record.object.redact()
         if outcome.response.status.code >= 400 { record.status = Int(outcome.response.status.code) }
-        if result == .refused { record.reason = Redaction.text(outcome.error ?? "", hiding: Self.secrets(in: notes)) }
+        if result == .refused {
+            record.reason = Redaction.text(notes.refusal ?? outcome.error ?? "", hiding: Self.secrets(in: notes))
+        }
         audit.add(record)
     }
 

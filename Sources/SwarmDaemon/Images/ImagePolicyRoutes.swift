@@ -30,6 +30,8 @@ enum ImagePolicyRoutes {
         guard let spec = try? JSONDecoder().decode(ServiceSpec.self, from: Data(body.readableBytesView)) else {
             throw SwarmError(.invalidArgument, "cannot review the image: the body must be a service's spec in JSON")
         }
+        let image = spec.taskTemplate.containerSpec?.image ?? ""
+        RequestNotes.note("image-review", name: spec.name, labels: spec.labels ?? [:], image: image)
         if !request.principal.covers(stack: spec.labels?[StackLabel.namespace]) {
             try request.requireAllStacks(to: "review the image of a service outside its stacks")
         }

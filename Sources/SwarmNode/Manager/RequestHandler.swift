@@ -49,6 +49,7 @@ package struct RequestHandler {
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
         try NetworkPolicyCheck(store: store).check(outcome.actions)
         outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
+        outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
         try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
         if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {

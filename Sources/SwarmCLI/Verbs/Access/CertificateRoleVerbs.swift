@@ -37,6 +37,12 @@ enum CertificateRoleVerbs {
     ) { invocation in
         try await forEachArgument(invocation) { name in
             _ = try await invocation.client.bytes(.delete, path, ["name": name])
+            let rest = try? await invocation.client.json(path).elements
+            if rest?.contains(where: { $0["Name"]?.text == "*" }) != true {
+                let subject = name == "*" ? "certificates without a role are admins" : "\(name) is an admin"
+                invocation.console.complain(
+                    "Warning: \(subject) now. To refuse one, use `swarmctl certificate-role set --role none NAME`.")
+            }
             return name
         }
     }.aliased("remove")

@@ -24,6 +24,8 @@ deploy=(stack deploy --detach --resolve-image never -c "$CLUSTER_DIR/admission.y
 # A limited token is held to baseline without any policy, and a refused deployment changes nothing.
 write_stack 'volumes: ["root:/host", "/etc:/etc/host"]' 'cap_add: [SYS_ADMIN]'
 for rule in volume-options host-path capabilities; do refused "\[$rule\]" as "$team" ctl "${deploy[@]}"; done
+is_audited() { ctl audit --stack team --result refused --no-trunc | finds -F 'service team_web violates capabilities'; }
+eventually 10 "the refused deployment in the audit log" is_audited
 is "networks after a refused deployment" "" "$(docker network ls -q --filter label=$label)"
 refused '\[host-path\]' as "$team" docker "${deploy[@]}"
 refused '\[host-network\]' as "$team" cluster docker 2 service create "${idle[@]}" --label $label --name team_host \

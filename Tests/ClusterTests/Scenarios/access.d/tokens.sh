@@ -131,5 +131,5 @@ cluster heal 4
 is_refused() { [ "$(http_status "$1" "$viewer" /info)" = 401 ]; }
 for node in "$follower" 4; do eventually 60 "node $node to learn of the revocation" is_refused "$node"; done
 
-ctl certificate-role rm bot '*' >/dev/null
+ctl certificate-role rm '*' bot 2>&1 | finds -F 'bot is an admin now' || fail "removing a role gave no warning"
 ctl service rm tokens-proxy tokens-plain tokens-run >/dev/null
