@@ -73,4 +73,4 @@ is "the volumes after a prune" t_files "$(worker volume ls -q)"
 eventually 30 "removing the volume" worker volume rm t_files
 is "the volumes after the removal" "" "$(worker volume ls -q)"
 is_unmounted || fail "a removed volume is still mounted"
-is_consistent
+is_consistent 1
