@@ -6,7 +6,7 @@ import Synchronization
 
 /// What a request without a token gets on one listener.
 package enum ListenerPolicy: Sendable, Equatable {
-    /// Whoever can connect is an admin, or has the role of its client certificate.
+    /// A client that can connect is an admin, or has the role of its client certificate.
     case trustsConnection
     /// It needs a client certificate.
     case needsTokenOrCertificate
@@ -19,19 +19,19 @@ package enum ListenerPolicy: Sendable, Equatable {
 /// Finds a request's principal from its token, its certificate or its socket.
 package final class Authenticator: Sendable {
     /// How long a request waits for a quorum to confirm its token, and how long a stream survives without that.
-    package static let defaultPatience: Duration = .seconds(5)
+    package static let defaultTimeout: Duration = .seconds(5)
 
     private let cache: AccessTableCache
     private let certificates: CertificateLookup
     private let timestamp: @Sendable () -> Timestamp
-    private let patience: Duration
+    private let timeout: Duration
     private let limiter = Mutex(FailureLimiter())
 
     package init(
-        _ cache: AccessTableCache, patience: Duration = defaultPatience,
+        _ cache: AccessTableCache, timeout: Duration = defaultTimeout,
         timestamp: @escaping @Sendable () -> Timestamp
     ) {
-        (self.cache, self.patience, self.timestamp) = (cache, patience, timestamp)
+        (self.cache, self.timeout, self.timestamp) = (cache, timeout, timestamp)
         certificates = CertificateLookup(cache)
     }
 
@@ -71,7 +71,7 @@ package final class Authenticator: Sendable {
 
     private func principal(_ identity: Principal.Identity, _ bearer: BearerHeader) async throws(APIError) -> Principal {
         let secret = try bearer.secret()
-        guard let token = try await table(within: patience).token(for: secret) else {
+        guard let token = try await table(within: timeout).token(for: secret) else {
             throw APIError(.unauthorized, "the token is not valid: it was revoked, or it belongs to another swarm")
         }
         try checkExpiry(of: token)
@@ -125,7 +125,7 @@ extension Authenticator: RevocationCheck {
 
     package func confirm(_ principal: Principal) async throws {
         switch (principal.credential, principal.identity) {
-        case (.token(let id, let name), _): try await confirm(token: id, named: name, within: patience)
+        case (.token(let id, let name), _): try await confirm(token: id, named: name, within: timeout)
         case (nil, .certificate(let name, _)):
             let entry = await certificates.role(of: name)
             guard entry.role == principal.role, entry.stacks?.sorted() == principal.stacks else {
@@ -143,12 +143,12 @@ extension Authenticator: RevocationCheck {
             return
         }
         // An election must not end every stream, so a node that cannot confirm the token keeps trying for a while.
-        var deadline = cache.now() + patience
+        var deadline = cache.now() + timeout
         while cache.now() < deadline {
             try await Task.sleep(for: max(cache.remainingLease, Self.shortestCheckInterval))
             do throws(APIError) {
                 try await confirm(token: id, named: name, within: deadline - cache.now())
-                deadline = cache.now() + patience
+                deadline = cache.now() + timeout
             } catch {
                 try Task.checkCancellation()
                 if error.status == .unauthorized { return }

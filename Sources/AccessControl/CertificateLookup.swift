@@ -5,9 +5,9 @@ import Synchronization
 ///
 /// Such a node uses the roles that it knew last, so that an admin can still unlock a manager or force a new cluster.
 final class CertificateLookup: Sendable {
-    private static let patience: Duration = .seconds(2)
+    private static let timeout: Duration = .seconds(2)
     /// During an outage, a request waits this long for the quorum, and the requests of the next second do not wait.
-    private static let patienceInOutage: Duration = .milliseconds(100)
+    private static let timeoutInOutage: Duration = .milliseconds(100)
     private static let retryInterval: Duration = .seconds(1)
 
     private let cache: AccessTableCache
@@ -21,7 +21,7 @@ final class CertificateLookup: Sendable {
     private func table() async -> AccessTable {
         let retry = cache.leased == nil ? retryAt.withLock { $0 } : nil
         if let retry, cache.now() < retry { return cache.lastKnown }
-        let table = try? await cache.current(within: retry == nil ? Self.patience : Self.patienceInOutage)
+        let table = try? await cache.current(within: retry == nil ? Self.timeout : Self.timeoutInOutage)
         let next = table == nil ? cache.now() + Self.retryInterval : nil
         if !Task.isCancelled { retryAt.withLock { $0 = next } }
         return table ?? cache.lastKnown

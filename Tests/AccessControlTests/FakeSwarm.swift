@@ -44,7 +44,7 @@ final class FakeSwarm: Sendable {
 
     func authenticator(saved: [ClientCertificateRole] = []) -> Authenticator {
         // No test waits this long: the time only bounds a slow machine.
-        Authenticator(cache(saved: saved), patience: .seconds(50)) { self.timestamp }
+        Authenticator(cache(saved: saved), timeout: .seconds(50)) { self.timestamp }
     }
 
     private var timestamp: Timestamp { Timestamp(nanoseconds: with { $0.now.nanoseconds }) }

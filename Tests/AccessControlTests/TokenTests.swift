@@ -93,7 +93,7 @@ import Testing
                 for await _ in silence {}
                 return known
             })
-        let impatient = Authenticator(cache, patience: .milliseconds(10)) { .zero }
+        let impatient = Authenticator(cache, timeout: .milliseconds(10)) { .zero }
         #expect(await impatient.verdict(swarm.addToken("ci")) == "503")
     }
 
@@ -136,7 +136,7 @@ import Testing
         swarm.with { ($0.failure, $0.delay) = (FakeSwarm.noQuorum, .seconds(20)) }
         swarm.advance()
         try await authenticator.waitForRevocation(of: principal)
-        // The patience of 50 s lasts for three failed attempts.
+        // The timeout of 50 s lasts for three failed attempts.
         #expect(swarm.with { $0.fetches } == 1 + 3)
     }
 
