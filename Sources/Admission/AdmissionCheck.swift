@@ -81,7 +81,7 @@ package struct AdmissionCheck {
             && old.endpointSpec?.ports ?? [] == new.endpointSpec?.ports ?? []
     }
 
-    /// Whoever writes a spec runs code with the service's rights, so it makes no difference who first granted them.
+    /// A spec's author runs code with the service's rights, so it makes no difference who first granted them.
     private func grantViolation(_ options: ServiceOptions) -> Violation? {
         guard let role = options.apiRole else { return nil }
         guard role <= principal.role else {
@@ -132,7 +132,7 @@ package struct AdmissionCheck {
     }
 
     /// The labels to store for a config. A stack's revision records whether a limited caller wrote it, because
-    /// `stack rollback` would otherwise deploy its content with the rights of whoever runs that.
+    /// `stack rollback` would otherwise deploy its content with the rights of its caller.
     package func storedLabels(ofConfig labels: [String: String]?) -> [String: String]? {
         guard isLimited, var labels, labels[StackLabel.revision] != nil else { return labels }
         labels[DeploymentReview.limitedLabel] = "true"

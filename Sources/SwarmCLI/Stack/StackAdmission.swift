@@ -59,7 +59,7 @@ enum StackAdmission {
     }
 
     /// A revision is a config, whose content admission has never seen. If a limited caller wrote it, it is judged as
-    /// that caller's, whoever rolls back.
+    /// that caller's, also when another caller rolls back.
     static func checkRevision(
         _ record: RevisionRecord, of stack: String, _ intent: StackIntent, _ client: EngineClient
     ) async throws {

@@ -141,7 +141,7 @@ actor AuditWriter {
         return String(decoding: journal.lines(missingFrom: other, of: isWanted, limit: limit), as: UTF8.self)
     }
 
-    /// Adds the records that `accept` returns. Each is written anew, so the limits on its text hold whoever sent it.
+    /// Adds the records that `accept` returns. Each is encoded again, so its text limits hold for every sender.
     func receive(_ lines: String, accept: @Sendable (AuditRecord) -> AuditRecord?) {
         drain()
         let now = context.clock.timestamp()
