@@ -96,10 +96,11 @@ actor NodeInspector {
         } catch { return ObservedTable(error: error.description) }
     }
 
-    /// Queries the resolver of one running task on the network.
+    /// Queries the resolver of one running task on the network. A quarantined task's resolver answers nothing.
     private func resolve(on network: Network, _ snapshot: Snapshot) -> ObservedTable? {
         let task = snapshot.assignment.tasks.first { task in
             !task.isAttachment && task.status.state == .running && task.desiredState <= .running
+                && task.quarantine == nil
                 && task.networksAttachments?.contains { $0.network.id == network.id } == true
         }
         guard let task, let container = snapshot.agent.containerID(ofTask: task.id) else { return nil }
