@@ -7,6 +7,9 @@ released_commit=bc68bebb1c5f27cc25867afa9849f1485eb15aae
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd
 python_linters=(ruff==0.17.8 mypy==2.5.0)
 python_linters_dir=$cache/linters
+# Libraries that tests import and Debian does not have.
+python_tests=(opentelemetry-proto==1.46.2)
+python_tests_dir=$cache/test-libraries
 
 die() { echo "${0##*/}: $*" >&2; exit 1; }
 # Prints the comment at the top of the running script and exits with status 2.
