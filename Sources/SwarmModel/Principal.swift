@@ -52,6 +52,8 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
     package var stacks: [String]?
     /// The image that the receiving manager verified for this request. Only the daemon sets it.
     package var imageApproval: ImageApproval?
+    /// The W3C `traceparent` of the span that waits for this request, if it is traced. Only the daemon sets it.
+    package var traceParent: String?
 
     package init(_ identity: Identity, role: Role, credential: Credential? = nil, stacks: [String]? = nil) {
         (self.identity, self.role) = (identity, role)

@@ -12,6 +12,8 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
     package var epoch: UInt64
     /// What was asked, where the change itself does not tell, such as `service.rollback`.
     package var action: String?
+    /// As ``Principal/traceParent``. Every manager reads it here, so a trace continues under a new leader.
+    package var traceParent: String?
 
     package init(_ principal: Principal, nodeID: ObjectID, hostname: String, epoch: UInt64, action: String? = nil) {
         (self.principal, self.nodeID, self.hostname) = (principal, nodeID, hostname)
@@ -25,6 +27,7 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
         case hostname = "h"
         case epoch = "e"
         case action = "a"
+        case traceParent = "t"
     }
 }
 
@@ -41,7 +44,8 @@ struct ChangeAuthorPacker: Sendable {
         var hostname = ""
         store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
         let caller = Principal(principal.identity, role: principal.role, credential: principal.credential)
-        let author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: Self.action(request))
+        var author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: Self.action(request))
+        author.traceParent = principal.traceParent
         if let last, last.author == author { return last.packed }
         let packed = (try? Packed.encode(author, expecting: 224)).flatMap(PackedValue.init(bytes:))
         last = (author, packed)
