@@ -57,7 +57,7 @@ package struct CertificateAuthority: Sendable {
         guard cross.map({ $0.publicKey == root.publicKey && $0.subject.der == root.subject.der }) ?? true
         else {
             throw SwarmError(
-                .invalidArgument, "the second certificate beside the CA's is not of the same key and name")
+                .invalidArgument, "the cross-signed CA certificate has a different key or subject")
         }
         self.init(root: root, crossSigned: cross, key: key)
     }
@@ -160,7 +160,7 @@ package struct CertificateAuthority: Sendable {
                     + "says \(now)")
         }
         guard certificate.notAfter <= root.notAfter else {
-            throw refusal("it outlives the swarm's root, which ends at \(root.validUntil)")
+            throw refusal("it outlives the swarm's root CA, which expires at \(root.validUntil)")
         }
         do throws(X509Distrust) {
             try X509Verification.verify([certificate], roots: [root], at: now.seconds)
@@ -179,8 +179,8 @@ package struct CertificateAuthority: Sendable {
         guard now < root.validUntil else {
             throw SwarmError(
                 .failedPrecondition,
-                "the CA certificate expired at \(root.validUntil) and can vouch for no other: nodes must join again"
-            )
+                "the CA certificate expired at \(root.validUntil) and cannot cross-sign a new one: "
+                    + "nodes must join again")
         }
         let cross = try Self.signing("the cross-signed root") { () throws(CryptoError) in
             var template = X509Template(
@@ -223,7 +223,7 @@ extension X509Request {
         do throws(CryptoError) { return try X509Request(der: bytes) } catch {
             let reason =
                 error == .authenticationFailed
-                ? "it is not signed by the key that it holds" : error.description
+                ? "its signature does not match its public key" : error.description
             throw SwarmError(.invalidArgument, "certificate request refused: \(reason)")
         }
     }

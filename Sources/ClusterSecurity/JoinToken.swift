@@ -52,9 +52,8 @@ package struct JoinToken: Sendable, CustomStringConvertible {
         guard let root = offered.first(where: { Self.digest(of: $0) == digest }) else {
             throw SwarmError(
                 .failedPrecondition,
-                "remote CA does not match fingerprint. Expected: \(digest): the token is of another cluster, or from "
-                    + "before its CA was rotated; take a new one from \"docker swarm join-token\" on a manager"
-            )
+                "remote CA does not match fingerprint. Expected: \(digest): the token is for another cluster, or from "
+                    + "before its CA was rotated; get a new one from \"docker swarm join-token\" on a manager")
         }
         return root
     }
@@ -70,7 +69,7 @@ package struct JoinToken: Sendable, CustomStringConvertible {
         let certificates = try PeerVerifier.read(chain)
         guard let leaf = certificates.first else {
             throw SwarmError(
-                .unauthenticated, "the manager presented no certificate: is it a node of a swarm?")
+                .unauthenticated, "the manager presented no certificate: check that the address is a swarm manager's")
         }
         let claimed = try NodePrincipal(of: leaf)
         let bundle = try TrustBundle(roots: [root], clusterID: claimed.clusterID)
@@ -117,12 +116,12 @@ package struct JoinTokenPair: Sendable {
         guard shown.digest == worker.digest || shown.digest == manager.digest else {
             throw SwarmError(
                 .invalidArgument,
-                "\(need): the one given is of another cluster, or from before this cluster's CA was rotated")
+                "\(need): this token is for another cluster, or from before this cluster's CA was rotated")
         }
         guard isManager || isWorker else {
             throw SwarmError(
                 .invalidArgument,
-                "\(need): the one given was rotated or mistyped; print the current one with \"docker swarm "
+                "\(need): this token was rotated or mistyped; print the current one with \"docker swarm "
                     + "join-token worker\" or \"… manager\"")
         }
         return isManager ? .manager : .worker

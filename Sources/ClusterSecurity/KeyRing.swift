@@ -36,10 +36,10 @@ package enum SealError: Error, Sendable, Equatable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .tooShort: "sealed bytes are shorter than the seal itself: they were cut off"
-        case .unknownVersion(let version): "sealed bytes have format \(version); this version reads format 1"
-        case .unknownKey(let id): "sealed with a key that is not in the ring (\(String(id, radix: 16)))"
-        case .changed: "sealed bytes were changed, or are not of this place"
+        case .tooShort: "the encrypted data is truncated"
+        case .unknownVersion(let version): "the encrypted data has format \(version); this version reads format 1"
+        case .unknownKey(let id): "encrypted with an unknown key (\(String(id, radix: 16)))"
+        case .changed: "the encrypted data was modified or belongs to another record"
         }
     }
 }

@@ -27,8 +27,8 @@ package struct NodePrincipal: Sendable, Hashable, CustomStringConvertible {
         else {
             throw SwarmError(
                 .unauthenticated,
-                "certificate \(subject) is no node's: it must have one CN (node), one OU (role) and one O (cluster)"
-            )
+                "certificate \(subject) is not a node certificate: it must have one CN (node), one OU (role) "
+                    + "and one O (cluster)")
         }
         guard let role = CertificateRole(rawValue: unit) else {
             throw SwarmError(
@@ -39,7 +39,7 @@ package struct NodePrincipal: Sendable, Hashable, CustomStringConvertible {
         guard NodePrincipal.isName(nodeID), NodePrincipal.isName(clusterID) else {
             throw SwarmError(
                 .unauthenticated,
-                "certificate \(subject) names a node or cluster with characters no identifier has")
+                "certificate \(subject) has invalid characters in its node or cluster ID")
         }
         self.init(nodeID: nodeID, role: role, clusterID: clusterID)
     }

@@ -30,7 +30,7 @@ package enum ProtectedFile {
             content += buffer.prefix(count)
             guard content.count <= byteCountMax else {
                 throw SwarmError(
-                    .invalidArgument, "\(path) is larger than 1 MiB and no key or certificate file")
+                    .invalidArgument, "\(path) is larger than 1 MiB, the limit for a key or certificate file")
             }
         }
     }

@@ -58,7 +58,7 @@ package struct RootWish: Sendable, Equatable {
             throw SwarmError(
                 .invalidArgument,
                 "there must be at least one valid, reachable external CA corresponding to the desired CA certificate: "
-                    + "swarmd takes no root without its key; give the key of the certificate as well")
+                    + "swarmd needs the root CA's private key; provide it with the certificate")
         }
         let authority = try CertificateAuthority.imported(certificatePEM: certificate, keyPEM: key, at: now)
         if root == present.root { return .stay }

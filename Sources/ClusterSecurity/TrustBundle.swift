@@ -17,7 +17,7 @@ package struct TrustBundle: Sendable, Hashable {
         }
         if let root = roots.first(where: { !$0.isAuthority || !$0.isSelfIssued || !$0.isSigned(by: $0) }) {
             throw SwarmError(
-                .invalidArgument, "certificate \(root.subject) is not a self-signed CA and no root")
+                .invalidArgument, "certificate \(root.subject) is not a self-signed CA, so it cannot be a root")
         }
         (self.roots, self.clusterID) = (roots, clusterID)
     }
@@ -77,16 +77,16 @@ package struct TrustBundle: Sendable, Hashable {
             let ahead = (culprit.validFrom - now).inWords
             return SwarmError(
                 .unauthenticated,
-                "\(whose) is valid only from \(culprit.validFrom), \(ahead) after this node's clock (\(now)): is this "
-                    + "node's clock off by \(ahead) or more? Synchronise the clocks of all nodes")
+                "\(whose) is valid only from \(culprit.validFrom), \(ahead) after this node's clock (\(now)): this "
+                    + "node's clock may be off by \(ahead) or more. Synchronise the clocks of all nodes")
         case .unknownIssuer: return foreign(leaf)
         case .badSignature:
             return SwarmError(
                 .unauthenticated,
-                "\(whose) has a signature that is not its issuer's: it was changed or forged")
+                "\(whose) has an invalid signature: it was changed or forged")
         case .notAuthority:
             return SwarmError(
-                .unauthenticated, "\(whose) was signed by a certificate that may sign none: it is forged")
+                .unauthenticated, "\(whose) was signed by a certificate that is not a CA: it is forged")
         case .other(let reason):
             return SwarmError(.unauthenticated, "\(whose) is refused: \(reason)")
         }
@@ -97,12 +97,13 @@ package struct TrustBundle: Sendable, Hashable {
         guard let other = leaf.subject.organizations.only, other != clusterID else {
             return SwarmError(
                 .unauthenticated,
-                "certificate of node \(name) was not issued by a CA that this cluster (\(clusterID)) believes: "
-                    + "the node missed a rotation of the CA, or is of another cluster; let it leave and join again")
+                "certificate of node \(name) was not issued by a CA that this cluster (\(clusterID)) trusts: the node "
+                    + "missed a rotation of the CA, or belongs to another cluster; run \"swarm leave\" on it and join "
+                    + "again")
         }
         return SwarmError(
             .unauthenticated,
-            "certificate of node \(name) is of another cluster (\(other), this is \(clusterID)): let the node leave it "
-                + "and join this one")
+            "certificate of node \(name) belongs to another cluster (\(other), this is \(clusterID)): run \"swarm "
+                + "leave\" on the node and join this one")
     }
 }

@@ -52,11 +52,11 @@ package struct UnlockKey: Sendable, CustomStringConvertible {
     func open(_ sealed: [UInt8], purpose: String) throws(SwarmError) -> [UInt8] {
         let headerBytes = 1 + Self.saltBytes
         guard sealed.count >= headerBytes + AES256GCM.nonceByteCount + AES256GCM.tagByteCount else {
-            throw SwarmError(.invalidArgument, "sealed \(purpose) is cut off: restore it from a backup")
+            throw SwarmError(.invalidArgument, "encrypted \(purpose) is truncated: restore it from a backup")
         }
         guard sealed[0] == Self.version else {
             throw SwarmError(
-                .invalidArgument, "sealed \(purpose) has format \(sealed[0]); this version reads format 1")
+                .invalidArgument, "encrypted \(purpose) has format \(sealed[0]); this version reads format 1")
         }
         let header = Array(sealed.prefix(headerBytes))
         let rest = sealed.dropFirst(headerBytes)
@@ -79,7 +79,7 @@ package struct UnlockKey: Sendable, CustomStringConvertible {
                 byteCount: AES256GCM.keyByteCount)
         } catch {
             throw SwarmError(
-                .resourceExhausted, "the unlock key cannot be stretched, which takes 16 MiB of memory",
+                .resourceExhausted, "failed to derive a key from the unlock key, which needs 16 MiB of memory",
                 cause: error.description)
         }
     }

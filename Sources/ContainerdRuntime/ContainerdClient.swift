@@ -231,7 +231,7 @@ extension ContainerdClient {
                     .with { ($0.containerID, $0.execID) = (containerID, execID) }, options: Self.quick
                 ).process
                 guard found.status != .created else {
-                    throw SwarmError(.unavailable, "the process does not start: containerd gives no answer")
+                    throw SwarmError(.unavailable, "failed to start the process: containerd did not respond")
                 }
                 return found.pid
             }

@@ -294,7 +294,7 @@ extension ContainerdRuntimeService {
         } catch {
             if error.code == .notFound { return true }
             logger.warning(
-                "container not wholly removed, to be tried again",
+                "failed to remove a container completely; will retry",
                 metadata: ["container.id": "\(id)", "error": "\(error)"])
             return false
         }

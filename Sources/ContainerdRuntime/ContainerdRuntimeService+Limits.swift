@@ -58,7 +58,7 @@ extension ContainerdRuntimeService {
         }
         let decoded = try? JSONDecoder().decode(OCISpecification.self, from: found.spec.value)
         guard var specification = decoded else {
-            throw SwarmError(.internal, "what containerd keeps of container \(id) cannot be read")
+            throw SwarmError(.internal, "failed to read containerd's record of container \(id)")
         }
         specification.linux.resources = OCISpecification.Resources(
             of: request, devices: specification.linux.resources.devices, limitsSwap: ControlGroupSupport.countsSwap)

@@ -20,7 +20,7 @@ extension ContainerdRuntimeService {
             for name in names where isOrphan(name) { orphans.insert(name) }
         }
         for id in orphans.sorted() where isOrphan(id) {
-            logger.info("removing what is left of an unknown container", metadata: ["container.id": "\(id)"])
+            logger.info("removing an orphaned container", metadata: ["container.id": "\(id)"])
             await discard(id)
         }
         await endOrphanedShims()

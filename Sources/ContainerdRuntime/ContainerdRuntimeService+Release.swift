@@ -57,7 +57,7 @@ extension ContainerdRuntimeService {
         guard !suspects.isEmpty, let known = try? await processes() else { return }
         for shim in suspects where known[shim.id] == nil && mayBeOrphan(shim.id) {
             logger.info(
-                "ending a shim that containerd has forgotten",
+                "stopping an orphaned containerd shim",
                 metadata: ["container.id": "\(shim.id)", "process.id": "\(shim.pid)"])
             shim.end()
             // Its control groups, for a start.

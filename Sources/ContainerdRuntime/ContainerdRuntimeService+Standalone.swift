@@ -51,7 +51,8 @@ extension ContainerdRuntimeService {
             }
             await releaseTask(of: id)
             guard table[id].endedTask == nil else {
-                throw SwarmError(.unavailable, "containerd does not give up the last run of container \(id); try again")
+                throw SwarmError(
+                    .unavailable, "containerd has not released the previous run of container \(id); try again")
             }
         }
     }

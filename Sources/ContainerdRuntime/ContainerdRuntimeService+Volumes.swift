@@ -75,7 +75,7 @@ extension ContainerdRuntimeService {
     static func source(of mount: ContainerMount) throws(SwarmError) -> String {
         guard let part = mount.part else { return mount.source }
         guard realPath(part) == part else {
-            throw SwarmError(.invalidArgument, "cannot access path \(part): it is gone or leads elsewhere")
+            throw SwarmError(.invalidArgument, "cannot access path \(part): it was removed or replaced")
         }
         return part
     }

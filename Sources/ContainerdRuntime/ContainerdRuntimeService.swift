@@ -98,7 +98,7 @@ package actor ContainerdRuntimeService {
             }
         } catch {
             throw SwarmError(
-                .unavailable, "no containerd answers on \(socket), which --containerd names",
+                .unavailable, "no containerd answers on \(socket) (set by --containerd)",
                 cause: error.description)
         }
     }
@@ -211,7 +211,7 @@ package actor ContainerdRuntimeService {
             try saveRecord(of: id)
             table[id].exitSaved()
         } catch {
-            logger.warning("a container's exit is not on disk yet", metadata: ["error": "\(error)"])
+            logger.warning("failed to save a container's exit status", metadata: ["error": "\(error)"])
         }
         return event
     }

@@ -40,7 +40,7 @@ package actor ContainerdSupervisor {
         }
         if let adopted = runningProcess() {
             processID = adopted
-            logger.info("containerd adopted", metadata: ["process.id": "\(adopted)"])
+            logger.info("using the running containerd", metadata: ["process.id": "\(adopted)"])
         } else {
             try launch()
         }
@@ -149,13 +149,13 @@ package actor ContainerdSupervisor {
         while !Task.isCancelled && !isStopping {
             try? await Task.sleep(for: .milliseconds(200))
             guard !isStopping, let current = processID, !isAlive(current) else { continue }
-            logger.warning("containerd died and is started again", metadata: ["process.id": "\(current)"])
+            logger.warning("containerd exited; restarting it", metadata: ["process.id": "\(current)"])
             do {
                 try launch()
                 try await waitForSocket()
                 backoff.reset()
             } catch {
-                logger.error("containerd does not start", metadata: ["error": "\(error)"])
+                logger.error("failed to start containerd", metadata: ["error": "\(error)"])
                 try? await Task.sleep(for: backoff.next(using: &generator))
             }
         }

@@ -7,7 +7,7 @@ enum Directory {
         do {
             try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         } catch {
-            throw SwarmError(.resourceExhausted, "cannot make \(path)", cause: "\(error)", underlying: error)
+            throw SwarmError(.resourceExhausted, "cannot create \(path)", cause: "\(error)", underlying: error)
         }
     }
 }

@@ -77,7 +77,8 @@ package actor NameServer {
             } catch {
                 failures[id] = "\(error)"
                 logger.warning(
-                    "resolver not opened", metadata: ["container.id": "\(id)", "error": "\(error)"])
+                    "failed to start a container's DNS resolver",
+                    metadata: ["container.id": "\(id)", "error": "\(error)"])
             }
         }
         return failures

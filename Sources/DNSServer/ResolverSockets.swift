@@ -64,6 +64,6 @@ struct ResolverSockets: Sendable {
 
     private static func failure(_ call: String) -> SwarmError {
         let reason = unsafe strerror(errno).map { unsafe String(cString: $0) } ?? ""
-        return SwarmError(.unavailable, "the container's name server cannot \(call): \(reason)")
+        return SwarmError(.unavailable, "the container's DNS resolver cannot \(call): \(reason)")
     }
 }

@@ -75,7 +75,7 @@ extension EngineRoutes {
         guard rule == nil || info.request?.standalone != nil else {
             throw SwarmError(
                 .conflict,
-                "Cannot update container \(info.id): it is a task's, and its service says what follows its end")
+                "Cannot update container \(info.id): it belongs to a task, so its service sets the restart policy")
         }
         var warnings: [String] = []
         if change != LimitChange() { warnings = try await node.runtime.changeLimits(info.id, change) }

@@ -184,7 +184,7 @@ extension EngineRoutes {
             else {
                 throw SwarmError(
                     .invalidArgument,
-                    "invalid subnet \(text): it leaves no addresses that containers can have")
+                    "invalid subnet \(text): it has no addresses for containers")
             }
             network.subnet = parsed.canonical
             if let text = range.Gateway, !text.isEmpty {

@@ -41,7 +41,7 @@ extension Request {
             {
                 throw SwarmError(
                     .invalidArgument,
-                    "invalid JSON: a number in it is negative, too large or a fraction where its field takes none")
+                    "invalid JSON: a number is negative, too large or a fraction, which its field does not allow")
             }
             throw SwarmError(.invalidArgument, "invalid JSON: \(error.words(of: "the body"))")
         }

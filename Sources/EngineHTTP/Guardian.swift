@@ -20,7 +20,7 @@ package enum Guardian: Sendable {
             return "this machine is not called \(host): use its address or name"
         }
         if let origin = head.headers.first(name: "origin") {
-            return "requests of web pages are not answered (Origin: \(origin))"
+            return "requests from web pages are refused (Origin: \(origin))"
         }
         return nil
     }

@@ -92,7 +92,7 @@ package struct Listener: Sendable {
                                 // Once for each time that it is full: whoever fills it could fill the log, too.
                                 if !isFull {
                                     logger.warning(
-                                        "clients are turned away: too many connections",
+                                        "rejecting API clients: too many connections",
                                         metadata: ["connections.max": "\(limit)"])
                                 }
                                 isFull = true

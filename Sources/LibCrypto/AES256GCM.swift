@@ -47,7 +47,7 @@ package enum AES256GCM {
         precondition(
             key.count == keyByteCount && nonce.count == nonceByteCount, "a key of 32 and a nonce of 12 bytes")
         guard sealed.count >= tagByteCount else {
-            throw .malformed("sealed bytes are shorter than their tag")
+            throw .malformed("the ciphertext is shorter than its tag")
         }
         let context = CipherContext()
         let ciphertext = Array(sealed.dropLast(tagByteCount))

@@ -32,7 +32,7 @@ package struct X509Certificate: Sendable, Hashable {
         self.issuer = try unsafe X509Name(borrowing: issuer)
         guard let from = unsafe Self.seconds(X509_get0_notBefore(certificate)),
             let until = unsafe Self.seconds(X509_get0_notAfter(certificate))
-        else { throw .malformed("a certificate whose validity is no time") }
+        else { throw .malformed("a certificate with an invalid validity period") }
         (notBefore, notAfter) = (from, until)
         publicKey = try unsafe derBytes { unsafe i2d_X509_PUBKEY(key, $0) }
         serial = unsafe Self.bytes(X509_get0_serialNumber(certificate))

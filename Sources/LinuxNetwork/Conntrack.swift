@@ -111,7 +111,7 @@ actor FlowSweeper {
             }
             try socket.forget(transport, ipv6: ipv6, where: isStale)
         } catch {
-            logger.warning("old flows are still remembered", metadata: ["error": "\(error)"])
+            logger.warning("failed to delete stale conntrack entries", metadata: ["error": "\(error)"])
         }
     }
 }
@@ -130,7 +130,7 @@ extension NetlinkSocket {
             var payload = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
             payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
-            try request(type, payload, "forget a flow", ignoring: [NLE_OBJ_NOTFOUND])
+            try request(type, payload, "delete a conntrack entry", ignoring: [NLE_OBJ_NOTFOUND])
         }
     }
 

@@ -99,7 +99,7 @@ extension KernelNetwork {
             }
             return try NetlinkSocket()
         }
-        try socket.setUp(1, "raise the loopback of container \(sandbox.id)")
+        try socket.setUp(1, "bring up the loopback interface of container \(sandbox.id)")
         observed.sandboxes[sandbox.id] = ObservedSandbox()
     }
 
@@ -124,7 +124,9 @@ extension KernelNetwork {
             observed.networks[link.networkID]?.ports.remove(port)
             departing[link.networkID, default: []].insert(link.index)
             do throws(SwarmError) { try handles(link.networkID).netlink.closePort(link.index) } catch {
-                logger.warning("a removed container may still be heard", metadata: ["error": "\(error)"])
+                logger.warning(
+                    "failed to disconnect a removed container; it may still send traffic",
+                    metadata: ["error": "\(error)"])
             }
         }
     }

@@ -71,7 +71,7 @@ extension KernelNetwork {
             }
         }
         let socket = try handles(network.id).netlink
-        try socket.setUp(1, "raise the loopback of network \(network.name)")
+        try socket.setUp(1, "bring up the loopback interface of network \(network.name)")
         let gateway = IPv4Subnet(network.gateway, prefixLength: network.subnet.prefixLength)
         try socket.createBridge(Names.bridge, mac: mac, mtu: network.mtu)
         let index = try socket.index(of: Names.bridge)
@@ -161,7 +161,8 @@ extension KernelNetwork {
                 for step in steps { try nftables.run(step, in: namespace) }
                 return
             } catch {
-                logger.warning("rules differed from memory", metadata: ["error": "\(error)"])
+                logger.warning(
+                    "failed to update the nftables rules in place; reloading them", metadata: ["error": "\(error)"])
             }
         }
         try nftables.run(replacement(), in: namespace)

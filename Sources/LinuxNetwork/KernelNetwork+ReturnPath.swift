@@ -56,6 +56,6 @@ extension NetlinkSocket {
         new.put(Int(FRA_PRIORITY), UInt32(table))
         new.put(Int(FRA_SRC), source)
         try request(
-            RTM_NEWRULE, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), new, "add a routing rule for what \(source) sends")
+            RTM_NEWRULE, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), new, "add a routing rule for source \(source)")
     }
 }

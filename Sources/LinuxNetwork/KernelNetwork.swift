@@ -199,7 +199,7 @@ package actor KernelNetwork {
                 try observeHost()
             }
         } catch {
-            logger.warning("network state unreadable", metadata: ["error": "\(error)"])
+            logger.warning("failed to read the kernel's network state", metadata: ["error": "\(error)"])
             return ([], true)
         }
         self.damage = SuspectedDamage()
@@ -317,7 +317,7 @@ package actor KernelNetwork {
             // A link that is down has addresses and no route.
             return try routed + socket.addresses().filter { !ours.contains($0.index) }.map(\.subnet.canonical)
         } catch {
-            logger.warning("host routes unreadable", metadata: ["error": "\(error)"])
+            logger.warning("failed to read the host's routes", metadata: ["error": "\(error)"])
             return []
         }
     }

@@ -83,7 +83,10 @@ struct KernelPolicy {
                 loaded[id]?.reader.remember(wanted.departed(since: former))
                 loaded[id]?.tables = wanted
                 return !steps.isEmpty
-            } catch { logger.warning("policy rules differed from memory", metadata: ["error": "\(error)"]) }
+            } catch {
+                logger.warning(
+                    "failed to update the policy rules in place; reloading them", metadata: ["error": "\(error)"])
+            }
         }
         guard wanted != nil || former != nil || uncertain.contains(id) else { return false }
         // A deletion takes the kernel up to 20 ms, and most networks never had these tables.

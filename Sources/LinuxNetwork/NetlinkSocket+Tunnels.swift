@@ -72,30 +72,30 @@ extension NetlinkSocket {
             var payload = NetlinkPayload.neighbour(bridge, index, NUD_PERMANENT | NUD_NOARP, NTF_SELF)
             payload.put(Int(NDA_LLADDR), mac.bytes)
             payload.put(Int(NDA_DST), node)
-            try setEntry(payload, "send frames for \(mac) to \(node)")
+            try setEntry(payload, "add a VXLAN forwarding entry for \(mac) to \(node)")
         case .setBridged(let mac):
             // bridge fdb replace MAC dev vx0 master static
             var payload = NetlinkPayload.neighbour(bridge, index, NUD_NOARP, NTF_MASTER)
             payload.put(Int(NDA_LLADDR), mac.bytes)
-            try setEntry(payload, "bridge frames for \(mac) to the tunnel")
+            try setEntry(payload, "add a bridge forwarding entry for \(mac)")
         case .setNeighbour(let address, let mac):
             // ip neigh replace ADDRESS lladdr MAC dev vx0 nud permanent
             var payload = NetlinkPayload.neighbour(inet, index, NUD_PERMANENT, 0)
             payload.put(Int(NDA_DST), address)
             payload.put(Int(NDA_LLADDR), mac.bytes)
-            try setEntry(payload, "answer for \(address)")
+            try setEntry(payload, "add neighbour \(address)")
         case .removeNeighbour(let address):
             var payload = NetlinkPayload.neighbour(inet, index, 0, 0)
             payload.put(Int(NDA_DST), address)
-            try removeEntry(payload, "no longer answer for \(address)")
+            try removeEntry(payload, "remove neighbour \(address)")
         case .removeBridged(let mac):
             var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_MASTER)
             payload.put(Int(NDA_LLADDR), mac.bytes)
-            try removeEntry(payload, "no longer bridge frames for \(mac)")
+            try removeEntry(payload, "remove the bridge forwarding entry for \(mac)")
         case .removeTunnel(let mac):
             var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_SELF)
             payload.put(Int(NDA_LLADDR), mac.bytes)
-            try removeEntry(payload, "no longer send frames for \(mac)")
+            try removeEntry(payload, "remove the VXLAN forwarding entry for \(mac)")
         }
     }
 

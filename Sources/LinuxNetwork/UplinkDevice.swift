@@ -23,7 +23,7 @@ struct UplinkDevice {
             try host.setAddress(uplink.subnet, outerIndex, isPresent: true)
             try restoreSettings(of: [name])
             let innerIndex: Int32 = try inner.index(of: Names.uplink)
-            try inner.setUp(innerIndex, "raise the uplink of network \(network.name)")
+            try inner.setUp(innerIndex, "bring up the uplink of network \(network.name)")
             try inner.setAddress(IPv4Subnet(uplink.networkAddress, prefixLength: 31), innerIndex, isPresent: true)
             try inner.setRoute(.defaultRoute(uplink.hostAddress, innerIndex), isPresent: true)
         } catch {

@@ -183,7 +183,7 @@ package struct LogGatherer: Sendable {
                 }
                 if piece.hasGap {
                     warn(
-                        place, "lines of \(place.name) on \(place.nodeName) were thrown away before they were read: "
+                        place, "lines of \(place.name) on \(place.nodeName) were rotated away before they were read: "
                             + "its log was full (--log-opt max-size, max-file)", time)
                 }
             case .absent:

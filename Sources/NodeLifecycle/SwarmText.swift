@@ -12,20 +12,20 @@ package enum SwarmText {
         "This node is already part of a swarm. Use \"docker swarm leave\" to leave this swarm and join another one."
     package static let notMember = "This node is not part of a swarm"
     package static let interrupted =
-        "This node is in a swarm that it cannot resume at present: see swarmd's log. It keeps trying; \"docker "
-        + "swarm leave --force\" forgets the swarm."
-    package static let changing = "this node is joining or leaving a swarm just now; try again"
+        "This node failed to restore its swarm state and keeps retrying: see swarmd's log. To discard the state, run "
+            + "\"docker swarm leave --force\"."
+    package static let changing = "this node is already joining or leaving a swarm; try again"
     package static let removed =
         "this node was removed from its swarm by a manager; use \"swarm join\" to join one again"
     package static let locked =
         "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm unlock\" to "
         + "unlock it."
     package static let damaged =
-        "This manager takes no part in decisions any more. If there are others: \"docker node demote\" it there, wait "
-        + "until \"docker info\" says nothing of this here, and \"docker node promote\" it: it learns everything from "
-        + "them. If it is the only one: stop swarmd, restore all of its data directory from a backup (one file alone "
-        + "would not do), start it, and run \"docker swarm init --force-new-cluster\": other nodes do not go back to "
-        + "an older state without that"
+        "This manager no longer takes part in Raft. If there are other managers, run \"docker node demote\" on one of "
+            + "them, wait until \"docker info\" on this node stops showing this error, and run \"docker node "
+            + "promote\": the node then gets a new copy of the state. If it is the only manager, stop swarmd, restore "
+            + "its whole data directory from a backup, start swarmd, and run \"docker swarm init --force-new-cluster\" "
+            + "so that the other nodes accept the older state"
     package static let lockedLeave =
         "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message."
     package static let joinTimeout =

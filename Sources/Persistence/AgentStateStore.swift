@@ -118,7 +118,7 @@ private actor AgentStateWorker {
             warn(
                 SwarmError(
                     error.code,
-                    "\(error.message); this node waits for a manager before it looks after its containers"))
+                    "\(error.message); this node waits for a manager before it manages its containers"))
             if !error.diskTrouble.mayPass { removeFile() }
             return nil
         }
@@ -128,17 +128,17 @@ private actor AgentStateWorker {
     private func read() throws(SwarmError) -> (Head, [AssignmentItem], [AssignmentKey: UInt64])? {
         let connection = try open()
         guard let row = try connection.query("SELECT record FROM held").first else { return nil }
-        guard case .blob(let sealed) = row[0] else { throw damaged("head", "it is none") }
+        guard case .blob(let sealed) = row[0] else { throw damaged("head", "it is malformed") }
         let head: Head = try decode(try seal.open(sealed, at: Self.headPlace), "head")
         var items: [AssignmentItem] = []
         var fingerprints: [AssignmentKey: UInt64] = [:]
         try connection.forEachRow("SELECT key, fingerprint, record FROM item ORDER BY key") { row throws(SwarmError) in
             guard case .text(let text) = row[0], case .integer(let number) = row[1], case .blob(let sealed) = row[2],
                 let key = AssignmentKey(text: text)
-            else { throw damaged("table of items", "a row is no item") }
+            else { throw damaged("table of items", "a row is malformed") }
             let place = Self.place(of: key, UInt64(bitPattern: number))
             let item = try decode(key, try seal.open(sealed, at: place))
-            guard item.key == key else { throw damaged(place.name, "it is another one") }
+            guard item.key == key else { throw damaged(place.name, "it is not the expected record") }
             fingerprints[key] = UInt64(bitPattern: number)
             items.append(item)
         }
@@ -286,7 +286,7 @@ private actor AgentStateWorker {
     // MARK: Places
 
     private func damaged(_ what: String, _ why: String) -> SwarmError {
-        SwarmError(.internal, "\(path): the \(what) is damaged (\(why)) and left out of account")
+        SwarmError(.internal, "\(path): the \(what) is damaged (\(why)) and is ignored")
     }
 
     private static let headPlace = Place("head", kind: 3, [])

@@ -19,7 +19,7 @@ enum JournalFile {
         guard header.count == headerByteCount else { return }
         guard var sums = Sums(header: header) else {
             // Without a frame there is nothing to lose.
-            guard try file.read(1).isEmpty else { throw damaged(path, "its header does not fit") }
+            guard try file.read(1).isEmpty else { throw damaged(path, "its header is invalid") }
             return
         }
         let frameByteCount = frameHeaderByteCount + Int(word(header, 8))
@@ -39,7 +39,7 @@ enum JournalFile {
             let isNew = pages.insert(word(frame, 0)).inserted
             let isCommit = word(frame, 4) != 0
             if isTorn {
-                guard isNew, !hasEnded else { throw damaged(path, "a write before the last one does not fit") }
+                guard isNew, !hasEnded else { throw damaged(path, "a write before the last one is corrupt") }
                 hasEnded = isCommit
             } else if isCommit {
                 pages = []

@@ -202,7 +202,7 @@ final class LogTail {
                 let content = Self.content(bytes, head, seal)
             {
                 guard content.isCarried else {
-                    throw Damage.error(path, "journal", "a write that was done does not fit")
+                    throw Damage.error(path, "journal", "a completed write is corrupt")
                 }
                 newestRound = max(newestRound, head.round)
             }

@@ -23,7 +23,7 @@ struct RecordSeal {
             let sum = record.suffix(Self.checksumByteCount)
             guard record.count >= Self.checksumByteCount,
                 sum.elementsEqual(Self.bigEndian(Self.checksum(place, content)))
-            else { throw Damage.error(path, place.name, "its checksum does not fit") }
+            else { throw Damage.error(path, place.name, "its checksum does not match") }
             return Array(content)
         }
         do throws(SealError) {

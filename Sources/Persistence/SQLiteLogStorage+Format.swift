@@ -32,7 +32,7 @@ extension SQLiteLogStorage {
         case (.unmade, _): try make(wanted)
         case (.clear, .clear), (.sealed, _):
             guard entrySeal.ring != nil || form == .clear else {
-                throw SwarmError(.internal, "\(path): the log is sealed; it opens with this node's storage key only")
+                throw SwarmError(.internal, "\(path): the log is encrypted and needs this node's storage key")
             }
         case (.clear, _):
             // What the tail has is clear, too.
@@ -46,7 +46,7 @@ extension SQLiteLogStorage {
     }
 
     private func make(_ form: Form) throws(SwarmError) {
-        guard try !hasTable("log_state") else { throw damaged("format number", "it is gone") }
+        guard try !hasTable("log_state") else { throw damaged("format number", "it is missing") }
         let former = try hasTable("entry") ? EarlierLog.read(connection, path) : nil
         var head: StoredSnapshot?
         if let former, former.snapshotIndex > 0 {
@@ -206,7 +206,7 @@ private enum EarlierLog {
     }
 
     private static func damaged(_ path: String, _ what: String) -> SwarmError {
-        Damage.error(path, what, "its checksum does not fit")
+        Damage.error(path, what, "its checksum does not match")
     }
 
     private static func checksum(_ numbers: [Int64], _ bytes: [UInt8]) -> SQLiteConnection.Value {

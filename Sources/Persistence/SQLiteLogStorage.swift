@@ -74,7 +74,9 @@ package final class SQLiteLogStorage {
 
     /// Everything a member needs to go on where it stopped.
     package func recover() throws(SwarmError) -> RecoveredState {
-        guard try readState().round == state.round else { throw damaged(LogState.place.name, "it is another one") }
+        guard try readState().round == state.round else {
+            throw damaged(LogState.place.name, "it is not the expected record")
+        }
         var recovered = RecoveredState()
         recovered.hardState = state.hardState
         if let head = state.snapshot {
@@ -154,7 +156,7 @@ package final class SQLiteLogStorage {
         let records = try tail.read(round: state.round, entrySeal)
         let carried = records.first.map { $0.kept + LogIndex($0.entries.count) }
         guard state.carriedIndex == 0 || carried == state.carriedIndex else {
-            throw damaged("journal", "what it began with is missing")
+            throw damaged("journal", "its first write is missing")
         }
         state.carriedIndex = 0
         for record in records {
@@ -284,10 +286,10 @@ package final class SQLiteLogStorage {
 
     /// From a row of index, term, kind and record.
     func entry(_ row: [SQLiteConnection.Value], _ seal: RecordSeal) throws(SwarmError) -> Entry {
-        guard case .integer(let index) = row[0] else { throw damaged("log", "a row is no entry") }
+        guard case .integer(let index) = row[0] else { throw damaged("log", "a row is malformed") }
         guard case .integer(let term) = row[1], case .integer(let number) = row[2], case .blob(let record) = row[3],
             let kind = UInt8(exactly: number).flatMap(Entry.Kind.init(rawValue:))
-        else { throw damaged("entry \(index)", "it is of no kind") }
+        else { throw damaged("entry \(index)", "its kind is unknown") }
         var entry = Entry(term: Term(bitPattern: term), index: LogIndex(bitPattern: index), kind: kind)
         entry.payload = try seal.open(record, at: Self.place(of: entry))
         return entry

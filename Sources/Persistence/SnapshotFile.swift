@@ -61,7 +61,7 @@ struct SnapshotFile: Sendable {
             image += try seal.open(file.read(count + seal.overheadByteCount), at: place(of: number))
         }
         guard image.count == head.byteCount, try file.read(1).isEmpty else {
-            throw damaged("it is longer than it was")
+            throw damaged("it is longer than recorded")
         }
         return image
     }

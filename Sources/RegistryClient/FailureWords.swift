@@ -47,7 +47,7 @@ enum FailureWords {
             let name = address.map { "\($0.host)" } ?? "this host"
             return TransferFailure(
                 SwarmError(
-                    .permissionDenied, "\(what): tls: the registry's certificate is for other names, not for \(name)"),
+                    .permissionDenied, "\(what): tls: the registry's certificate is not valid for \(name)"),
                 mayRetry: false)
         case let error as BoringSSLError:
             return tls(.handshakeFailed(error), what, address)
@@ -121,8 +121,8 @@ enum FailureWords {
                 + "--insecure-registry \(host)"
         } else if text.contains("WRONG_VERSION_NUMBER") || text.contains("HTTP_REQUEST") {
             message =
-                "http: server gave HTTP response to HTTPS client: allow it with --insecure-registry \(host) if that "
-                + "is meant"
+                "http: server gave HTTP response to HTTPS client: allow it with --insecure-registry \(host) if that is "
+                    + "intended"
         } else if text.contains("CERTIFICATE_REQUIRED") || text.contains("BAD_CERTIFICATE") {
             message =
                 "tls: the registry asks for a client certificate: put client.cert and client.key into "

@@ -83,7 +83,7 @@ struct HTTPExchange: Sendable {
                     SwarmError(
                         .permissionDenied,
                         "\(Self.shown(method, current)): redirected to \(target.address) without TLS: allow it with "
-                            + "--insecure-registry \(target.address) if that is meant"),
+                            + "--insecure-registry \(target.address) if that is intended"),
                     mayRetry: false)
             }
             if target != origin { headers.remove(name: "authorization") }

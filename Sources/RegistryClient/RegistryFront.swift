@@ -25,7 +25,7 @@ package struct RegistryFront: Sendable {
         // A name without a dot would be a folder of Docker Hub's. Any repository will do: only the front door is asked.
         let isPlain = !host.contains { ".:".contains($0) } && host != "localhost"
         guard let reference = ImageReference("\(host)\(isPlain ? ":443" : "")/login") else {
-            throw SwarmError(.invalidArgument, "\(server) is no registry's address: expected HOST or HOST:PORT")
+            throw SwarmError(.invalidArgument, "\(server) is not a registry address: expected HOST or HOST:PORT")
         }
         let repository = try Repository(reference, credentials: credentials, settings: settings)
         do throws(TransferFailure) {
@@ -88,7 +88,7 @@ package struct RegistryFront: Sendable {
                 return answer.results ?? []
             } catch { failure = failure ?? error.error }
         }
-        throw failure ?? SwarmError(.internal, "no way to reach \(address)")
+        throw failure ?? SwarmError(.internal, "cannot reach \(address)")
     }
 
     private struct Answer: Decodable { var results: [FoundImage]? }

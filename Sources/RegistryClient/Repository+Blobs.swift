@@ -104,7 +104,8 @@ extension Repository {
                     try await deliver(bytes)
                 } catch {
                     let failure =
-                        error as? SwarmError ?? SwarmError(.unknown, "cannot keep \(blob.digest)", cause: "\(error)")
+                        error as? SwarmError
+                        ?? SwarmError(.unknown, "failed to store \(blob.digest)", cause: "\(error)")
                     throw TransferFailure(failure, mayRetry: false)
                 }
                 received += Int64(bytes.count)

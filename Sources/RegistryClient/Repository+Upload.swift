@@ -32,14 +32,14 @@ extension Repository {
             let place = URL(string: location, relativeTo: URL(string: base))?.absoluteString
         else {
             throw TransferFailure(
-                SwarmError(.unknown, "\(address) does not say where it wants \(blob.digest)"), mayRetry: false)
+                SwarmError(.unknown, "\(address) returned no upload URL for \(blob.digest)"), mayRetry: false)
         }
         guard !(base.hasPrefix("https:") && place.hasPrefix("http:")) else {
             throw TransferFailure(
                 SwarmError(
                     .permissionDenied,
-                    "\(address) wants \(blob.digest) sent without TLS, to \(place.prefix { $0 != "?" }): "
-                        + "a proxy before it must pass X-Forwarded-Proto on"),
+                    "\(address) requested an upload of \(blob.digest) without TLS, to \(place.prefix { $0 != "?" }): "
+                        + "a proxy in front of it must forward X-Forwarded-Proto"),
                 mayRetry: false)
         }
         return place + (place.contains("?") ? "&" : "?") + Self.encode([("digest", blob.digest)])

@@ -191,14 +191,14 @@ package actor Repository {
                 for index in challenges.indices { challenges[index].parameters["scope"] = nil }
             case .notFound:
                 throw TransferFailure(
-                    SwarmError(.unavailable, "\(candidate)/v2/: \(address) is no registry of API version 2"),
+                    SwarmError(.unavailable, "\(candidate)/v2/: \(address) is not a registry with API version 2"),
                     mayRetry: false)
             default: throw await self.failure(of: response, .ping)
             }
             base = candidate
             return candidate
         }
-        throw failure ?? TransferFailure(SwarmError(.internal, "no way to reach \(address)"), mayRetry: false)
+        throw failure ?? TransferFailure(SwarmError(.internal, "cannot reach \(address)"), mayRetry: false)
     }
 
     // MARK: Authorization
@@ -226,7 +226,7 @@ package actor Repository {
             let host = url.host()
         else {
             throw TransferFailure(
-                SwarmError(.unauthenticated, "\(address) asks for a token but does not say where to get one"),
+                SwarmError(.unauthenticated, "\(address) requires a token but names no token server"),
                 mayRetry: false)
         }
         let realmAddress = RegistryAddress(host)
@@ -335,7 +335,7 @@ package actor Repository {
             let text =
                 switch subject {
                 case .blob(let digest): "blob \(digest) of \(name) not found: \(told?.text ?? "blob unknown")"
-                case .upload: "\(address) takes no image of the name \(name): \(told?.text ?? "not found")"
+                case .upload: "\(address) does not accept the repository name \(name): \(told?.text ?? "not found")"
                 case _ where told?.code == "NAME_UNKNOWN": "repository \(name) not found: \(told?.text ?? "")"
                 default:
                     "manifest for \(reference.familiar) not found: "

@@ -107,7 +107,7 @@ package final class EngineClient: Sendable {
         let response = try await open(method, "/containers/\(container)/archive", ["path": path], headers: [])
         let header = response.headers.first(name: "x-docker-container-path-stat") ?? ""
         guard let decoded = Data(base64Encoded: header) else {
-            throw SwarmError(.unknown, "the engine does not say what \(path) is")
+            throw SwarmError(.unknown, "the daemon returned no file information for \(path)")
         }
         return (try JSONValue(parsing: Array(decoded)), EngineStream(body: response.body))
     }
@@ -142,7 +142,7 @@ package final class EngineClient: Sendable {
             return Array(buffer.readableBytesView)
         } catch {
             throw SwarmError(
-                .unavailable, "the connection to \(host) broke before the answer ended", cause: "\(error)")
+                .unavailable, "the connection to \(host) was lost before the response ended", cause: "\(error)")
         }
     }
 
@@ -175,7 +175,7 @@ package final class EngineClient: Sendable {
         do {
             return try JSONDecoder().decode(Answer.self, from: Data(bytes))
         } catch {
-            throw SwarmError(.unknown, "the engine's answer is not what was asked for", cause: "\(error)")
+            throw SwarmError(.unknown, "failed to decode the daemon's response", cause: "\(error)")
         }
     }
 

@@ -21,7 +21,7 @@ package struct EngineSecurity: Sendable, Equatable {
             do {
                 return try body()
             } catch {
-                let words = "could not load TLS file \(file): is it PEM, and readable?"
+                let words = "could not load TLS file \(file): it must be a readable PEM file"
                 throw SwarmError(.invalidArgument, words, cause: "\(error)")
             }
         }

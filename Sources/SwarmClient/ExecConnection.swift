@@ -89,7 +89,7 @@ package struct ExecConnection: Sendable {
                 throw EngineRefusal.error(status: status, body: rest)
             }
             guard bytes.count < headBytesMax, let part = try await reader.next() else {
-                throw SwarmError(.unavailable, "the engine closed the connection before it answered")
+                throw SwarmError(.unavailable, "the daemon closed the connection before it responded")
             }
             bytes += Array(part.readableBytesView)
         }

@@ -26,7 +26,7 @@ private struct JSONReader {
     }
 
     private func malformed() -> SwarmError {
-        SwarmError(.unknown, "the engine's answer is not JSON: unexpected byte at offset \(position)")
+        SwarmError(.unknown, "the daemon's response is not JSON: unexpected byte at offset \(position)")
     }
 
     private var next: UInt8? { position < bytes.count ? bytes[position] : nil }

@@ -28,7 +28,7 @@ struct APIListeners {
                     let risk =
                         configuration.tls.requiresToken
                         ? "tokens cross the network in clear text"
-                        : "whoever reaches this address is root on this machine"
+                        : "any client that can reach this address has root access"
                     logger.warning("the API is served without TLS: \(risk)", metadata: ["address": "\(address)"])
                 }
                 let guardian = Guardian.network(names: tls == nil ? names(host) : nil)
@@ -68,7 +68,7 @@ struct APIListeners {
                 return try body()
             } catch {
                 throw SwarmError(
-                    .invalidArgument, "\(file) cannot be used: is it PEM, and readable?", cause: "\(error)")
+                    .invalidArgument, "\(file) cannot be used: it must be a readable PEM file", cause: "\(error)")
             }
         }
         let chain = try read(files.certificate) { try NIOSSLCertificate.fromPEMFile(files.certificate) }

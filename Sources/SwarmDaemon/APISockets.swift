@@ -46,9 +46,10 @@ struct APISockets: Sendable {
         guard dockerPaths != nil, let link else { return }
         do {
             if try link.create() { return }
-            logger.info("another engine owns \(link.path): give Docker's client DOCKER_HOST=unix://\(link.socket)")
+            logger.info("another engine owns \(link.path): for Docker's client, set DOCKER_HOST=unix://\(link.socket)")
         } catch {
-            logger.warning("Docker's client needs DOCKER_HOST", metadata: ["error": "\(error)"])
+            logger.warning(
+                "failed to link Docker's socket; set DOCKER_HOST for Docker's client", metadata: ["error": "\(error)"])
         }
     }
 

@@ -40,7 +40,7 @@ enum ClusterCall {
 
     static func bytes(ofBase64 text: String) throws(SwarmError) -> [UInt8] {
         guard let bytes = Base64.decode(Array(text.utf8)) else {
-            throw SwarmError(.invalidArgument, "a call between nodes holds bytes that are not base 64")
+            throw SwarmError(.invalidArgument, "a call between nodes contains invalid Base64")
         }
         return bytes
     }
@@ -48,7 +48,8 @@ enum ClusterCall {
     static func decode<Value: Decodable>(_ type: Value.Type, _ bytes: [UInt8]) throws(SwarmError) -> Value {
         do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
             throw SwarmError(
-                .invalidArgument, "a call between nodes cannot be read; do all nodes run the same swarmd?",
+                .invalidArgument,
+                "failed to decode a call between nodes; check that all nodes run compatible swarmd versions",
                 cause: "\(error)")
         }
     }

@@ -108,8 +108,9 @@ enum GossipKeys {
             } catch {
                 throw SwarmError(
                     .internal,
-                    "\(path): the gossip keys do not open with this node's storage key; restore the "
-                        + "directory as a whole, or remove it and join again", cause: "\(error)")
+                    "\(path): failed to decrypt the gossip keys with this node's storage key; restore the whole "
+                        + "directory, or remove it and join again",
+                    cause: "\(error)")
             }
         }
         return texts

@@ -117,7 +117,7 @@ package enum Daemon {
             ]),
             StopAction { await node.lifecycle.transferLeadership() },
             server,
-            StopAction { logger.info("stopping; containers go on") },
+            StopAction { logger.info("swarmd is stopping; containers keep running") },
         ]
         try await ServiceGroup(services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
     }

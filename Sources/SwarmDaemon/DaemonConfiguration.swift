@@ -87,7 +87,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         } else if !tls.allowsPlain {
             throw SwarmError(
                 .invalidArgument,
-                "host \(open): whoever reaches it would be root on this machine. Give --tlsverify --tlscacert FILE "
+                "host \(open): any client that can reach it would have root access. Give --tlsverify --tlscacert FILE "
                     + "--tlscert FILE --tlskey FILE, --tls with the last two for clients with tokens, or "
                     + "--insecure-tcp if nobody else can reach it")
         }

@@ -60,11 +60,11 @@ struct SigningAnswer: Decodable {
             throw SwarmError(
                 .failedPrecondition,
                 reasons.isEmpty
-                    ? "it answers with status \(status) and without a certificate"
+                    ? "it returned status \(status) and no certificate"
                     : "it refuses: \(reasons.prefix(500))")
         }
         guard let certificate = (try? CertificateText.parse(text))?.first else {
-            throw SwarmError(.failedPrecondition, "it answers with what is no certificate in PEM")
+            throw SwarmError(.failedPrecondition, "its response is not a PEM certificate")
         }
         return certificate
     }
@@ -138,7 +138,7 @@ struct ExternalSigner: Sendable {
     }
 
     private static func words(_ error: any Error) -> String {
-        let late = "it does not answer in time"
+        let late = "the request timed out"
         switch error {
         case is CancellationError: return late
         case let error as HTTPClientError:
@@ -149,12 +149,12 @@ struct ExternalSigner: Sendable {
         case let error as NIOConnectionError:
             return error.connectionErrors.first.map { "\($0.error)" } ?? "the name \(error.host) has no address"
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-            return "its own certificate is for other names than the host's in the URL"
-        case is NIOTooManyBytesError: return "its answer is larger than \(answerBytesMax) bytes"
+            return "its TLS certificate does not match the host name in the URL"
+        case is NIOTooManyBytesError: return "its response is larger than \(answerBytesMax) bytes"
         default:
             let text = "\(error)"
             return text.contains("CERTIFICATE_VERIFY_FAILED")
-                ? "its own certificate is not of the swarm's root" : text
+                ? "its TLS certificate is not signed by the swarm's root CA" : text
         }
     }
 }

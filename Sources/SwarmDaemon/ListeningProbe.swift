@@ -19,7 +19,8 @@ enum ListeningProbe {
             let place = channels.isEmpty ? "\(peers.host):\(peers.port)" : "0.0.0.0:\(gossipPort)"
             failure = SwarmError(
                 .failedPrecondition,
-                "cannot listen at \(place): is another swarmd running, or is the address not of this machine?",
+                "cannot listen at \(place): check that no other swarmd is running and that the address belongs to this "
+                    + "host",
                 cause: "\(error)")
         }
         for channel in channels { try? await channel.close().get() }

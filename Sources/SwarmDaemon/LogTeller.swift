@@ -16,7 +16,7 @@ struct LogTeller: Sendable {
     static func read(_ body: [UInt8], from principal: NodePrincipal) throws(SwarmError) -> LogAsk {
         guard principal.role == .manager else {
             throw SwarmError(
-                .permissionDenied, "only managers may ask for the logs of tasks; \(principal) is none")
+                .permissionDenied, "only managers may request task logs, and \(principal) is not a manager")
         }
         return try LogCallCodec.decodeAsk(body)
     }

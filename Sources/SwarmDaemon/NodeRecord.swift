@@ -72,8 +72,8 @@ struct NodeRecord: Codable, Sendable, Equatable {
         } catch {
             throw SwarmError(
                 .internal,
-                "\(path): the peers do not open with this node's storage key; restore the directory as a whole, or "
-                    + "remove it and join again", cause: "\(error)")
+                "\(path): failed to decrypt the peer list with this node's storage key; restore the whole directory, "
+                    + "or remove it and join again", cause: "\(error)")
         }
     }
 
@@ -107,7 +107,7 @@ enum StateDirectory {
         do {
             try FileManager.default.createDirectory(
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        } catch { throw SwarmError(.internal, "directory \(path) cannot be made", cause: "\(error)") }
+        } catch { throw SwarmError(.internal, "failed to create the directory \(path)", cause: "\(error)") }
     }
 
     static func remove(_ path: String) throws(SwarmError) {

@@ -240,7 +240,7 @@ extension NodeMachine {
         }
         let largest = setup.raft.payloadBytesMax
         guard payload.count <= largest else {
-            let text = "the change has \(payload.count) bytes, and at most \(largest) are agreed on at once"
+            let text = "the change has \(payload.count) bytes, and the limit for one commit is \(largest)"
             let error = SwarmError(.invalidArgument, text)
             return prepared.respond.map { answer($0.origin, .failure(error)) } ?? []
         }

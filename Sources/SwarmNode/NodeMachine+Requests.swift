@@ -38,11 +38,11 @@ extension NodeMachine {
     static let noLeader = SwarmError(.notLeader, QuorumStatus.noLeader)
     static let unknownOutcome = SwarmError(
         .unavailable,
-        "the leader was lost before it answered: the change may or may not have been made; look before you try again"
+        "the leader was lost before it answered: the change may or may not have been made; check before you retry"
     )
 
     static func noManager(_ node: ObjectID) -> SwarmError {
-        SwarmError(.permissionDenied, "node \(node) is not a manager of this swarm any more; ask another manager")
+        SwarmError(.permissionDenied, "node \(node) is not a manager of this swarm any more; use another manager")
     }
 
     /// Whether this leader carries out what that node asks for: a certificate says "manager" until it ends, however

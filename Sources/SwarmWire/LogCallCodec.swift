@@ -27,7 +27,7 @@ package enum LogCallCodec {
     }
 
     package static func decodeAsk(_ bytes: [UInt8]) throws(SwarmError) -> LogAsk {
-        var reader = WireReader(bytes, "a question for logs")
+        var reader = WireReader(bytes, "a log request")
         try reader.version()
         var options = LogOptions()
         options.stdout = try reader.flag()

@@ -17,7 +17,7 @@ struct WireReader {
     func damaged(_ how: String) -> SwarmError {
         SwarmError(
             .invalidArgument,
-            "\(what) cannot be read (\(how) at byte \(index)): do both nodes run one version of swarmd?")
+            "\(what) cannot be read (\(how) at byte \(index)): check that both nodes run compatible swarmd versions")
     }
 
     /// The error for a kind that this build does not know: `unimplemented` where a newer peer may send one.
@@ -56,7 +56,7 @@ struct WireReader {
         switch try byte() {
         case 0: return false
         case 1: return true
-        case let other: throw damaged("\(other) is neither yes nor no")
+        case let other: throw damaged("\(other) is not a Boolean")
         }
     }
 
@@ -152,7 +152,8 @@ struct WireReader {
 
     private func unreadable(_ type: Any.Type, _ error: any Error) -> SwarmError {
         SwarmError(
-            .invalidArgument, "a \(type) in \(what) cannot be read: do both nodes run one version of swarmd?",
+            .invalidArgument,
+            "a \(type) in \(what) cannot be read: check that both nodes run compatible swarmd versions",
             cause: "\(error)")
     }
 

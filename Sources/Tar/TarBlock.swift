@@ -29,7 +29,7 @@ struct TarBlock {
 
     /// Ends with Docker's message, which scripts may match on.
     static var invalid: SwarmError {
-        SwarmError(.invalidArgument, "the archive is no tar file: archive/tar: invalid tar header")
+        SwarmError(.invalidArgument, "the archive is not a tar file: archive/tar: invalid tar header")
     }
 
     /// The sum of all bytes, with the checksum field counted as spaces.

@@ -59,6 +59,6 @@ package struct TarEntry: Sendable, Equatable {
     }
 
     private static func outside(_ path: String) -> SwarmError {
-        SwarmError(.invalidArgument, "the archive has an entry that leads out of it: \(path)")
+        SwarmError(.invalidArgument, "the archive has an entry outside its root: \(path)")
     }
 }

@@ -67,7 +67,7 @@ struct FrameDecoder {
             if let kind = FrameKind(rawValue: code) { return Frame(kind: kind, body: body) }
             guard skipsUnknownKinds else {
                 throw SwarmError(
-                    .invalidArgument, "a frame of unknown kind \(code) came: does the peer run a newer swarmd?")
+                    .invalidArgument, "received a frame of unknown kind \(code): the peer may run a newer swarmd")
             }
         }
         return nil
@@ -78,8 +78,8 @@ struct FrameDecoder {
         guard length >= 1, length - 1 <= bodyBytesMax else {
             throw SwarmError(
                 .invalidArgument,
-                "a frame of \(length) bytes came where at most \(bodyBytesMax + 1) are allowed: is it another program "
-                    + "that talks to this port?")
+                "received a frame of \(length) bytes, but at most \(bodyBytesMax + 1) are allowed: another program may "
+                    + "be connecting to this port")
         }
         guard buffer.readableBytes >= 4 + Int(length) else { return nil }
         buffer.moveReaderIndex(forwardBy: 4)

@@ -91,8 +91,9 @@ final class GossipCore {
                 .failure(
                     SwarmError(
                         .failedPrecondition,
-                        "cannot listen for gossip at \(place.host):\(place.port): is another swarmd running, or is the "
-                            + "address not of this machine?", cause: words(error)))
+                        "cannot listen for gossip at \(place.host):\(place.port): check that no other swarmd is "
+                            + "running and that the address belongs to this host",
+                        cause: words(error)))
             }
     }
 
@@ -123,7 +124,7 @@ final class GossipCore {
 
     private func rebind() {
         guard !isShutDown else { return }
-        if limiter.admits("rebind") { logger.warning("the gossip socket broke and is opened anew") }
+        if limiter.admits("rebind") { logger.warning("the gossip socket failed; reopening it") }
         let bound = NIOLoopBound(self, eventLoop: loop)
         loop.scheduleTask(in: Self.rebindPause) {
             bound.value.bindDatagrams().whenComplete { result in
@@ -179,14 +180,14 @@ final class GossipCore {
                 counters.count { $0.malformed += 1 }
                 guard limiter.admits("malformed \(host)") else { return }
                 logger.warning(
-                    "a gossip datagram cannot be read",
+                    "dropped a malformed gossip datagram",
                     metadata: ["peer.address": "\(host)", "error": "\(error)"])
             }
         } catch {
             counters.count { $0.datagramsUnopened += 1 }
             guard limiter.admits("unopened \(host)") else { return }
             logger.warning(
-                "a gossip datagram does not open: it is of another cluster, or its sender missed a key",
+                "failed to decrypt a gossip datagram: the sender is in another cluster or has an outdated key",
                 metadata: ["peer.address": "\(host)", "error": "\(error)"])
         }
     }
@@ -209,7 +210,7 @@ final class GossipCore {
             let bytes = GossipCodec.encode(exchange)
             guard bytes.count <= GossipTransport.exchangeBytesMax else {
                 logger.error(
-                    "the list of members is too large to be exchanged", metadata: ["bytes": "\(bytes.count)"])
+                    "the gossip member list is too large to send", metadata: ["bytes": "\(bytes.count)"])
                 callbacks.receive(.exchangeFailed(ticket: ticket))
                 return
             }
@@ -225,13 +226,13 @@ final class GossipCore {
             counters.count { $0.sendersDoubted += 1 }
             guard limiter.admits("sender \(member) \(address.host)") else { return }
             logger.warning(
-                "gossip in the name of a node came from an address that is not its own and was dropped",
+                "dropped gossip whose source address does not belong to the node that it names",
                 metadata: ["peer.id": "\(member)", "peer.address": "\(address)"])
         case .departureDenied(let member, let speaker):
             counters.count { $0.departuresDenied += 1 }
             guard limiter.admits("departure \(member) \(speaker)") else { return }
             logger.warning(
-                "a node said that another one left, which that one denies",
+                "ignored a false gossip report that a node has left",
                 metadata: ["peer.id": "\(speaker)", "node.id": "\(member)"])
         case .memberAlive, .memberSuspect, .memberDead, .memberLeft, .memberUpdated, .identityContested,
             .leftCluster, .locate:
@@ -293,16 +294,16 @@ final class GossipCore {
 
     func distrusts(_ stream: GossipStream, _ error: SwarmError) {
         counters.count { $0.peersDistrusted += 1 }
-        warn("distrust", "a gossip stream was refused", stream, error)
+        warn("distrust", "rejected a gossip connection", stream, error)
     }
 
     func malformed(_ stream: GossipStream, _ error: SwarmError) {
         counters.count { $0.malformed += 1 }
-        warn("malformed", "a gossip stream cannot be read", stream, error)
+        warn("malformed", "received malformed data on a gossip connection", stream, error)
     }
 
     func refused(_ stream: GossipStream, _ error: SwarmError) {
-        warn("refusal", "a peer refused this node's gossip", stream, error)
+        warn("refusal", "a peer rejected this node's gossip connection", stream, error)
     }
 
     private func warn(_ topic: String, _ text: String, _ stream: GossipStream, _ error: SwarmError) {
@@ -322,7 +323,7 @@ final class GossipCore {
             self.identity = identity
         } catch {
             logger.error(
-                "the new certificate cannot be used, the old one stays", metadata: ["error": "\(error)"])
+                "failed to load the renewed certificate; keeping the old one", metadata: ["error": "\(error)"])
         }
     }
 

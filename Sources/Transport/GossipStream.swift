@@ -59,7 +59,7 @@ final class GossipStream: ChannelInboundHandler {
         }
         guard !isOver, principal == nil else { return }
         guard let agreed = core.protocols.version(of: negotiated) else {
-            end("it does not speak \(core.protocols)")
+            end("the peer does not support \(core.protocols)")
             return
         }
         version = agreed
@@ -99,7 +99,7 @@ final class GossipStream: ChannelInboundHandler {
             return
         }
         guard let principal, ticket == nil else {
-            throw SwarmError(.invalidArgument, "a frame of kind \(frame.kind) came at a wrong time")
+            throw SwarmError(.invalidArgument, "unexpected frame of kind \(frame.kind)")
         }
         switch (purpose, frame.kind) {
         case (.accepted, .exchange):
@@ -108,7 +108,7 @@ final class GossipStream: ChannelInboundHandler {
         case (.accepted, .ping):
             guard let target = String(validating: frame.body, as: UTF8.self),
                 target.utf8.count <= MembershipConfiguration.identifierBytesMax
-            else { throw SwarmError(.invalidArgument, "a ping came for no node") }
+            else { throw SwarmError(.invalidArgument, "received a ping without a target node") }
             core.ask(self) { .streamPinged(ticket: $0, target: target) }
         case (.exchange(let ticket, _), .exchangeAnswer):
             let exchange = try decodeExchange(frame.body, of: principal)
@@ -121,7 +121,7 @@ final class GossipStream: ChannelInboundHandler {
             }
             core.callbacks.receive(.streamPingAnswered(sequence: sequence))
             close(failed: false, after: .zero)
-        default: throw SwarmError(.invalidArgument, "a frame of kind \(frame.kind) came at a wrong time")
+        default: throw SwarmError(.invalidArgument, "unexpected frame of kind \(frame.kind)")
         }
     }
 
@@ -133,7 +133,7 @@ final class GossipStream: ChannelInboundHandler {
         guard exchange.from == principal.nodeID else {
             throw SwarmError(
                 .unauthenticated,
-                "node \(principal.nodeID) sent the members as if it were node \(exchange.from)")
+                "node \(principal.nodeID) sent a member list in the name of node \(exchange.from)")
         }
         return exchange
     }
@@ -178,7 +178,7 @@ final class GossipStream: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) { end(words(error)) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end("the connection broke off")
+        end("the connection was lost")
         context.fireChannelInactive()
     }
 }

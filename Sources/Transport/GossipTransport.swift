@@ -65,7 +65,7 @@ package final class GossipTransport: Sendable {
         for _ in 0..<8 {
             if let port = try await value(of: loop.flatSubmit { core.value.listen() }) { return port }
         }
-        throw SwarmError(.unavailable, "no port is free for gossip's datagrams and streams alike")
+        throw SwarmError(.unavailable, "no port is free for gossip on both UDP and TCP")
     }
 
     /// Sends datagrams, opens and answers streams, logs who lies; other effects are not this transport's matter.

@@ -120,14 +120,14 @@ final class PeerConnection: ChannelInboundHandler {
     private func shookHands(_ negotiated: String?) {
         guard stage == .handshake else { return }
         guard let agreed = core.protocols.version(of: negotiated) else {
-            end(SwarmError(.unauthenticated, "it does not speak \(core.protocols)"))
+            end(SwarmError(.unauthenticated, "the peer does not support \(core.protocols)"))
             return
         }
         version = agreed
         decoder.skipsUnknownKinds = agreed > .v1
         guard let chain = proof.chain else {
             guard opener == .peer else {
-                end(SwarmError(.unauthenticated, "it showed no certificate"))
+                end(SwarmError(.unauthenticated, "the peer presented no certificate"))
                 return
             }
             stage = .stranger
@@ -203,7 +203,7 @@ final class PeerConnection: ChannelInboundHandler {
             end(error)
         case (.hello, .introducing) where !isOpenedHere, (.welcome, .introducing) where isOpenedHere:
             guard let introduction = Introduction(frame.body) else {
-                throw SwarmError(.invalidArgument, "a peer introduced itself in a form that is not known")
+                throw SwarmError(.invalidArgument, "the peer's handshake has an unknown format")
             }
             becomeReady(introduction)
         case (.heartbeat, .ready): break
@@ -225,7 +225,7 @@ final class PeerConnection: ChannelInboundHandler {
         case (.call, .ready), (.call, .stranger):
             lastMessage = lastReceived
             guard let (number, call) = PeerCall.decode(frame.body) else {
-                throw SwarmError(.invalidArgument, "a call came in a form that is not known")
+                throw SwarmError(.invalidArgument, "the call has an unknown format")
             }
             core.called(call, number: number, on: self)
         case (.answer, .ready), (.failure, .ready):
@@ -233,7 +233,7 @@ final class PeerConnection: ChannelInboundHandler {
             try core.answered(frame, on: self)
         default:
             throw SwarmError(
-                .invalidArgument, "a frame of kind \(frame.kind) came at a wrong time: it was refused")
+                .invalidArgument, "rejected an unexpected frame of kind \(frame.kind)")
         }
     }
 
@@ -292,14 +292,14 @@ final class PeerConnection: ChannelInboundHandler {
         flush()
         context?.eventLoop.assumeIsolated().scheduleTask(in: core.configuration.drainTimeout.timeAmount) {
             [weak self] in
-            self?.end(SwarmError(.unavailable, "it did not say goodbye in time"))
+            self?.end(SwarmError(.unavailable, "timed out waiting for the peer to close the connection"))
         }
     }
 
     private func finishDraining() {
         guard isDrained else { return }
         flush()
-        end(SwarmError(.unavailable, "both ends said goodbye"))
+        end(SwarmError(.unavailable, "closed by both ends"))
     }
 
     /// Tells the peer why, and closes.
@@ -331,14 +331,16 @@ final class PeerConnection: ChannelInboundHandler {
         guard lastReceived + Self.stalledAfter <= .now(), let socket = context?.channel as? any SocketOptionProvider
         else { return }
         socket.getTCPInfo().assumeIsolated().whenSuccess { [self] info in
-            if info.tcpi_retransmits > 0 { end(SwarmError(.unavailable, "it stalled while the network was away")) }
+            if info.tcpi_retransmits > 0 {
+                end(SwarmError(.unavailable, "the connection stalled during a network outage"))
+            }
         }
     }
 
     /// An answer was the last thing that a stranger gets.
     func endStranger() {
         guard stage == .stranger else { return }
-        reason = reason ?? SwarmError(.unavailable, "the stranger was answered")
+        reason = reason ?? SwarmError(.unavailable, "the unauthenticated client's call was answered")
         stage = .over
         context?.eventLoop.assumeIsolated().scheduleTask(in: Self.refusalPatience) { [weak self] in
             self?.context?.close(promise: nil)
@@ -351,10 +353,10 @@ final class PeerConnection: ChannelInboundHandler {
         switch stage {
         case .handshake, .introducing:
             guard openedAt + configuration.handshakeTimeout.timeAmount <= now else { return }
-            end(SwarmError(.deadlineExceeded, "it did not complete the handshake in time"))
+            end(SwarmError(.deadlineExceeded, "the handshake timed out"))
         case .stranger:
             guard openedAt + configuration.callTimeout.timeAmount <= now else { return }
-            end(SwarmError(.deadlineExceeded, "it made no call in time"))
+            end(SwarmError(.deadlineExceeded, "timed out waiting for the client's call"))
         case .ready:
             if let trustedUntil, core.callbacks.now() >= trustedUntil {
                 judgeAgain()
@@ -363,7 +365,7 @@ final class PeerConnection: ChannelInboundHandler {
             if lastReceived + configuration.silenceMax.timeAmount <= now,
                 bytesInWork <= configuration.bytesInWorkMax
             {
-                end(SwarmError(.unavailable, "it was silent for \(configuration.silenceMax)"))
+                end(SwarmError(.unavailable, "the peer was silent for \(configuration.silenceMax)"))
             } else if lastSent + Self.heartbeatInterval <= now, isWritable {
                 write(Frame(kind: .heartbeat))
                 flush()

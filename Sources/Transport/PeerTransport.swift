@@ -152,7 +152,8 @@ package final class PeerTransport: Sendable {
             }
         } catch {
             shared.count { $0.framesDropped += 1 }
-            logger.error("message not sent", metadata: ["peer.id": "\(route.nodeID)", "error": "\(error)"])
+            logger.error(
+                "failed to send a message to a peer", metadata: ["peer.id": "\(route.nodeID)", "error": "\(error)"])
         }
     }
 

@@ -94,7 +94,7 @@ private final class StrangerHandler: ChannelInboundHandler {
             guard let version = ProtocolRange.peers().version(of: negotiated), let chain = proof.chain else {
                 throw SwarmError(
                     .unauthenticated,
-                    "\(endpoint) is no manager of a swarm: it does not speak \(ProtocolRange.peers())")
+                    "\(endpoint) is not a swarm manager: it does not support \(ProtocolRange.peers())")
             }
             decoder.skipsUnknownKinds = version > .v1
             try trust(chain)

@@ -81,7 +81,7 @@ func words(_ error: any Error) -> String {
     case let error as NIOConnectionError:
         error.connectionErrors.first.map { words($0.error) } ?? "the name \(error.host) has no address"
     case ChannelError.connectTimeout: "no answer in time"
-    case NIOSSLError.uncleanShutdown: "the connection broke off"
+    case NIOSSLError.uncleanShutdown: "the connection was lost"
     default: "\(error)"
     }
 }

@@ -25,7 +25,7 @@ extension TransportCore {
         guard (isPatient ? peer.patientCalls : peer.calls.count - peer.patientCalls) < limit else {
             promise.succeed(
                 .failure(
-                    SwarmError(.resourceExhausted, "too many calls to node \(route.nodeID) wait for answers"))
+                    SwarmError(.resourceExhausted, "too many calls to node \(route.nodeID) are pending"))
             )
             return promise.futureResult
         }
@@ -96,14 +96,15 @@ extension TransportCore {
                     SwarmError(
                         .unavailable,
                         "the connection with node \(peer.nodeID) at \(connection.address) ended before it answered; it "
-                            + "may or may not have done what was asked", cause: reason.description)))
+                            + "may or may not have carried out the request",
+                        cause: reason.description)))
         }
     }
 
     /// From whichever connection of that node: the one that the call went over may have been replaced.
     func answered(_ frame: Frame, on connection: PeerConnection) throws(SwarmError) {
         guard frame.body.count >= 8 else {
-            throw SwarmError(.invalidArgument, "an answer came without its number")
+            throw SwarmError(.invalidArgument, "received a response without a call number")
         }
         guard let principal = connection.principal, let peer = peers[principal.nodeID] else { return }
         let (number, rest) = (integer(frame.body[0..<8]), Array(frame.body[8...]))
@@ -111,7 +112,8 @@ extension TransportCore {
             shared.count { $0.violations += 1 }
             let text = "\(principal) answered a call that only managers may answer"
             if limiter.admits("violation \(principal.nodeID) answer") {
-                logger.warning("a peer overstepped its role", metadata: metadata(connection, text))
+                logger.warning(
+                    "rejected a message that the peer's role does not allow", metadata: metadata(connection, text))
             }
             finish(number, of: peer, .failure(SwarmError(.permissionDenied, text)))
             return
@@ -140,7 +142,7 @@ extension TransportCore {
         else {
             respond(
                 number, on: connection,
-                .failure(SwarmError(.resourceExhausted, "too many calls of this peer are being answered")))
+                .failure(SwarmError(.resourceExhausted, "too many calls from this peer are in progress")))
             return
         }
         connection.count(1, isPatient)

@@ -19,7 +19,7 @@ extension TransportCore {
         guard !endpoints.isEmpty else {
             failWaitingCalls(
                 of: peer,
-                SwarmError(.unavailable, "node \(peer.nodeID) cannot be reached: no address of it is known"))
+                SwarmError(.unavailable, "node \(peer.nodeID) cannot be reached: its address is unknown"))
             return
         }
         let dial = Peer.Dial(endpoints)
@@ -86,7 +86,7 @@ extension TransportCore {
         let reasons = dial.failures.joined(separator: "; ")
         if peer.failedRounds >= Peer.warnsAfter, limiter.admits("unreachable \(peer.nodeID)") {
             logger.warning(
-                "a peer cannot be reached", metadata: ["peer.id": "\(peer.nodeID)", "error": "\(reasons)"])
+                "failed to connect to a peer", metadata: ["peer.id": "\(peer.nodeID)", "error": "\(reasons)"])
         }
         failWaitingCalls(
             of: peer, SwarmError(.unavailable, "node \(peer.nodeID) cannot be reached: \(reasons)"))
@@ -158,14 +158,14 @@ extension TransportCore {
         if case .here(let expected, let endpoint) = connection.opener, principal.nodeID != expected {
             throw SwarmError(
                 .unauthenticated,
-                "node \(expected) was to be at address \(endpoint), but what answered there is node \(principal.nodeID)"
+                "expected node \(expected) at \(endpoint), but found node \(principal.nodeID)"
             )
         }
         guard principal.nodeID != identity.principal.nodeID else {
             throw SwarmError(
                 .unauthenticated,
-                "another machine uses the certificate of node \(principal.nodeID): was its disk copied? Let the copy "
-                    + "leave the swarm and join anew")
+                "another machine uses the certificate of node \(principal.nodeID): if its disk was copied, run \"swarm "
+                    + "leave\" on the copy and join it again")
         }
         return principal
     }
@@ -173,13 +173,13 @@ extension TransportCore {
     func distrusts(_ connection: PeerConnection, _ error: SwarmError) {
         shared.count { $0.peersDistrusted += 1 }
         guard limiter.admits("distrust \(connection.host)") else { return }
-        logger.warning("a peer was refused", metadata: metadata(connection, "\(error)"))
+        logger.warning("rejected a peer's connection", metadata: metadata(connection, "\(error)"))
     }
 
     func refused(_ connection: PeerConnection, _ error: SwarmError) {
         shared.count { $0.refusalsHeard += 1 }
         guard limiter.admits("refusal \(connection.host)") else { return }
-        logger.warning("a peer refused this node", metadata: metadata(connection, "\(error)"))
+        logger.warning("a peer rejected this node's connection", metadata: metadata(connection, "\(error)"))
     }
 
     // MARK: Ready connections
@@ -189,7 +189,7 @@ extension TransportCore {
         guard let nodeID = connection.principal?.nodeID, let peer = peers[nodeID],
             peer.dial?.connection === connection
         else {
-            connection.end(SwarmError(.unavailable, "the node was not looked for any more"))
+            connection.end(SwarmError(.unavailable, "the connection is no longer needed"))
             return nil
         }
         return Introduction(instance: instance, count: peer.readyCount)
@@ -216,7 +216,7 @@ extension TransportCore {
         peer.retry = nil
         limiter.forget("unreachable \(nodeID)")
         logger.debug(
-            "connected with a peer",
+            "connected to a peer",
             metadata: [
                 "peer.id": "\(nodeID)", "peer.address": "\(connection.address)",
                 "opened.here": "\(connection.isOpenedHere)",
@@ -236,8 +236,8 @@ extension TransportCore {
             // The peer is another process now; what the one before still had under way is over.
             let last = peer.current
             peer.next = connection
-            other.end(SwarmError(.unavailable, "the peer was started anew"))
-            if let last, last !== other { last.end(SwarmError(.unavailable, "the peer was started anew")) }
+            other.end(SwarmError(.unavailable, "the peer restarted"))
+            if let last, last !== other { last.end(SwarmError(.unavailable, "the peer restarted")) }
             return
         }
         if other.isOpenedHere != connection.isOpenedHere {
@@ -284,7 +284,7 @@ extension TransportCore {
     func over(_ connection: PeerConnection) {
         guard !connection.isReported else { return }
         connection.isReported = true
-        let reason = connection.reason ?? SwarmError(.unavailable, "the connection broke off")
+        let reason = connection.reason ?? SwarmError(.unavailable, "the connection was lost")
         if case .here(let nodeID, _) = connection.opener, let peer = peers[nodeID], let dial = peer.dial,
             dial.connection === connection
         {
@@ -333,7 +333,7 @@ extension TransportCore {
             contexts = try TLSContexts(identity, protocols: protocols)
         } catch {
             logger.error(
-                "the new certificate cannot be used, the old one stays", metadata: ["error": "\(error)"])
+                "failed to load the renewed certificate; keeping the old one", metadata: ["error": "\(error)"])
             return
         }
         self.identity = identity

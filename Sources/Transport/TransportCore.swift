@@ -91,8 +91,9 @@ final class TransportCore {
                 .failure(
                     SwarmError(
                         .failedPrecondition,
-                        "cannot listen for other nodes at \(place): is another swarmd running, or is the address not "
-                            + "of this machine?", cause: words(error)))
+                        "cannot listen for other nodes at \(place): check that no other swarmd is running and that the "
+                            + "address belongs to this host",
+                        cause: words(error)))
             }
     }
 
@@ -103,7 +104,7 @@ final class TransportCore {
         else {
             if limiter.admits("full") {
                 logger.warning(
-                    "too many connections, new ones are closed",
+                    "too many peer connections; closing new ones",
                     metadata: ["connections": "\(connections.count)"])
             }
             throw SwarmError(.resourceExhausted, "too many connections")
@@ -179,7 +180,7 @@ final class TransportCore {
         shared.count { $0.framesDropped += UInt64(dropped) }
         if limiter.admits("full \(peer.nodeID)") {
             logger.warning(
-                "messages for a peer are dropped: it takes them too slowly",
+                "dropping messages for a peer that reads them too slowly",
                 metadata: ["peer.id": "\(peer.nodeID)", "queued.bytes": "\(peer.queue.bytes)"])
         }
     }
@@ -218,7 +219,7 @@ final class TransportCore {
             return Frame(kind: .message, body: body)
         } catch {
             shared.count { $0.framesDropped += 1 }
-            logger.error("message not sent", metadata: metadata(connection, "\(error)"))
+            logger.error("failed to send a message to a peer", metadata: metadata(connection, "\(error)"))
             return nil
         }
     }
@@ -244,7 +245,7 @@ final class TransportCore {
         shared.count { $0.unsupported += 1 }
         guard let nodeID = connection.principal?.nodeID else { return }
         if limiter.admits("unsupported \(nodeID)") {
-            logger.warning("skipped a message of a newer release", metadata: metadata(connection, "\(error)"))
+            logger.warning("skipped a message from a newer release", metadata: metadata(connection, "\(error)"))
         }
         // Only managers may send answers.
         guard !isShutDown, identity.principal.role == .manager, let peer = peers[nodeID],
@@ -309,7 +310,8 @@ final class TransportCore {
     private func violated(_ connection: PeerConnection, _ kind: String, _ what: String) {
         shared.count { $0.violations += 1 }
         if limiter.admits("violation \(connection.principal?.nodeID ?? "") \(kind)") {
-            logger.warning("a peer overstepped its role", metadata: metadata(connection, "\(what)"))
+            logger.warning(
+                "rejected a message that the peer's role does not allow", metadata: metadata(connection, "\(what)"))
         }
         connection.refuse(SwarmError(.permissionDenied, what))
     }
@@ -317,7 +319,7 @@ final class TransportCore {
     func malformed(_ connection: PeerConnection, _ error: SwarmError) {
         shared.count { $0.malformed += 1 }
         if limiter.admits("malformed \(connection.principal?.nodeID ?? connection.host)") {
-            logger.warning("a peer sent what cannot be read", metadata: metadata(connection, "\(error)"))
+            logger.warning("received a malformed message from a peer", metadata: metadata(connection, "\(error)"))
         }
     }
 

@@ -35,7 +35,7 @@ final class DeviceSlot {
             try underlay.configure(name, address: address)
         } else {
             if implementation != nil {
-                logger.warning("a WireGuard device is gone and is recreated", metadata: ["device": "\(name)"])
+                logger.warning("a WireGuard device is missing; recreating it", metadata: ["device": "\(name)"])
             }
             found = try create(port: desired.port, address: address, in: underlay)
         }

@@ -96,7 +96,7 @@ package actor WireGuardMesh {
         state = mesh
         do throws(SwarmError) { try save(mesh) } catch { failure = failure ?? error }
         if let failure, failure.description != loggedError {
-            logger.error("WireGuard setup failed and is retried", metadata: ["error": "\(failure)"])
+            logger.error("WireGuard setup failed; retrying", metadata: ["error": "\(failure)"])
         }
         loggedError = failure?.description
         return Snapshot(

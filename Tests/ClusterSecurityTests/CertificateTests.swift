@@ -146,7 +146,7 @@ import Testing
         damaged[damaged.count - 1] ^= 1
         #expect(
             message { _ = try X509Request.received(damaged) }
-                == "certificate request refused: it is not signed by the key that it holds")
+                == "certificate request refused: its signature does not match its public key")
     }
 }
 
@@ -180,7 +180,7 @@ import Testing
         #expect(refusal(node.chain, at: start + hours(-24)) == nil)
         let text = refusal(node.chain, at: start + hours(-25)) ?? ""
         #expect(text.contains("is valid only from \(start + hours(-24)), 1h after this node's clock"))
-        #expect(text.contains("is this node's clock off by 1h or more?"))
+        #expect(text.contains("this node's clock may be off by 1h or more."))
     }
 
     @Test func `another cluster's certificate is refused by name, though its root has the same name`() throws
@@ -190,7 +190,7 @@ import Testing
             nodeID: "strangeraaaaaaaaaaaaaaaaa", role: .manager, clusterID: "othercluster")
         let foreign = try identity(of: other, stranger)
         let text = refusal(foreign.chain) ?? ""
-        #expect(text.contains("is of another cluster (othercluster, this is \(clusterID))"))
+        #expect(text.contains("belongs to another cluster (othercluster, this is \(clusterID))"))
         // Its root sent along helps nothing.
         #expect(refusal(foreign.chain + [other.root])?.contains("another cluster") == true)
         // One that claims to be of this cluster is not believed either.
@@ -198,7 +198,7 @@ import Testing
         #expect(refusal(impostor.chain)?.contains("was not issued by a CA that this cluster") == true)
         // Nor one of our CA that was made for another cluster.
         let misplaced = try authority.issue(X509Request.forNode(key: .generate()), to: stranger, at: start)
-        #expect(refusal(misplaced)?.contains("is of another cluster") == true)
+        #expect(refusal(misplaced)?.contains("belongs to another cluster") == true)
     }
 
     @Test func `every flipped bit of a certificate is refused`() throws {
@@ -260,7 +260,7 @@ import Testing
         }
         #expect(text?.contains("one OU (role)") == true)
         // The root itself is no node.
-        #expect(refusal([self.authority.root])?.contains("is no node's") == true)
+        #expect(refusal([self.authority.root])?.contains("is not a node certificate") == true)
         #expect(refusal([])?.contains("presented no certificate") == true)
         #expect(refusal(Array(repeating: node.certificate, count: 7))?.contains("at most 6 are read") == true)
     }
@@ -271,7 +271,7 @@ import Testing
             publicKey: P256PrivateKey.generate().publicKey, serial: [7], notBefore: start.seconds - 10,
             notAfter: start.seconds + 1000, usage: .peer
         ).signed(by: node.key, issuer: node.certificate)
-        #expect(refusal([forged, node.certificate])?.contains("may sign none") == true)
+        #expect(refusal([forged, node.certificate])?.contains("is not a CA") == true)
     }
 
     @Test func `TLS gets its bytes`() throws {

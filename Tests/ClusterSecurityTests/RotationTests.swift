@@ -59,7 +59,7 @@ import Testing
         let tooLate = start + days(21 * 365)
         #expect(
             message { _ = try old.crossSigning(CertificateAuthority.create(at: tooLate), at: tooLate) }?
-                .contains("can vouch for no other") == true)
+                .contains("cannot cross-sign a new one") == true)
     }
 
     @Test func `a trust bundle holds roots only and comes back from its PEM`() throws {

@@ -34,7 +34,7 @@ import Testing
             let before = Array(repeating: "*l\(level - 1)", count: 10).joined(separator: ", ")
             text += "x-\(level): &l\(level) [\(before)]\n"
         }
-        #expect(refusal(text).hasSuffix("the file holds more than 200000 values once its aliases are put in"))
+        #expect(refusal(text).hasSuffix("the file holds more than 200000 values once its aliases are expanded"))
         // As keys, where a reader that hashes whole keys would never end.
         #expect(
             refusal(text.replacing("x-19: &l19 [", with: "x-19: {? *l18 : 1, z: [")).contains(
@@ -60,7 +60,7 @@ import Testing
         let big = "x-a: " + String(repeating: "a", count: 10 << 20)
         #expect(refusal(big).hasSuffix("at most 4194304 bytes are read"))
         let list = "x-a: [" + String(repeating: "1,", count: 400_000) + "1]"
-        #expect(refusal(list).hasSuffix("the file holds more than 200000 values once its aliases are put in"))
+        #expect(refusal(list).hasSuffix("the file holds more than 200000 values once its aliases are expanded"))
         #expect(
             refusal(
                 "services: {a: {image: x, env_file: big.env}}",

@@ -23,8 +23,8 @@ import Testing
         ("${EMPTY:?need $A}", "error: required variable EMPTY is missing a value: need a"),
         ("${A", "error: \"${A\" has no closing brace"), ("${}", "error: \"${}\" names no variable"),
         ("${1A}", "error: \"${1A}\" names no variable"),
-        ("${A/b/c}", "error: \"${A/b/c}\" is no form of a variable"),
-        ("${A:b}", "error: \"${A:b}\" is no form of a variable"),
+        ("${A/b/c}", "error: \"${A/b/c}\" is not valid variable syntax"),
+        ("${A:b}", "error: \"${A:b}\" is not valid variable syntax"),
     ])
     func `forms of the specification`(text: String, result: String) {
         #expect(substitute(text) == result)
@@ -49,7 +49,7 @@ import Testing
         let project = try load("services: {a: {image: x, command: [\"$U\", \"$U\", \"$V\"], labels: {l: \"5$\"}}}")
         #expect(
             project.warnings.map(\.description) == [
-                "stack.yml:1:36: services.a.command.0: the variable U is not set; it stands for an empty text",
+                "stack.yml:1:36: services.a.command.0: the variable U is not set; an empty string is used",
                 "stack.yml:1:67: services.a.labels.l: a lone $ is kept as it is; write $$ to be clear",
             ])
     }

@@ -208,7 +208,7 @@ import Testing
         #expect(
             errors(text) == [
                 "stack.yml:4:5: services.web: Additional property imge is not allowed; is image meant?",
-                "stack.yml:5:13: services.web.ports.0: is no port such as 8080:80, 8000-8002:80-82/udp: foo",
+                "stack.yml:5:13: services.web.ports.0: is not a port such as 8080:80, 8000-8002:80-82/udp: foo",
                 "stack.yml:5:27: services.web.ports.1.target: must be an integer, not a string",
                 "stack.yml:6:24: services.web.deploy.replicas: must be an integer, not a string",
                 "stack.yml:6:53: services.web.deploy.update_config.order: must be one of the following: \"start-first\", \"stop-first\"",
@@ -232,7 +232,7 @@ import Testing
                 "stack.yml:2:63: services.a.secrets.0: undefined secret \"s\"",
                 "stack.yml:2:77: services.a.configs.0: undefined config \"c\"",
                 "stack.yml:2:104: services.a.depends_on: undefined service \"b\"",
-                "stack.yml:3:11: secrets.t: file and content cannot both say what the secret holds",
+                "stack.yml:3:11: secrets.t: file and content cannot both set the secret's content",
                 "stack.yml:3:37: secrets.u: needs one of file, environment, content or external",
             ])
     }

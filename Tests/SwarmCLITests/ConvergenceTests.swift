@@ -122,7 +122,7 @@ import Testing
         (last.id, last.createdAt) = ("t1", Timestamp(nanoseconds: 1))
         seen.tasks.append(last)
         #expect(convergence.observe(seen, at: Self.at(3)).outcome == .waiting)
-        let words = "service svc did not converge, its restarts are used up: task: non-zero exit (1)"
+        let words = "service svc did not converge, its restart attempts are used up: task: non-zero exit (1)"
         #expect(convergence.observe(seen, at: Self.at(4)).outcome == .failed(words))
     }
 

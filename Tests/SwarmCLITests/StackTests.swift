@@ -102,7 +102,7 @@ import Testing
         #expect(try disk.read("\(folder.path)/a", atMost: 3).count == 4, "one more tells that there is more")
         #expect(mkfifo("\(folder.path)/pipe", 0o600) == 0)
         for (name, reason) in [
-            ("pipe", "no ordinary file"), ("", "is a directory"), ("none", "no such file"),
+            ("pipe", "not a regular file"), ("", "is a directory"), ("none", "no such file"),
         ] {
             let error = #expect(throws: SwarmError.self) {
                 try disk.read("\(folder.path)/\(name)", atMost: 5)
@@ -155,7 +155,7 @@ import Testing
         account.current = "config st_c"
         let words = account.words("st", "no")
         #expect(
-            words.contains("deployed in part: config st_c: no")
+            words.contains("partly deployed: config st_c: no")
                 && words.contains("  created network st_default"))
         #expect(!words.contains("rollback"))
         account.finish("created")

@@ -53,9 +53,9 @@ import Testing
                 "it refuses: no such profile; ask again", 400,
                 #"{"success":false,"result":null,"errors":[{"code":1,"message":"no such profile"},{"message":"ask again"}]}"#
             ),
-            ("status 200 and without a certificate", 200, #"{"success":true,"result":{}}"#),
-            ("status 500 and without a certificate", 500, good), ("status 502", 502, "<html>"), ("status 200", 200, ""),
-            ("no certificate in PEM", 200, #"{"success":true,"result":{"certificate":"x"}}"#),
+            ("status 200 and no certificate", 200, #"{"success":true,"result":{}}"#),
+            ("status 500 and no certificate", 500, good), ("status 502", 502, "<html>"), ("status 200", 200, ""),
+            ("not a PEM certificate", 200, #"{"success":true,"result":{"certificate":"x"}}"#),
         ]
         for (words, status, body) in refused {
             do {

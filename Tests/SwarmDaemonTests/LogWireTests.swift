@@ -198,7 +198,7 @@ private final class Received<Value: Sendable>: Sendable {
         ) { found in lines.withLock { $0 += Self.texts(found) } }
         let found = lines.withLock { $0 }
         #expect(found.count == 1)
-        #expect(found.first?.contains("only managers may ask for the logs of tasks") == true, "\(found)")
+        #expect(found.first?.contains("only managers may request task logs") == true, "\(found)")
         #expect(world.logs.reads == 0)
         await world.shutdown()
     }

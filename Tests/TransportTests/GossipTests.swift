@@ -81,7 +81,7 @@ final class TestMember: Sendable {
         for number in 6...8 as ClosedRange<UInt64> { b.transport.perform(ping(b, a, number)) }
         #expect(await eventually { a.transport.statistics.datagramsUnopened == 3 })
         #expect(a.events.all.count == 2)
-        #expect(a.log.all.filter { $0.contains("a gossip datagram does not open") }.count == 1)
+        #expect(a.log.all.filter { $0.contains("failed to decrypt a gossip datagram") }.count == 1)
         b.transport.replaceRing(ring(1, [0]))
         b.transport.perform(ping(b, a, 9))
         #expect(await a.events.wait { $0.count == 3 })
@@ -135,7 +135,7 @@ final class TestMember: Sendable {
         #expect(await a.events.wait { $0.count == 1 })
         #expect(a.events.all == [.exchangeFailed(ticket: 1)])
         #expect(b.events.all.isEmpty)
-        #expect(b.log.all.contains { $0.contains("sent the members as if it were node \(b.nodeID)") })
+        #expect(b.log.all.contains { $0.contains("sent a member list in the name of node \(b.nodeID)") })
         // Nor is an answer in another's name taken.
         b.transport.perform(.openExchange(ticket: 2, to: a.address, b.exchange()))
         #expect(await a.events.wait { $0.count == 2 })
@@ -165,7 +165,7 @@ final class TestMember: Sendable {
         #expect(foreign.events.all.isEmpty)
         #expect(
             a.log.all.contains {
-                $0.contains("a gossip stream was refused") && $0.contains("not issued by a CA")
+                $0.contains("rejected a gossip connection") && $0.contains("not issued by a CA")
             })
         for member in [a, foreign, silent] { await member.transport.shutdown() }
     }

@@ -134,14 +134,14 @@ import Transport
         from.transport.send(beat(2), to: target.route)
         #expect(await target.waitForNumber(2))
         #expect(target.numbers == [1, 2])
-        let lines = target.log.all.filter { $0.contains("overstepped its role") }
+        let lines = target.log.all.filter { $0.contains("role does not allow") }
         #expect(lines.count == forbidden.count)
         for kind in ["raft", "toAgent", "request", "answer", "refused", "relayToLeader", "relayToAgent"] {
             #expect(lines.contains { $0.contains("of kind \(kind), which only managers may send") })
         }
         #expect(
             from.log.all.contains {
-                $0.contains("refused this node") && $0.contains("only managers may send")
+                $0.contains("rejected this node") && $0.contains("only managers may send")
             })
         await from.transport.shutdown()
         await target.transport.shutdown()
@@ -201,11 +201,11 @@ import Transport
         }
         #expect(failure?.code == .unavailable)
         #expect(failure?.message.contains("\(closed.address): Connection refused") == true)
-        #expect(failure?.message.contains("what answered there is node \(b.principal.nodeID)") == true)
+        #expect(failure?.message.contains("but found node \(b.principal.nodeID)") == true)
         let nowhere = await error { () throws(SwarmError) in
             try await a.transport.call(PeerCall(name: "echo"), to: PeerRoute(nodeID: "nobody"))
         }
-        #expect(nowhere?.message.contains("no address of it is known") == true)
+        #expect(nowhere?.message.contains("its address is unknown") == true)
         await a.transport.shutdown()
         await b.transport.shutdown()
     }
@@ -219,7 +219,7 @@ import Transport
         }
         #expect(await b.calls.wait { $0.count == 1 })
         b.transport.disconnect(a.principal.nodeID)
-        #expect(await failure?.message.contains("may or may not have done what was asked") == true)
+        #expect(await failure?.message.contains("may or may not have carried out the request") == true)
         await a.transport.shutdown()
         await b.transport.shutdown()
     }

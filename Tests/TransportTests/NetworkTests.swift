@@ -162,7 +162,7 @@ import Transport
             #expect(queued <= limit)
         }
         #expect(a.transport.statistics.framesDropped > 40)
-        #expect(a.log.all.contains { $0.contains("it takes them too slowly") })
+        #expect(a.log.all.contains { $0.contains("reads them too slowly") })
         // Unacknowledged for two seconds: the kernel gives up, and so does the transport.
         #expect(await a.log.wait { $0.contains { $0.contains("a connection ended") } })
         await a.transport.shutdown()
@@ -181,7 +181,7 @@ import Transport
         #expect(await b.waitForNumber(1))
         // Heartbeats alone keep it.
         proxy.swallow()
-        #expect(await a.log.wait { $0.contains { $0.contains("it was silent for 1.5 seconds") } })
+        #expect(await a.log.wait { $0.contains { $0.contains("the peer was silent for 1.5 seconds") } })
         await a.transport.shutdown()
         await b.transport.shutdown()
         proxy.close()

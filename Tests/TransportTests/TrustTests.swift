@@ -14,10 +14,10 @@ import Transport
         from.transport.send(beat(1), to: to.route)
         let (judge, other) = judgedByServer ? (to, from) : (from, to)
         #expect(
-            await judge.log.wait { $0.contains { $0.contains("a peer was refused") && $0.contains(words) } })
+            await judge.log.wait { $0.contains { $0.contains("rejected a peer") && $0.contains(words) } })
         #expect(
             await other.log.wait {
-                $0.contains { $0.contains("a peer refused this node") && $0.contains(words) }
+                $0.contains { $0.contains("a peer rejected this node") && $0.contains(words) }
             })
         #expect(judge.transport.statistics.peersDistrusted >= 1)
         #expect(to.received.all.isEmpty)
@@ -26,7 +26,7 @@ import Transport
         #expect(
             await eventually { judge.transport.statistics.peersDistrusted > distrusted + 1 || judge === from }
         )
-        #expect(judge.log.all.filter { $0.contains("a peer was refused") }.count == 1)
+        #expect(judge.log.all.filter { $0.contains("rejected a peer") }.count == 1)
         await from.transport.shutdown()
         await to.transport.shutdown()
     }
@@ -45,9 +45,9 @@ import Transport
         // Each judges the other.
         let (here, there) = ("(\(clusterID), this is another)", "(another, this is \(clusterID))")
         #expect(
-            await client.log.wait { $0.contains { $0.contains("a peer was refused") && $0.contains(here) } })
+            await client.log.wait { $0.contains { $0.contains("rejected a peer") && $0.contains(here) } })
         #expect(
-            await server.log.wait { $0.contains { $0.contains("a peer was refused") && $0.contains(there) } })
+            await server.log.wait { $0.contains { $0.contains("rejected a peer") && $0.contains(there) } })
         #expect(server.received.all.isEmpty)
         await client.transport.shutdown()
         await server.transport.shutdown()
@@ -74,7 +74,7 @@ import Transport
         let words = "certificate of node \(client.principal.nodeID) expired at"
         #expect(
             await client.log.wait {
-                $0.contains { $0.contains("a peer refused this node") && $0.contains(words) }
+                $0.contains { $0.contains("a peer rejected this node") && $0.contains(words) }
             })
         client.transport.send(beat(2), to: server.route)
         #expect(await eventually { server.transport.statistics.peersDistrusted >= 2 })
@@ -97,7 +97,7 @@ import Transport
         #expect(await server.waitForNumber(1))
         server.transport.replaceIdentity(try other.identity(manager("a")))
         #expect(
-            await client.log.wait { $0.contains { $0.contains("a peer refused this node") } })
+            await client.log.wait { $0.contains { $0.contains("a peer rejected this node") } })
         await client.transport.shutdown()
         await server.transport.shutdown()
     }
@@ -109,7 +109,7 @@ import Transport
             cluster.identity(worker("b"), at: testTime), at: testTime + .seconds(-3 * 86_400)
         ).start()
         try await expectRefusal(
-            from: client, to: server, "is this node's clock off by 2d or more?", judgedByServer: false)
+            from: client, to: server, "this node's clock may be off by 2d or more.", judgedByServer: false)
     }
 
     @Test func `a server that trusts another root refuses the client in words`() async throws {
@@ -128,13 +128,13 @@ import Transport
         client.transport.send(
             beat(1), to: PeerRoute(nodeID: manager("z").nodeID, addresses: [server.address]))
         let words =
-            "node \(manager("z").nodeID) was to be at address \(server.address), but what answered there is node "
+            "expected node \(manager("z").nodeID) at \(server.address), but found node "
             + server.principal.nodeID
         #expect(
-            await client.log.wait { $0.contains { $0.contains("a peer was refused") && $0.contains(words) } })
+            await client.log.wait { $0.contains { $0.contains("rejected a peer") && $0.contains(words) } })
         #expect(
             await server.log.wait {
-                $0.contains { $0.contains("a peer refused this node") && $0.contains(words) }
+                $0.contains { $0.contains("a peer rejected this node") && $0.contains(words) }
             })
         #expect(server.received.all.isEmpty)
         // The next address is tried.
@@ -155,7 +155,7 @@ import Transport
                 PeerCall(name: "echo"),
                 to: PeerRoute(nodeID: manager("z").nodeID, addresses: [original.address]))
         }
-        #expect(failure?.message.contains("but what answered there is node \(manager("a").nodeID)") == true)
+        #expect(failure?.message.contains("but found node \(manager("a").nodeID)") == true)
         await original.transport.shutdown()
         await copy.transport.shutdown()
     }
@@ -182,7 +182,7 @@ import Transport
         #expect(b.numbers == Array(1...total))
         #expect(await eventually { a.transport.statistics.connectionsOpened >= 3 })
         // A connection that is not drained ends by a timeout.
-        #expect(!(a.log.all + b.log.all).contains { $0.contains("did not say goodbye in time") })
+        #expect(!(a.log.all + b.log.all).contains { $0.contains("waiting for the peer to close") })
         await a.transport.shutdown()
         await b.transport.shutdown()
     }

@@ -118,7 +118,7 @@ extension Checker {
                 let text = item.string ?? ""
                 let mark = text.firstIndex(of: "=") ?? text.firstIndex(of: ":")
                 guard let mark else {
-                    warn(item, path.item(index), "has no address and is passed over: HOST=ADDRESS is meant")
+                    warn(item, path.item(index), "has no address and is ignored: write HOST=ADDRESS")
                     continue
                 }
                 add(String(text[..<mark]), String(text[text.index(after: mark)...]), item)
@@ -201,7 +201,7 @@ extension Checker {
             refuse(
                 item, path,
                 isDocker
-                    ? "Does not match format 'ports'" : "is no port such as 8080:80, 8000-8002:80-82/udp: \(text)")
+                    ? "Does not match format 'ports'" : "is not a port such as 8080:80, 8000-8002:80-82/udp: \(text)")
             return []
         }
         if !notation.address.isEmpty {

@@ -80,7 +80,7 @@ extension Checker {
         }
         guard let nanoseconds = GoDuration.parse(text, withDays: !isDocker) else {
             refuse(
-                value, path, isDocker ? "Does not match format 'duration'" : "is no duration such as 1m30s: \(text)"
+                value, path, isDocker ? "Does not match format 'duration'" : "is not a duration such as 1m30s: \(text)"
             )
             return nil
         }
@@ -256,7 +256,7 @@ extension Checker {
                 if !isDocker {
                     findings.warn(
                         at: entry.keyPosition, path: "\(path.key(entry.key))",
-                        "is no key of this, and is passed over\(suggestion(entry.key, shape))")
+                        "is not a known key and is ignored\(suggestion(entry.key, shape))")
                 }
                 return nil
             }

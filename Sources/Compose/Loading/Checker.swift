@@ -186,7 +186,7 @@ struct Checker {
     private mutating func noteVariables(of interpolation: Interpolation, _ value: Value, _ path: Path) {
         usedVariables.formUnion(interpolation.used)
         for name in interpolation.unset where toldUnset.insert(name).inserted {
-            warn(value, path, "the variable \(name) is not set; it stands for an empty text")
+            warn(value, path, "the variable \(name) is not set; an empty string is used")
         }
     }
 

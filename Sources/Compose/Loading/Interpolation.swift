@@ -20,7 +20,9 @@ struct Interpolation {
 
         /// The message for a text that may be a password.
         var withoutText: String {
-            isSyntax ? "has a ${ that is no variable such as ${NAME} or ${NAME:-default}; write $$ for a $" : message
+            isSyntax
+                ? "has a ${ that does not start a variable such as ${NAME} or ${NAME:-default}; write $$ for a $"
+                : message
         }
     }
 
@@ -146,7 +148,7 @@ struct Interpolation {
             let reason = Self.text(try specification(word, depth: depth + 1))
             throw Problem(
                 message: "required variable \(name) is missing a value" + (reason.isEmpty ? "" : ": \(reason)"))
-        default: throw Problem(message: "\"${\(Self.text(bytes))}\" is no form of a variable", isSyntax: true)
+        default: throw Problem(message: "\"${\(Self.text(bytes))}\" is not valid variable syntax", isSyntax: true)
         }
     }
 

@@ -140,6 +140,6 @@ enum References {
             at: object.keyPosition, path: path,
             sources.isEmpty
                 ? "needs one of file, environment, content or external"
-                : "\(sources.joined(separator: " and ")) cannot both say what the \(kind) holds")
+                : "\(sources.joined(separator: " and ")) cannot both set the \(kind)'s content")
     }
 }

@@ -33,7 +33,7 @@ extension StackLoader {
         let place = "services.\(name).extends"
         guard !chain.contains(link) else {
             findings.error(
-                at: extends.position, path: place, "service \(name) extends itself, over \(chain.count) services")
+                at: extends.position, path: place, "service \(name) extends itself, through \(chain.count) services")
             return nil
         }
         guard chain.count < StackLimits.chainMax else {
@@ -142,7 +142,7 @@ extension StackLoader {
             guard isAllowed(path, name, place) else { return nil }
             guard !inner.chain.contains(path) else {
                 findings.error(
-                    at: name.position, path: place, "\(path) includes itself, over \(inner.chain.count) files")
+                    at: name.position, path: place, "\(path) includes itself, through \(inner.chain.count) files")
                 return nil
             }
         }

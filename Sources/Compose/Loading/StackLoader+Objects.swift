@@ -82,7 +82,7 @@ extension StackLoader {
         where !["external", "name"].contains(entry.key) && !entry.key.hasPrefix("x-") {
             findings.warn(
                 at: entry.keyPosition, path: "\(path).\(entry.key)",
-                "has no effect: this is external, so it is used as it is; say `external: false` to have it made")
+                "has no effect: this is external, so it is used as it is; set `external: false` to create it")
         }
     }
 

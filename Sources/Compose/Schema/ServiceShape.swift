@@ -121,7 +121,7 @@ enum ServiceShape {
         .newer("pre_start", .anything, meaningless: "make it a job and name that in depends_on"),
         .newer("pre_stop", .anything, meaningless: "handle stop_signal in the container"),
         .newer("provider", .anything, meaningless: "a swarm runs containers only"),
-        .newer("pull_policy", .string, meaningless: "an image is pulled by the digest found out when deploying"),
+        .newer("pull_policy", .string, meaningless: "an image is pulled by the digest resolved at deployment"),
         .newer("pull_refresh_after", .string, meaningless: "an image is pulled by its digest"),
         .newer("runtime", .string, meaningless: "the node decides the runtime"),
         .newer("storage_opt", .anything, meaningless: "the node decides how images are stored"),

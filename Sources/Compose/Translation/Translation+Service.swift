@@ -219,7 +219,7 @@ extension Translation {
             } else if parts.count == 2 || parts.count == 3 {
                 placement.platforms = [Platform(architecture: parts[1], os: parts[0])]
             } else {
-                refuse(key, platform, "platform", "is no platform such as linux/amd64: \(text)")
+                refuse(key, platform, "platform", "is not a platform such as linux/amd64: \(text)")
             }
         }
         return placement
@@ -230,7 +230,7 @@ extension Translation {
             let place = value?["constraints"]?.list.flatMap { index < $0.count ? $0[index] : nil }
             refuse(
                 key, place ?? value, "deploy.placement.constraints.\(index)",
-                "is no constraint such as node.labels.disk==ssd: \(text)")
+                "is not a constraint such as node.labels.disk==ssd: \(text)")
         }
     }
 }

@@ -207,7 +207,7 @@ struct Translation {
             }
         }
         guard bytes.count <= limit else {
-            findings.error(at: source.position, path: path, "holds more than \(limit) bytes, which is the most")
+            findings.error(at: source.position, path: path, "is larger than the limit of \(limit) bytes")
             return nil
         }
         if bytes.isEmpty && !isDocker {

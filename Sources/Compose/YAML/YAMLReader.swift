@@ -232,7 +232,7 @@ struct YAMLReader {
         valueCount += count
         guard valueCount <= StackLimits.valuesMax else {
             throw problem(
-                "the file holds more than \(StackLimits.valuesMax) values once its aliases are put in", at: position
+                "the file holds more than \(StackLimits.valuesMax) values once its aliases are expanded", at: position
             )
         }
     }

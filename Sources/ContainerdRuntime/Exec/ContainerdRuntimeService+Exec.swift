@@ -202,7 +202,7 @@ extension ContainerdRuntimeService {
         guard var process = record.process else {
             throw SwarmError(
                 .failedPrecondition,
-                "container \(record.id) was made by an older swarmd, which did not write down its process")
+                "container \(record.id) was created by an older swarmd, which did not record its process settings")
         }
         process.args = request.command
         process.terminal = request.tty ? true : nil

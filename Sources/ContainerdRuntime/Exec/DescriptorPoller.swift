@@ -30,7 +30,7 @@ final class DescriptorPoller: @unchecked Sendable {
                 unsafe Unmanaged<DescriptorPoller>.fromOpaque(raw).takeRetainedValue().run()
                 return nil
             }, retained)
-        precondition(status == 0, "pthread_create failed: the machine has no thread left")
+        precondition(status == 0, "pthread_create failed: the host's thread limit is reached")
         pthread_detach(thread)
     }
 

@@ -40,7 +40,7 @@ actor ExecSession {
 
     private static func pipe(_ path: String, _ flags: Int32) throws(SwarmError) -> Int32 {
         guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
-            throw SwarmError(.resourceExhausted, "cannot make the pipe \(path): errno \(errno)")
+            throw SwarmError(.resourceExhausted, "cannot create the pipe \(path): errno \(errno)")
         }
         let descriptor = unsafe open(path, flags | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {

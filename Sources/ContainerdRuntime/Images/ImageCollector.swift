@@ -97,7 +97,7 @@ package struct ImageCollector: Sendable {
             } catch {
                 if error.isRegistryOutage { unreachable.insert(reference.domain) }
                 images.logger.debug(
-                    "keeping an unused image that its registry does not confirm",
+                    "keeping an unused image because its registry did not confirm that it can be pulled again",
                     metadata: ["image": "\(reference.familiar)", "error": "\(error)"])
                 return false
             }

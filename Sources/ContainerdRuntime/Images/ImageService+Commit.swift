@@ -74,7 +74,7 @@ extension ImageService {
                 ).info.labels
             }
             guard let diffID = labels["containerd.io/uncompressed"] else {
-                throw SwarmError(.internal, "containerd does not say what \(layer.digest) unpacks to")
+                throw SwarmError(.internal, "containerd reported no diff ID for layer \(layer.digest)")
             }
             await removeSnapshot(key)
             return (BlobDescriptor(mediaType: type, digest: layer.digest, size: layer.size), diffID)

@@ -87,7 +87,7 @@ extension ImageService {
         } catch let error as SwarmError {
             throw error
         } catch {
-            throw SwarmError(.unavailable, "the archive did not arrive whole", cause: "\(error)")
+            throw SwarmError(.unavailable, "the upload of the archive is incomplete", cause: "\(error)")
         }
         return contents
     }
@@ -166,7 +166,7 @@ extension ImageService {
         guard
             case .index(let index) = try ManifestDocument(parsing: bytes, mediaType: "", name: "the archive")
         else {
-            throw SwarmError(.invalidArgument, "the archive's index.json is no index")
+            throw SwarmError(.invalidArgument, "the archive's index.json is not an image index")
         }
         var loaded: [String] = []
         for entry in index.manifests where Self.runsHere(entry) {

@@ -118,7 +118,7 @@ package actor ImageService {
     private func find(_ id: String?, _ reference: String) async throws(SwarmError) -> ResolvedImage {
         let matches = id == nil ? [] : try await list().filter { $0.id.hasPrefix(id ?? "") }
         guard Set(matches.map(\.id)).count <= 1 else {
-            throw SwarmError(.invalidArgument, "image \(reference) is ambiguous: more than one id begins so")
+            throw SwarmError(.invalidArgument, "image \(reference) is ambiguous: more than one ID has that prefix")
         }
         guard let match = matches.first else {
             let name = id?.count == 71 ? reference : (try? Self.familiarName(reference)) ?? reference
@@ -375,7 +375,7 @@ package actor ImageService {
             }
         } catch {
             // Leases expire by themselves; the next daemon tries again.
-            logger.warning("cannot clear away unfinished pulls", metadata: ["error": "\(error)"])
+            logger.warning("failed to clean up unfinished pulls", metadata: ["error": "\(error)"])
         }
     }
 

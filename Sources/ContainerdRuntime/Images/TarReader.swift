@@ -61,7 +61,7 @@ actor TarReader {
         }
         // An empty stream is an empty tree, but not an image.
         if decoder.isWhole && (decoder.hasEnded || decoder.headerCount > 0 || keepsLinks) { return nil }
-        let fault = decoder.headerCount > 0 ? "ends early" : "is no tar file or ends early"
+        let fault = decoder.headerCount > 0 ? "ends early" : "is not a tar file or ends early"
         throw SwarmError(.invalidArgument, "the archive \(fault): unexpected EOF")
     }
 }

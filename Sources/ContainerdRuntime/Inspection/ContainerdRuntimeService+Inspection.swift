@@ -98,6 +98,6 @@ extension ContainerdRuntimeService {
         defer { table[containerID].waiters[key] = nil }
         // Ends early with the client that waits: a container may live for ever.
         for await code in codes { return code }
-        throw SwarmError(.unavailable, "the wait for container \(containerID) was cut short: swarmd stops")
+        throw SwarmError(.unavailable, "the wait for container \(containerID) was interrupted: swarmd is stopping")
     }
 }

@@ -56,7 +56,7 @@ final class LogPump: @unchecked Sendable {
                 unsafe Unmanaged<LogPump>.fromOpaque(raw).takeUnretainedValue().run()
                 return nil
             }, retained)
-        precondition(status == 0, "pthread_create failed: the machine has no thread left")
+        precondition(status == 0, "pthread_create failed: the host's thread limit is reached")
         pthread_detach(thread)
     }
 

@@ -26,7 +26,7 @@ struct OutputPipes {
 
     private static func openPipe(_ path: String) throws(SwarmError) -> Int32 {
         guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
-            throw SwarmError(.internal, "cannot make the pipe \(path): errno \(errno)")
+            throw SwarmError(.internal, "cannot create the pipe \(path): errno \(errno)")
         }
         let descriptor = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {

@@ -63,7 +63,8 @@ struct ContainerRecordFiles: Sendable {
         do throws(SwarmError) {
             try create(record)
         } catch {
-            logger.warning("a container's record stays in one file", metadata: ["error": "\(error)"])
+            logger.warning(
+                "failed to convert a container's record; keeping the old format", metadata: ["error": "\(error)"])
         }
     }
 }

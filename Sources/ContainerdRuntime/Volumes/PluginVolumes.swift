@@ -181,7 +181,7 @@ actor PluginVolumes {
                 guard error.code == .failedPrecondition else { return }
                 this.refusals[key, default: 0] += 1
                 guard this.refusals[key] == Self.refusalsMax else { return }
-                this.logger.warning("gave up unmounting a volume", metadata: ["error": "\(error)"])
+                this.logger.warning("failed to unmount a volume; not retrying", metadata: ["error": "\(error)"])
             }
             this.refusals[key] = nil
             try this.save(record, of: key.volume)

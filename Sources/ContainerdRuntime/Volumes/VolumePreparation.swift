@@ -44,7 +44,7 @@ struct VolumePreparation: Sendable {
                         + "correct this, or mount the volume with the nocopy option")
             }
             logger.info(
-                "volume not seeded from the image: root cannot write to it",
+                "did not copy the image's files into a volume: root cannot write to it",
                 metadata: ["volume": "\(name)", "error": "\(error)"])
         }
     }

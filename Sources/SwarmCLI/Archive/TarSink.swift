@@ -45,7 +45,7 @@ struct TarSink {
     private func place(_ name: String) throws(SwarmError) -> String? {
         var parts = name.split(separator: "/").map(String.init)
         guard !parts.contains("..") else {
-            throw SwarmError(.invalidArgument, "the archive has a name that leaves its place: \(name)")
+            throw SwarmError(.invalidArgument, "the archive has a path outside the destination: \(name)")
         }
         if let renamed = root.name {
             guard !parts.isEmpty else { return nil }

@@ -177,7 +177,7 @@ package struct Convergence: Sendable {
         let isKnown = spent != nil && spent?.task.id == lastTried
         lastTried = spent?.task.id
         guard isKnown, let last = spent else { return nil }
-        return outcome(last.task, "its restarts are used up")
+        return outcome(last.task, "its restart attempts are used up")
     }
 
     // MARK: Slots

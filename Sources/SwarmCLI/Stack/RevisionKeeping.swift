@@ -21,7 +21,7 @@ enum RevisionKeeping {
                 ? "it is \(encoded.count) bytes long, and at most \(Revision.bytesMax) are kept"
                 : "the stack's name is too long"
             invocation.console.complain(
-                "this deployment is not kept as a revision, and `stack rollback` will not come back to it: \(reason)"
+                "this deployment is not kept as a revision, so `stack rollback` cannot restore it: \(reason)"
             )
             return
         }
@@ -34,8 +34,8 @@ enum RevisionKeeping {
         } catch {
             guard error.code == .conflict else { throw error }
             throw CommandFailure(
-                "somebody else is deploying stack \(revision.stack) now: look at `swarmctl stack history`, then deploy "
-                    + "again to go over that")
+                "another client is deploying stack \(revision.stack): check `swarmctl stack history`, then deploy "
+                    + "again to overwrite its changes")
         }
     }
 

@@ -20,9 +20,9 @@ package struct StackAccount: Sendable {
     package func words(_ stack: String, _ reason: String) -> String {
         let place = current.map { "\($0): " } ?? ""
         guard !done.isEmpty else { return "stack \(stack): \(place)\(reason)\nNothing was changed." }
-        var lines = ["stack \(stack) is deployed in part: \(place)\(reason)", "Done:"]
+        var lines = ["stack \(stack) is partly deployed: \(place)\(reason)", "Done:"]
         lines += done.map { "  \($0)" }
-        lines.append("Deploying again goes on from here.")
+        lines.append("Deploy again to continue.")
         if let revision, revision > 1 {
             lines.append(
                 "`swarmctl stack rollback \(stack)` deploys revision \(revision - 1) again, even if that one "

@@ -164,7 +164,7 @@ struct StackDeployment {
             if let deadline, now >= deadline {
                 let time = invocation.flag("timeout") ?? Self.timeoutStandard
                 throw unfinished(
-                    "the time given with --timeout (\(time)) is over", rollout, StackStatus.timedOut)
+                    "--timeout (\(time)) has expired", rollout, StackStatus.timedOut)
             }
             try await Task.sleep(for: .milliseconds(Self.pollMilliseconds))
         }
@@ -172,7 +172,7 @@ struct StackDeployment {
         let failures = rollout.failures.map { "service \(stack)_\($0.key): \($0.reason)" }
         guard !failures.isEmpty else { return }
         let waiting = rollout.waiting.map {
-            "service \(stack)_\($0.key) was not begun: it waits for \($0.reason)"
+            "service \(stack)_\($0.key) was not started: it waits for \($0.reason)"
         }
         let isRefused = !account.refused.isEmpty
         throw CommandFailure(
@@ -209,9 +209,9 @@ struct StackDeployment {
     private func unfinished(_ reason: String, _ rollout: StackRollout, _ status: Int32) -> CommandFailure {
         var lines = [reason]
         lines += rollout.rolling.map { key in
-            "service \(stack)_\(key) is not yet what was asked" + (rollout.complaint(key).map { ": \($0)" } ?? "")
+            "service \(stack)_\(key) has not converged" + (rollout.complaint(key).map { ": \($0)" } ?? "")
         }
-        lines += rollout.waiting.map { "service \(stack)_\($0.key) was not begun: it waits for \($0.reason)" }
+        lines += rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
         return CommandFailure(lines.joined(separator: "\n"), status: status)
     }
 
@@ -258,7 +258,7 @@ struct StackDeployment {
             }
         }
         for request in rest {
-            rollout.receive(.refused(request.key, "was not asked for after the refusal before it"))
+            rollout.receive(.refused(request.key, "was skipped because an earlier request was refused"))
         }
     }
 
@@ -367,7 +367,7 @@ struct StackRequest: Sendable {
                 // The engine notes how an update goes in the same object; a change by a user is another matter.
                 guard now.spec == old.spec else {
                     throw SwarmError(
-                        .conflict, "somebody else has changed it meanwhile; deploy again to go over that")
+                        .conflict, "another client has changed it; deploy again to overwrite that change")
                 }
                 seen = now
             }

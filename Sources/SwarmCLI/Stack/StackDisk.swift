@@ -58,7 +58,7 @@ struct StackDisk: StackFiles {
             close(descriptor)
             throw SwarmError(
                 .invalidArgument,
-                "open \(path): \(kind == S_IFDIR ? "is a directory" : "is no ordinary file")",
+                "open \(path): \(kind == S_IFDIR ? "is a directory" : "is not a regular file")",
                 reason: kind == S_IFDIR ? .isDirectory : nil)
         }
         _ = fcntl(descriptor, F_SETFL, fcntl(descriptor, F_GETFL) & ~O_NONBLOCK)

@@ -115,7 +115,7 @@ enum SecretComparison {
                     guard error.code == .notFound else { throw error }
                     // Any other engine than ours: what is there counts, as it does for the Docker client.
                     invocation.console.complain(
-                        "secret \(spec.name): this engine cannot tell whether its content has changed; it is kept"
+                        "secret \(spec.name): this daemon cannot compare its content; it is kept"
                     )
                 }
                 same.insert(version.id)

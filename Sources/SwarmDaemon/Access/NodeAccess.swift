@@ -49,7 +49,8 @@ struct NodeAccess: Sendable {
         guard !driver.isManager else { return nil }
         guard driver.session != nil else {
             throw driver.delegate?.isLocked == true
-                ? SwarmError(.unavailable, SwarmText.locked) : SwarmError(.unauthenticated, "this node is in no swarm")
+                ? SwarmError(.unavailable, SwarmText.locked)
+                : SwarmError(.unauthenticated, "this node is not part of a swarm")
         }
         do {
             let answer = try await ManagerClient(driver: driver).call(call, body: Array(known.contents.version.utf8))

@@ -104,9 +104,9 @@ actor AuditWriter {
         if let syncAt, syncAt <= now { sync() }
         guard isFailing != (journal.writeError != nil) else { return }
         isFailing.toggle()
-        guard let error = journal.writeError else { return context.logger.info("the audit log is written again") }
+        guard let error = journal.writeError else { return context.logger.info("the audit log is writable again") }
         context.logger.warning(
-            "the audit log cannot be written: records wait in memory, and requests go on",
+            "the audit log cannot be written; records are buffered in memory and requests are still served",
             metadata: ["error": "\(error)"])
     }
 

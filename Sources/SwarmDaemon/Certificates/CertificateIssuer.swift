@@ -54,7 +54,7 @@ struct CertificateIssuer {
             } catch {
                 failure = SwarmError(error.code, "external CA \(url): \(error.message)", cause: error.cause)
                 context.logger.warning(
-                    "an external CA did not certify a node",
+                    "the external CA failed to issue a node certificate",
                     metadata: ["node.id": "\(node.nodeID)", "error": "\(failure)"])
             }
         }

@@ -12,7 +12,7 @@ enum CertificateText {
                 .map { block throws(CryptoError) in try X509Certificate(der: block.bytes) }
         } catch {
             throw SwarmError(
-                .unauthenticated, "the manager's answer holds no readable certificate", cause: error.description)
+                .unauthenticated, "the manager's response contains no valid certificate", cause: error.description)
         }
     }
 

@@ -51,7 +51,7 @@ final class Certificates {
         let chain = trust.roots.count == 1 ? [identity.certificate] : identity.chain
         guard trust != identity.trust || chain != identity.chain else { return }
         try install(identity.renewed(key: identity.key, chain: chain, trust: trust), in: session)
-        context.logger.info("this node's trusted roots changed", metadata: ["roots": "\(trust.roots.count)"])
+        context.logger.info("trusted root CAs updated", metadata: ["roots": "\(trust.roots.count)"])
     }
 
     private func receive(_ event: CertificateMachine.Event) -> [CertificateMachine.Effect] {
@@ -84,7 +84,7 @@ final class Certificates {
         guard let session = driver.session else { return }
         if effects.contains(.warnAboutClock) {
             context.logger.error(
-                "this node's clock is before its certificate, which others refuse: is it wrong, or was it ahead?",
+                "this node's certificate is not yet valid, so peers reject it: check this node's clock",
                 metadata: ["certificate.valid_from": "\(session.identity.summary.validFrom)"])
         }
         for case .renew(let method) in effects { Task { await renew(session, by: method) } }
@@ -98,7 +98,7 @@ final class Certificates {
         } catch {
             guard session === driver.session else { return }
             _ = receive(.failed)
-            context.logger.warning("no new certificate yet; retrying", metadata: ["error": "\(error)"])
+            context.logger.warning("failed to renew the node certificate; retrying", metadata: ["error": "\(error)"])
         }
     }
 
@@ -109,14 +109,14 @@ final class Certificates {
         guard effects != [.reject] else {
             throw SwarmError(
                 .failedPrecondition,
-                "the new certificate is not valid yet, or no longer: this node's clock or the manager's is wrong")
+                "the renewed certificate is expired or not yet valid: check the clocks on this node and the manager")
         }
         guard effects == [.install] else { return }
         try install(renewed, in: session)
         raiseRootEpoch(of: session, to: grant.rootEpoch ?? 0)
         _ = receive(.installed)
         context.logger.info(
-            "new certificate",
+            "node certificate renewed",
             metadata: [
                 "node.role": "\(renewed.principal.role.rawValue)",
                 "certificate.expiry": "\(renewed.summary.validUntil)",

@@ -53,7 +53,7 @@ final class Enrolment {
             gossipAddress: "\(HostAndPort.host(of: record.advertiseAddress)):\(context.configuration.gossipPort)",
             isManager: true)
         context.logger.info(
-            "a node was let in",
+            "accepted a node's join request",
             metadata: ["node.id": "\(join.nodeID)", "node.role": "\(join.role)", "peer.address": "\(address)"])
         return EnrolmentGrant(
             nodeID: join.nodeID, clusterID: cluster.id, isManager: role == .manager, chain: certificate.chain,
@@ -77,7 +77,8 @@ final class Enrolment {
         guard let made = challenges.removeValue(forKey: challenge), context.clock.now() - made < Self.challengeLifetime,
             let trust = driver.session?.identity.trust
         else {
-            throw SwarmError(.unauthenticated, "re-enrolment refused: the challenge is not known or too old; try again")
+            throw SwarmError(
+                .unauthenticated, "re-enrolment refused: the challenge is unknown or has expired; try again")
         }
         let proof = Reenrolment(
             chain: try asked.chain.map(ClusterCall.bytes(ofBase64:)),
@@ -88,7 +89,8 @@ final class Enrolment {
         guard let cluster = store.cluster, let node = store.nodes[principal.nodeID] else {
             throw SwarmError(
                 .permissionDenied,
-                "node \(principal.nodeID) was removed from the swarm while it was off; let it leave and join again")
+                "node \(principal.nodeID) was removed from the swarm while it was offline; run \"swarm leave\" on it "
+                    + "and join again")
         }
         return try await issuer.issue(request, to: node.id, by: cluster, role: node.spec.role)
     }

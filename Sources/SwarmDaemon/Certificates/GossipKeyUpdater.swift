@@ -55,6 +55,6 @@ final class GossipKeyUpdater {
         guard keys != stored, let ring = try? GossipKeys.ring(keys) else { return }
         session.links.replaceGossipKeys(ring)
         session.updateRecord { $0.sealedGossipKeys = GossipKeys.sealed(keys, with: storage) }
-        context.logger.info("the gossip's keys changed")
+        context.logger.info("gossip encryption keys updated")
     }
 }

@@ -34,7 +34,7 @@ final class RootRotator {
     func check() {
         guard let machine = driver.machine, machine.isManager, let cluster = machine.store.cluster else { return }
         do throws(SwarmError) { try certificates.follow(WantedRoots(cluster)) } catch {
-            context.logger.error("the swarm's root cannot be followed", metadata: ["error": "\(error)"])
+            context.logger.error("failed to update the trusted root CAs", metadata: ["error": "\(error)"])
         }
         guard machine.isLeader else { return reset() }
         let step = keeper.step(machine.store, self: machine.nodeID, at: context.clock.now())
@@ -50,7 +50,7 @@ final class RootRotator {
         Task {
             // Refused if the swarm object has changed meanwhile. The next check then decides again.
             let response = try? await driver.write { .bootstrap(ticket: $0, [.update(.cluster(rotated))]) }
-            if response != nil { context.logger.info("every node has a certificate of the new root; the old one goes") }
+            if response != nil { context.logger.info("root CA rotation completed; removing the old root CA") }
         }
     }
 

@@ -42,7 +42,8 @@ final class Containers {
                     + "to remove (or rename) that container to be able to reuse that name.")
         }
         guard reservedNames.insert(name).inserted else {
-            throw SwarmError(.conflict, "Conflict. The container name \"/\(name)\" is being taken just now.")
+            throw SwarmError(
+                .conflict, "Conflict. The container name \"/\(name)\" is in use by a container that is being created.")
         }
     }
 
@@ -51,7 +52,7 @@ final class Containers {
         let info = try await runtime.inspect(id)
         guard info.request?.standalone != nil else {
             throw SwarmError(
-                .conflict, "container \(info.name) is a task's: update or scale its service instead")
+                .conflict, "container \(info.name) belongs to a task: update or scale its service instead")
         }
         return info
     }

@@ -99,7 +99,7 @@ final class StandaloneDriver {
         lastTicket += 1
         let (ticket, event) = (lastTicket, event(lastTicket))
         let cancelTimeout = context.clock.schedule(after: Self.requestTimeout) {
-            let message = "the container's networks were not ready in time; look at swarmd's log"
+            let message = "timed out waiting for the container's networks; see swarmd's log"
             self.waiters.removeValue(forKey: ticket)?.resume(returning: SwarmError(.deadlineExceeded, message))
         }
         let error = await withCheckedContinuation { continuation in
@@ -153,7 +153,7 @@ final class StandaloneDriver {
             Task {
                 do throws(SwarmError) { try await remove(id, keepsVolumes: false) } catch {
                     context.logger.warning(
-                        "a container that removes itself is still there",
+                        "failed to auto-remove a container",
                         metadata: ["container.id": "\(id)", "error": "\(error)"])
                 }
             }
@@ -184,7 +184,7 @@ final class StandaloneDriver {
             }
             switch try await askLeader(.attach(containerID: id, attachment)) {
             case .created(let created, _): result = .success(created)
-            case .done: result = .failure(SwarmError(.internal, "the managers gave no address"))
+            case .done: result = .failure(SwarmError(.internal, "the managers allocated no IP address"))
             }
         } catch { result = .failure(error) }
         step(.attachAnswered(containerID: id, network: attachment.network, result))
@@ -201,7 +201,7 @@ final class StandaloneDriver {
             do throws(SwarmError) { try await context.runtime.update(id, state) } catch {
                 guard error.code != .notFound else { continue }
                 context.logger.warning(
-                    "a container's state cannot be saved", metadata: ["container.id": "\(id)", "error": "\(error)"])
+                    "failed to save a container's state", metadata: ["container.id": "\(id)", "error": "\(error)"])
             }
         }
         saving = nil
@@ -214,7 +214,7 @@ final class StandaloneDriver {
             let records = networks.map(Versioned.init)
             do { try ProtectedFile.replace(path, with: Array(JSONEncoder().encode(records))) } catch {
                 logger.error(
-                    "this node's networks are not on disk: a restart would lose them", metadata: ["error": "\(error)"])
+                    "failed to save the local networks; a restart would lose them", metadata: ["error": "\(error)"])
             }
         }
     }

@@ -84,7 +84,7 @@ final class TaskRunner {
                 return driver.step(.agent(.task(task, .stopped)), of: generation)
             } catch {
                 context.logger.warning(
-                    "a container does not stop; retrying",
+                    "failed to stop a container; retrying",
                     metadata: ["task.id": "\(task)", "container.id": "\(id)", "error": "\(error)"])
             }
             grace = Self.stopRetryDelay

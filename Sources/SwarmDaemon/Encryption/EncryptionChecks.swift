@@ -73,7 +73,8 @@ struct EncryptionChecks: Sendable {
             findings.append(
                 .problem(
                     .paths, "the leader rejects this node's WireGuard key: \(rejection)",
-                    remedy: "let one of the two nodes leave, and join it again with another address"))
+                    remedy: "run `swarmctl swarm leave` on one of the two nodes, and join it again with another "
+                        + "address"))
         }
         findings += failedSessions.prefix(Self.maximumPeers).map { session in
             .problem(

@@ -128,7 +128,7 @@ final class ClusterLifecycle {
     /// The node machine repeats this until the node has left.
     func leaveAfterRemoval() {
         guard let first = try? machine.begin(.leave(force: true)) else { return }
-        context.logger.warning("this node was removed from the swarm; it leaves")
+        context.logger.warning("this node was removed by a manager and is leaving the swarm")
         machine.wasRemoved = true
         Task {
             guard let error = await run(from: first, prepare: { nil }) else { return }
@@ -156,8 +156,8 @@ final class ClusterLifecycle {
         guard context.paths.hasRecord else { return }
         throw SwarmError(
             .unavailable,
-            "this node is in a swarm that it could not resume: see swarmd's log, fix that and restart swarmd, or "
-                + "remove \(context.paths.directory) to forget the swarm")
+            "failed to restore this node's swarm state. Fix the error in swarmd's log and restart swarmd, or delete "
+                + "\(context.paths.directory) to discard the state")
     }
 
     // MARK: Steps
@@ -206,12 +206,12 @@ final class ClusterLifecycle {
             guard hasJoined else { throw SwarmError(.unavailable, SwarmText.joinTimeout) }
         case .awaitLeadership:
             guard await driver.wait(upTo: Self.joinTimeout, until: \.isLeader) else {
-                throw SwarmError(.unavailable, "the new swarm of this node has no leader yet; look at swarmd's log")
+                throw SwarmError(.unavailable, "the new swarm has no leader yet; see swarmd's log")
             }
             await observer?.sessionResumed()
         case .transferLeadership: await transferLeadership()
         case .depart:
-            context.logger.info("this node leaves the swarm")
+            context.logger.info("this node is leaving the swarm")
             await Departure(driver).run()
         case .removeTasks:
             for info in try await context.runtime.containers() where info.request?.standalone == nil {
@@ -221,7 +221,7 @@ final class ClusterLifecycle {
         case .erase:
             await observer?.swarmErased()
             do throws(SwarmError) { try StateDirectory.remove(context.paths.directory) } catch {
-                context.logger.error("the swarm's state is left behind", metadata: ["error": "\(error)"])
+                context.logger.error("failed to delete the swarm state", metadata: ["error": "\(error)"])
             }
         }
     }
@@ -256,7 +256,7 @@ final class ClusterLifecycle {
                 closed?.record.isFounder = false
             }
             context.logger.error(
-                "this node cannot resume its swarm; it keeps trying, and its containers keep running",
+                "failed to restore this node's swarm state; retrying, and containers keep running",
                 metadata: ["error": "\(error)"])
             throw error
         }

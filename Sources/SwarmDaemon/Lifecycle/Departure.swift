@@ -22,7 +22,7 @@ struct Departure {
         guard driver.machine?.isManager == false, driver.machine?.mayBeNeeded == true else { return }
         throw SwarmError(
             .unavailable,
-            "this node is being demoted, and has not heard that the other managers go on without it: they may lose "
+            "this node is being demoted, and the other managers have not confirmed it yet: they may lose "
                 + "their quorum if it leaves now. Try again once it reaches them, or use `--force`")
     }
 

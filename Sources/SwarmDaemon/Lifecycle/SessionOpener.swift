@@ -58,7 +58,7 @@ struct SessionOpener {
             answer: { [calls] in await calls.answer($0, from: $1, $2) })
         let log = try await openLog(&credentials.record, identity, isNew: mode == .new, of: generation)
         let agentState = AgentStateStore(path: context.paths.agent, ring: ring) { error in
-            logger.warning("this node's last assignment cannot be saved or read", metadata: ["error": "\(error)"])
+            logger.warning("failed to save or load this node's task assignments", metadata: ["error": "\(error)"])
         }
         let assignment = await agentState.load()
         let links: any PeerLinks
@@ -89,7 +89,7 @@ struct SessionOpener {
         record.raiseIncarnation(at: context.clock.timestamp())
         do throws(SwarmError) { try record.save(to: context.paths.record, with: ring) } catch {
             // On a full disk, the clock alone makes this incarnation greater than the last.
-            context.logger.error("this node's swarm record cannot be saved", metadata: ["error": "\(error)"])
+            context.logger.error("failed to save this node's swarm membership", metadata: ["error": "\(error)"])
         }
     }
 
@@ -105,12 +105,12 @@ struct SessionOpener {
             let host = HostAndPort.host(of: new)
             let isMissing = asked?.interface != nil && !machine.has(host)
             guard let asked, old != new || isMissing else { continue }
-            let successor = isMissing ? "its interface has no other" : "another takes its place until it is back"
+            let successor = isMissing ? "its interface has no other address" : "another is used until it returns"
             let message =
                 host == asked.host && !isMissing
-                ? "this machine has an address back, and this node uses it again"
-                : "this machine has lost an address of this node: \(successor). To choose one for good, let the node "
-                    + "leave and join again"
+                ? "this node's address is back on the host and is in use again"
+                : "one of this node's addresses is no longer on the host: \(successor). To change it permanently, "
+                    + "leave the swarm and join again"
             context.logger.warning(
                 "\(message)",
                 metadata: [
@@ -143,13 +143,14 @@ struct SessionOpener {
             guard !error.diskTrouble.mayPass else { throw error }
             guard identity.principal.role == .worker else {
                 context.logger.error(
-                    "this manager's log is damaged: it takes no part in decisions; containers go on",
+                    "this manager's Raft log is damaged, so it cannot vote or lead; containers keep running",
                     metadata: ["error": "\(error)"])
                 return OpenedLog(
                     damage: SwarmError(.unavailable, "\(error.message). \(SwarmText.damaged)", cause: error.cause))
             }
             context.logger.warning(
-                "this worker's log is damaged and was replaced; nothing is lost", metadata: ["error": "\(error)"])
+                "this worker's Raft log was damaged and has been recreated; nothing is lost",
+                metadata: ["error": "\(error)"])
             // Saved first: a founder with an empty log would start another swarm.
             (record.isFounder, record.isForced) = (false, false)
             try record.save(to: context.paths.record, with: identity.storageRing(.secret))

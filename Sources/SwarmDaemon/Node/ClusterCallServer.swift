@@ -30,7 +30,7 @@ final class ClusterCallServer {
     func answer(_ call: PeerCall, from caller: NodePrincipal?, _ address: String) async -> Result<[UInt8], SwarmError> {
         do throws(SwarmError) { return .success(try await answerAnyone(call, caller, address)) } catch {
             context.logger.notice(
-                "a call of another node was refused",
+                "rejected a call from another node",
                 metadata: [
                     "call": "\(call.name)", "peer.id": "\(caller?.nodeID ?? "")", "peer.address": "\(address)",
                     "error": "\(error)",
@@ -100,11 +100,12 @@ final class ClusterCallServer {
             return []
         case NodeAccess.call: return try NodeAccess.answer(call.body, from: store)
         case ClusterCall.gossipKeys: return try ClusterCall.encode(cluster.gossipKeys ?? [])
-        default: throw SwarmError(.unimplemented, "\(call.name): this version of swarmd knows no such call")
+        default: throw SwarmError(.unimplemented, "\(call.name): this version of swarmd does not support the call")
         }
     }
 
     private static func removed(_ node: String) -> SwarmError {
-        SwarmError(.permissionDenied, "node \(node) was removed from the swarm; let it leave and join again")
+        SwarmError(
+            .permissionDenied, "node \(node) was removed from the swarm; run \"swarm leave\" on it and join again")
     }
 }

@@ -7,7 +7,7 @@ import Transport
 /// Calls the swarm's other managers.
 @NodeLoop
 struct ManagerClient {
-    static let noManager = SwarmError(.unavailable, "no manager of the swarm is known that could be asked")
+    static let noManager = SwarmError(.unavailable, "this node has no address of a manager")
 
     let driver: NodeDriver
 

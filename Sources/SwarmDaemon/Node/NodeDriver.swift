@@ -238,7 +238,8 @@ final class NodeDriver {
         switch effect {
         case .identityContested(let address):
             context.logger.warning(
-                "another node speaks as this one, or did before a restart", metadata: ["peer.address": "\(address)"])
+                "gossip lists this node's ID at another address: its address changed, or its disk was copied",
+                metadata: ["peer.address": "\(address)"])
         case .memberAlive(let member):
             let addresses = member.contact.metadata.addresses + [member.contact.address.host]
             session.links.reconnect(session.complete(PeerRoute(nodeID: member.id, addresses: addresses)))
@@ -249,7 +250,7 @@ final class NodeDriver {
     private func eraseLog(_ epoch: UInt64) {
         guard let session else { return }
         context.logger.warning(
-            "another manager forced a new cluster or restored a backup; this node erases its log",
+            "another manager forced a new cluster or restored a backup; discarding the local Raft log",
             metadata: ["epoch": "\(epoch)"])
         delegate?.epochChanged()
         // On disk first: a founder with an empty log would start another swarm.
@@ -276,21 +277,25 @@ final class NodeDriver {
     private func setDiskError(_ error: SwarmError?, of generation: Int) {
         guard generation == self.generation else { return }
         diskError = error
-        guard let error else { return context.logger.info("the log is written again: this manager accepts changes") }
+        guard let error else {
+            return context.logger.info("the Raft log is writable again; this manager accepts changes")
+        }
         context.logger.error(
-            "the log cannot be written: this manager accepts no changes until it can; containers go on",
+            "the Raft log cannot be written; this manager rejects changes for now, and containers keep running",
             metadata: ["error": "\(error)"])
         requests.failWrites(
             SwarmError(
                 .resourceExhausted,
-                "this manager cannot write its log: free space on its disk; the change may still be made then, so look "
-                    + "before you try again", cause: error.message))
+                "this manager cannot write its log: free space on its disk. The change may still be committed, so "
+                    + "check before you retry",
+                cause: error.message))
         if machine.map({ $0.isLeader && $0.voters.count > 1 }) == true { step(.standDown) }
     }
 
     /// The log may have lost what it acknowledged, so the only safe thing is to stop.
     private func terminate(_ error: SwarmError) {
-        context.logger.critical("the log cannot be written or read; swarmd stops", metadata: ["error": "\(error)"])
+        context.logger.critical(
+            "failed to read or write the Raft log; swarmd is exiting", metadata: ["error": "\(error)"])
         context.ports.terminate()
     }
 

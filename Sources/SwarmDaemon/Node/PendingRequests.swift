@@ -37,8 +37,8 @@ struct PendingRequests {
         guard let last = timeouts.overdue(at: now, newest: lastTicket) else { return }
         let failure = SwarmError(
             .unavailable,
-            "too few managers could write the change in time: it may or may not be made. Look at the managers' disks, "
-                + "and at what is there before you try again")
+            "too few managers could write the change in time: it may or may not be made. Check the managers' disks, "
+                + "and check the current state before you retry")
         for ticket in writers.keys where ticket <= last { answerWrite(ticket, .failure(failure)) }
     }
 

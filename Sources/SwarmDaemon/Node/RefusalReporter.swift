@@ -16,19 +16,19 @@ struct RefusalReporter {
     mutating func report(_ machine: NodeMachine, queries dropped: (malformed: Int, refused: Int), to logger: Logger) {
         for (node, count) in Self.increases(machine.refusedStatuses, since: &statuses) {
             logger.warning(
-                "a node reported on tasks of other nodes, which was refused",
+                "rejected a node's status reports for tasks of other nodes",
                 metadata: ["peer.id": "\(node)", "statuses": "\(count)"])
         }
         for (node, count) in Self.increases(machine.unheard, since: &removedSenders) {
             logger.warning(
-                "a node that was removed spoke as a manager, which was refused",
+                "rejected manager messages from a removed node",
                 metadata: ["peer.id": "\(node)", "messages": "\(count)"])
         }
         let unknown = machine.inventedMembers
         let added = unknown.filter { !unknownMembers.contains($0.id) }
         if let first = added.first {
             logger.warning(
-                "gossip names nodes that were never admitted; their packets are dropped",
+                "gossip lists nodes that never joined the swarm; their packets are dropped",
                 metadata: [
                     "nodes": "\(added.count)", "node.id": "\(first.id)", "peer.address": "\(first.contact.address)",
                 ])
@@ -36,12 +36,12 @@ struct RefusalReporter {
         unknownMembers = Set(unknown.map(\.id))
         if dropped.malformed > queries.malformed {
             logger.warning(
-                "containers sent DNS packets that cannot be read",
+                "dropped malformed DNS packets from containers",
                 metadata: ["packets": "\(dropped.malformed - queries.malformed)"])
         }
         if dropped.refused > queries.refused {
             logger.warning(
-                "names outside the swarm were not looked up: too many lookups were under way; are the resolvers up?",
+                "refused external DNS queries because too many are pending; check the upstream DNS servers",
                 metadata: ["queries": "\(dropped.refused - queries.refused)"])
         }
         queries = dropped

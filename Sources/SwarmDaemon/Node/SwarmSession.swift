@@ -50,7 +50,7 @@ final class SwarmSession {
         let (path, logger) = (context.paths.record, context.logger)
         let write: @Sendable () -> Void = {
             do throws(SwarmError) { try record.save(to: path, with: ring) } catch {
-                logger.error("this node's swarm record cannot be saved", metadata: ["error": "\(error)"])
+                logger.error("failed to save this node's swarm membership", metadata: ["error": "\(error)"])
             }
         }
         if waitsForDisk { context.files.saveNow(path, write) } else { context.files.save(path, write) }

@@ -51,7 +51,7 @@ extension AgentMachine {
         guard made.hasSubnet else {
             throw SwarmError(
                 .failedPrecondition,
-                "configuration network \"\(name)\" has no subnet for network \(network.name): make it anew with "
+                "configuration network \"\(name)\" has no subnet for network \(network.name): recreate it with "
                     + "--subnet")
         }
         made.name = network.name

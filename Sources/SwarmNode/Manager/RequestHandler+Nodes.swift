@@ -49,7 +49,7 @@ extension RequestHandler {
         guard store.cluster?.removedNodes?[join.nodeID] == nil else {
             throw SwarmError(
                 .permissionDenied,
-                "node \(join.nodeID) was removed from the swarm; let it leave and join again")
+                "node \(join.nodeID) was removed from the swarm; run \"swarm leave\" on it and join again")
         }
         guard join.description.featureLevel >= store.featureLevelInUse else {
             let reason = NodeLevels.refusal(of: join.description.featureLevel, in: store)

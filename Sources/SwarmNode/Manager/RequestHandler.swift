@@ -63,7 +63,7 @@ package struct RequestHandler {
     ) throws(SwarmError) -> Outcome {
         switch request {
         case .initializeSwarm, .leaveSwarm:
-            throw SwarmError(.internal, "swarm init and leave are carried out by the node itself")
+            throw SwarmError(.internal, "swarm init and leave must be sent to the node itself")
         case .updateSwarm(let version, let spec, let rotation):
             return try updateSwarm(version, spec, rotation)
         case .createService(let spec, let auth): return try createService(spec, auth, using: &generator)
@@ -113,7 +113,7 @@ package struct RequestHandler {
         if let change = rotation.root {
             cluster.change(root: change)
         } else if asked.asksForAnotherRoot(after: cluster.lastForcedRotation ?? 0) {
-            throw SwarmError(.internal, "the manager that was asked to rotate the CA made no new one; try again")
+            throw SwarmError(.internal, "failed to rotate the CA: the manager generated no new CA; try again")
         }
         cluster.spec = spec.withDefaults()
         // Keys are kept once, and not shown; what was asked for by number is not asked for again.
@@ -186,7 +186,7 @@ package struct RequestHandler {
         guard subnets.count <= 1 else {
             throw Self.rpc(
                 .invalidArgument,
-                "network \(spec.name) cannot have \(subnets.count) subnets: an overlay has one here; ask for a larger "
+                "network \(spec.name) cannot have \(subnets.count) subnets: an overlay network has one; use a larger "
                     + "one")
         }
         if spec.ingress == true, spec.attachable == true {

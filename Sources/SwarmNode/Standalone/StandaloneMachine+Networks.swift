@@ -69,8 +69,8 @@ extension StandaloneMachine {
         guard endpoint.wantedMAC == nil else {
             throw SwarmError(
                 .invalidArgument,
-                "network \(endpoint.networkName) is the swarm's, which makes MAC addresses of IP addresses: leave "
-                    + "--mac-address out")
+                "network \(endpoint.networkName) is a swarm network, which derives MAC addresses from IP addresses: "
+                    + "leave --mac-address out")
         }
         endpoint.isOverlay = true
         members[id]?.wishes.endpoints[index] = endpoint
@@ -291,7 +291,7 @@ extension StandaloneMachine {
         case .running: break
         case .attaching, .joining, .starting, .waiting, .removing:
             return refuse(
-                .conflict, "container \(member.name) is being started or removed just now; try again")
+                .conflict, "container \(member.name) is being started or removed; try again")
         }
         members[id]?.wishes.endpoints.append(endpoint)
         let index = member.wishes.endpoints.count
@@ -331,7 +331,8 @@ extension StandaloneMachine {
         }
         let endpoint = member.wishes.endpoints[index]
         members[id]?.wishes.endpoints.remove(at: index)
-        let left = SwarmError(.conflict, "container \(member.name) was disconnected from network \(network) meanwhile")
+        let left = SwarmError(
+            .conflict, "container \(member.name) was disconnected from network \(network) during the request")
         let waiting = members[id]?.connecting.removeValue(forKey: endpoint.networkName)
         let answers = waiting.map { [StandaloneEffect.answer(ticket: $0.ticket, left)] } ?? []
         guard member.holdsNetwork else { return save(id) + [.answer(ticket: ticket, nil)] }

@@ -61,7 +61,7 @@ echo "== backups"
 refused "passphrase-file is required" on 1 swarm backup "$work/none"
 refused "not a swarm manager" on 3 swarm backup "$work/none" "${passphrase[@]}"
 [ ! -e "$work/none" ] || fail "a refused backup left a file"
-refused "exists and is no backup" on 1 swarm backup "$work/passphrase" "${passphrase[@]}"
+refused "exists and is not a backup" on 1 swarm backup "$work/passphrase" "${passphrase[@]}"
 on 1 swarm backup "$work/confirmed" "${passphrase[@]}" >/dev/null
 on 2 swarm backup "$work/confirmed" "${passphrase[@]}" >/dev/null
 is "the backup's mode" 600 "$(stat -c %a "$work/confirmed")"

@@ -200,7 +200,7 @@ missed() { [ "$(managers "$leader" Unreachable)" = "$leaver" ]; }
 eventually 20 "node $leaver to be Unreachable" missed
 on "$leaver" swarm leave --force >/dev/null &
 leaving=$!
-begun() { cluster logs "$leaver" | finds "this node leaves the swarm"; }
+begun() { cluster logs "$leaver" | finds "this node is leaving the swarm"; }
 eventually 10 "node $leaver to begin leaving" begun
 cluster heal "$leaver"
 wait $leaving || fail "a manager cannot leave by force"

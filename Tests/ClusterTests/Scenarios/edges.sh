@@ -71,7 +71,7 @@ is "a datagram in host mode, with its sender" "onhost.1 198.18.0.200" "$(cluster
 # Packets that are no DNS are counted in the log, and answers go on.
 cluster enter 1 onhost.1 bash -c 'for i in $(seq 20); do printf "\1\2nonsense%s" $i; head -c 40 /dev/urandom; done | socat -u - UDP4:127.0.0.11:53' || true
 is "a name after nonsense" "$vip" "$(ask onhost.1 udp)"
-counted() { cluster logs 1 | finds "containers sent DNS packets that cannot be read"; }
+counted() { cluster logs 1 | finds "dropped malformed DNS packets from containers"; }
 eventually 5 "the count of unreadable packets" counted
 
 # Names of the swarm while every resolver outside is silent.

@@ -23,9 +23,9 @@ eventually 20 "five tasks" runs web 5
 [ -z "$(comm -23 <(echo "$before") <(all_pids))" ] || fail "a healthy task was restarted"
 
 # The key is as old as the swarm. A new one is made known, sealed with after five minutes, and alone after five more.
-changes() { cluster logs "$1" | grep -c "the gossip's keys changed" || true; }
+changes() { cluster logs "$1" | grep -c "gossip encryption keys updated" || true; }
 followed() { local i; for i in 1 2 3; do [ "$(changes $i)" -ge "$1" ] || return 1; done; }
-unopened() { local i; for i in 1 2 3; do cluster logs $i; done | finds 'a gossip datagram does not open'; }
+unopened() { local i; for i in 1 2 3; do cluster logs $i; done | finds 'failed to decrypt a gossip datagram'; }
 cluster stop 4 TERM
 missed=$(changes 4)
 for step in 1 2 3; do
@@ -39,7 +39,7 @@ caught_up() { [ "$(changes 4)" -gt "$missed" ]; }
 eventually 10 "node 4 to take the new key" caught_up
 
 # A certificate is renewed before it ends, in the background: at the latest when four fifths of its life are over.
-renewals() { cluster logs "$1" | grep -c 'new certificate' || true; }
+renewals() { cluster logs "$1" | grep -c 'node certificate renewed' || true; }
 counts=$(for i in 1 2 3 4; do renewals $i; done)
 shift_clocks $((days + 75 * 86400))
 renewed() { local i=0 count; for count in $counts; do i=$((i + 1)); [ "$(renewals $i)" -gt "$count" ] || return 1; done; }

@@ -36,7 +36,7 @@ refuses 5 "words that are no token" "[Tt]oken" join hello 198.18.0.11:2377
 refuses 5 "a mistyped token" "valid join token.*mistyped" join "$typo" 198.18.0.11:2377
 refuses 5 "another cluster's token" "another cluster" join "$other" 198.18.0.11:2377
 wrong=${worker:0:58}$([ "${worker:58:1}" = a ] && echo b || echo a)${worker:59}
-refuses 5 "a wrong digest of the CA" "does not match fingerprint.*take a new one" join "$wrong" 198.18.0.11:2377
+refuses 5 "a wrong digest of the CA" "does not match fingerprint.*get a new one" join "$wrong" 198.18.0.11:2377
 new=$(on 2 swarm join-token --rotate -q worker)
 refuses 5 "a rotated token" "valid join token.*rotated" join "$worker" 198.18.0.13:2377
 is "the state of the refused node" inactive "$(on 6 info --format '{{.Swarm.LocalNodeState}}')"

@@ -46,12 +46,12 @@ is "fewest names that node 5 was told" 4 "$(sort -n "$CLUSTER_DIR/names" | head 
 is "the page through node 5" 200 "$(cluster client curl -sS -m 5 -o /dev/null -w '%{http_code}' http://198.18.0.15:8080/cgi-bin/who)"
 # logged NODE WORDS: the log names them, and who did it.
 logged() { cluster logs "$1" | grep "$2" | finds "${3:-$evil}" || { cluster logs "$1" | tail -30; fail "node $1's log does not say '$2'"; }; }
-logged "$leader" "overstepped its role"
-logged "$leader" "reported on tasks of other nodes"
-logged "$leader" "a call of another node was refused"
-logged "$leader" "gossip in the name of a node came from an address that is not its own" "198.18.0.14"
-logged "$leader" "said that another one left, which that one denies"
-echo "   $(cluster logs "$leader" | grep -Ec 'overstepped|reported on|was refused|in the name of|denies') lines of log on node $leader"
+logged "$leader" "role does not allow"
+logged "$leader" "status reports for tasks of other nodes"
+logged "$leader" "rejected a call from another node"
+logged "$leader" "dropped gossip whose source address does not belong to the node" "198.18.0.14"
+logged "$leader" "false gossip report that a node has left"
+echo "   $(cluster logs "$leader" | grep -Ec 'rejected|dropped gossip|false gossip') lines of log on node $leader"
 on 1 service scale -d web=5 >/dev/null
 eventually 20 "the swarm to work as before" runs web 5
 

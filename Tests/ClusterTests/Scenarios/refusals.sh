@@ -104,7 +104,7 @@ says() { http "$@" | sed 's/.*"message":"\(.*\)"}.*/\1/'; }
 create=(-X POST -H 'Content-Type: application/json' http://d/services/create)
 is "a number for a name, in words" "invalid JSON: Name: expected a string" "$(says "${create[@]}" -d '{"Name":7}')"
 is "half a text, in words" "invalid JSON: the body is no JSON text" "$(says "${create[@]}" -d '{"Name":')"
-is "fewer replicas than none" "invalid JSON: a number in it is negative, too large or a fraction where its field takes none" \
+is "fewer replicas than none" "invalid JSON: a number is negative, too large or a fraction, which its field does not allow" \
   "$(says "${create[@]}" -d '{"Name":"a","Mode":{"Replicated":{"Replicas":-1}}}')"
 # raw BYTES: the status of a request sent as it is, whose sender then goes.
 raw() { printf "POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Type: application/json\r\n$1" | socat -t 5 - UNIX-CONNECT:"$socket" | sed -n '1s/HTTP.1.1 \([0-9]*\).*/\1/p'; }

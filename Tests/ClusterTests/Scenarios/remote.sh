@@ -16,7 +16,7 @@ certificate client ca; certificate other stranger
 server=(--tlscacert "$files/ca.pem" --tlscert "$files/server.pem" --tlskey "$files/server-key.pem")
 
 refuses() { local words=$1 output; shift; if output=$(timeout 10 "$@" 2>&1); then fail "went well: $*"; fi; grep -qF -e "$words" <<<"$output" || fail "$*: '$output' lacks '$words'"; }
-refuses 'whoever reaches it would be root' "$SWARM_BIN/swarmd" --host tcp://0.0.0.0:2375
+refuses 'would have root access' "$SWARM_BIN/swarmd" --host tcp://0.0.0.0:2375
 refuses 'needs --tlscacert FILE' "$SWARM_BIN/swarmd" --host tcp://0.0.0.0:2376 --tlsverify
 refuses 'must be unix:///path or tcp://address:port' "$SWARM_BIN/swarmd" --host http://x
 cluster stop 1 TERM
@@ -75,7 +75,7 @@ is "without a certificate" 000 "$(status --cacert "$files/ca.pem" https://198.18
 crowd='use IO::Socket::UNIX; my @c; for (1 .. 4300) { my $s = IO::Socket::UNIX->new(Peer => $ARGV[0]) or last; push @c, $s } print scalar @c, "\n"; $| = 1; alarm 60; sysread $c[-1], my $end, 1'
 crowded=$(ulimit -n 8192 && perl -e "$crowd" "$CLUSTER_DIR/n1/swarmd.sock")
 [ "$crowded" -gt 4096 ] || fail "only $crowded connections could be opened"
-cluster logs 1 | finds "clients are turned away" || fail "nobody was turned away"
+cluster logs 1 | finds "rejecting API clients" || fail "nobody was turned away"
 eventually 5 "room again" docker version
 
 # Without TLS, asked for by name and warned of.

@@ -175,7 +175,7 @@ YML
 status 1 "a port that is taken" stack deploy -c "$CLUSTER_DIR/half.yml" --resolve-image never half
 said "service half_second: .*port '8082' is already in use"
 said 'created service half_first'
-said 'half_third was not begun: it waits for second to be started'
+said 'half_third was not started: it waits for second to be started'
 docker service rm holder >/dev/null
 status 0 "deployed again, it goes on" stack deploy -c "$CLUSTER_DIR/half.yml" --resolve-image never --wait --timeout 60s half
 grep -q 'Creating service half_first' "$CLUSTER_DIR/out" && fail "the first was made twice"
@@ -185,7 +185,7 @@ services:
   after: {image: "busybox:latest", command: sleep 10000, depends_on: {never: {condition: service_healthy}}}
 YML
 status 4 "what never becomes healthy" stack deploy -c "$CLUSTER_DIR/never.yml" --resolve-image never --timeout 4s never
-said 'never_after was not begun: it waits for never to be healthy'
+said 'never_after was not started: it waits for never to be healthy'
 status 130 "a deployment that is interrupted" timeout --preserve-status -s INT 3 \
   "$root/Scripts/cluster" ctl 1 stack deploy -c "$CLUSTER_DIR/never.yml" --resolve-image never --wait never
 said 'interrupted'
@@ -203,7 +203,7 @@ services:
 YML
 status 0 "what stops slowly" stack deploy -c "$CLUSTER_DIR/stubborn.yml" --resolve-image never --wait --timeout 60s stubborn
 status 4 "a removal that takes longer than its time" stack rm --wait --timeout 1s stubborn
-said 'tasks have not ended; remove again to go on from here'
+said 'tasks have not stopped; repeat the command to continue'
 status 0 "removed again" stack rm --wait --timeout 60s stubborn
 gone stubborn || fail "left: $(left stubborn)"
 cat >"$CLUSTER_DIR/slow.yml" <<'YML'

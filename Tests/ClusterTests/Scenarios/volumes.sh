@@ -45,7 +45,7 @@ part out | finds "escapes from the volume" || fail "a link out of the volume"
 part none | finds "no such file or directory" || fail "a part that is not there"
 ctl create --name led --mount type=volume,src=data,dst=/s,volume-subpath=part busybox:latest ls /s >/dev/null
 ctl run --rm --mount type=volume,src=data,dst=/s busybox:latest sh -c 'mv /s/part /s/old; ln -s / /s/part'
-{ ctl start led 2>&1 || true; } | finds "leads elsewhere" || fail "a container started on a link that took the place of its part of a volume"
+{ ctl start led 2>&1 || true; } | finds "removed or replaced" || fail "a container started on a link that took the place of its part of a volume"
 ctl rm led >/dev/null
 docker service rm w >/dev/null
 gone() { [ -z "$(docker ps -aq)" ]; }

@@ -70,8 +70,8 @@ extension ContainerVerbs {
             for event in try decoder.receive(part) { try sink.receive(event) }
         }
         sink.finish()
-        guard decoder.isWhole else { throw CommandFailure("unexpected EOF: the archive of \(path) is not whole") }
-        for name in sink.skipped { invocation.console.complain("not copied, as it is no file: \(name)") }
+        guard decoder.isWhole else { throw CommandFailure("unexpected EOF: the archive of \(path) is incomplete") }
+        for name in sink.skipped { invocation.console.complain("skipped, not a regular file: \(name)") }
         tell(sink.sizeBytes, CopyPlace.absolute(target), invocation)
     }
 

@@ -62,7 +62,7 @@ package struct LoginFile: Sendable {
             let bytes = try TextFile.bytes(path)
             return bytes.contains { $0 > 0x20 } ? try JSONValue(parsing: bytes) : .object([])
         } catch {
-            throw SwarmError(.invalidArgument, "\(path) cannot be read: \(error.message): mend or remove it")
+            throw SwarmError(.invalidArgument, "\(path) cannot be read: \(error.message): fix or remove it")
         }
     }
 
@@ -81,7 +81,7 @@ package struct LoginFile: Sendable {
         do {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         } catch {
-            throw SwarmError(.permissionDenied, "cannot make the folder \(folder)", cause: "\(error)")
+            throw SwarmError(.permissionDenied, "failed to create the directory \(folder)", cause: "\(error)")
         }
         try PrivateFile.write(Array(text.utf8), to: path)
     }

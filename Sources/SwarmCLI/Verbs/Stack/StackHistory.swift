@@ -74,7 +74,7 @@ extension StackVerbs {
         guard !records.isEmpty else { throw nothing(stack) }
         let asked = try invocation.flag("to").map { try number($0) }
         guard let wanted = asked ?? records.dropLast().last?.revision.number else {
-            throw CommandFailure("stack \(stack) has been deployed once: there is nothing to go back to")
+            throw CommandFailure("stack \(stack) has been deployed only once: there is no earlier revision")
         }
         let record = try find(wanted, records, stack)
         let revision = record.revision
@@ -82,7 +82,7 @@ extension StackVerbs {
         guard missing.isEmpty else {
             throw CommandFailure(
                 "revision \(wanted) of stack \(stack) cannot be deployed: it needs \(missing.joined(separator: ", ")), "
-                    + "which somebody has removed")
+                    + "which \(missing.count == 1 ? "has" : "have") been removed")
         }
         var intent = try StackIntent.make(
             revision.specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
@@ -107,12 +107,12 @@ extension StackVerbs {
 
     private static func nothing(_ stack: String) -> CommandFailure {
         CommandFailure(
-            "no deployment of stack \(stack) is kept: it was not deployed with `swarmctl stack deploy`")
+            "stack \(stack) has no stored revisions: it was not deployed with `swarmctl stack deploy`")
     }
 
     private static func number(_ text: String) throws(CommandFailure) -> Int {
         guard let number = Int(text), number > 0 else {
-            throw CommandFailure("\"\(text)\" is no revision's number")
+            throw CommandFailure("\"\(text)\" is not a revision number")
         }
         return number
     }
@@ -122,6 +122,6 @@ extension StackVerbs {
     ) throws(CommandFailure) -> RevisionRecord {
         if let record = records.first(where: { $0.revision.number == number }) { return record }
         let kept = records.map { String($0.revision.number) }.joined(separator: ", ")
-        throw CommandFailure("stack \(stack) has no revision \(number); kept are \(kept)")
+        throw CommandFailure("stack \(stack) has no revision \(number); it has \(kept)")
     }
 }

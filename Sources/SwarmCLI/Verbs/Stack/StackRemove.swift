@@ -114,8 +114,8 @@ private struct StackRemoval {
             guard !left.isEmpty else { return }
             if let deadline, StackClock.now >= deadline {
                 throw CommandFailure(
-                    "stack \(stack): the time given with --timeout is over, and \(left.count) tasks have not ended; "
-                        + "remove again to go on from here", status: StackStatus.timedOut)
+                    "stack \(stack): --timeout has expired and \(left.count) tasks have not stopped; repeat the "
+                        + "command to continue", status: StackStatus.timedOut)
             }
             try await Task.sleep(for: .milliseconds(StackDeployment.pollMilliseconds))
         }

@@ -24,8 +24,8 @@ enum SwarmBackup {
         }
         guard LocalFile.isPlain(path) == nil || mayReplace(path) else {
             throw CommandFailure(
-                "cannot write the backup to \(path): the file exists and is no backup. Remove it or choose another name"
-            )
+                "cannot write the backup to \(path): the file exists and is not a backup. "
+                    + "Remove it or choose another name")
         }
         let passphrase = try passphrase(invocation)
         let (file, mayLag): ([UInt8], Bool)
