@@ -11,9 +11,75 @@ static const struct {
     const char *name;
     const unsigned char *text;
 } files[] = {
-// BEGIN("name.js")
-// #embed "Page/name.js"
-// END
+BEGIN("api.js")
+#embed "Page/api.js"
+END
+BEGIN("cluster.css")
+#embed "Page/cluster.css"
+END
+BEGIN("components.css")
+#embed "Page/components.css"
+END
+BEGIN("components.js")
+#embed "Page/components.js"
+END
+BEGIN("dialogs.js")
+#embed "Page/dialogs.js"
+END
+BEGIN("dom.js")
+#embed "Page/dom.js"
+END
+BEGIN("format.js")
+#embed "Page/format.js"
+END
+BEGIN("frame.js")
+#embed "Page/frame.js"
+END
+BEGIN("health.js")
+#embed "Page/health.js"
+END
+BEGIN("icon.svg")
+#embed "Page/icon.svg"
+END
+BEGIN("icons.js")
+#embed "Page/icons.js"
+END
+BEGIN("index.html")
+#embed "Page/index.html"
+END
+BEGIN("main.js")
+#embed "Page/main.js"
+END
+BEGIN("model.js")
+#embed "Page/model.js"
+END
+BEGIN("router.js")
+#embed "Page/router.js"
+END
+BEGIN("routes.js")
+#embed "Page/routes.js"
+END
+BEGIN("session.js")
+#embed "Page/session.js"
+END
+BEGIN("shell.css")
+#embed "Page/shell.css"
+END
+BEGIN("sign-in.js")
+#embed "Page/sign-in.js"
+END
+BEGIN("store.js")
+#embed "Page/store.js"
+END
+BEGIN("theme.js")
+#embed "Page/theme.js"
+END
+BEGIN("tokens.css")
+#embed "Page/tokens.css"
+END
+BEGIN("views.css")
+#embed "Page/views.css"
+END
 {NULL, NULL}};
 
 static int is_listed(int index) { return index >= 0 && (size_t)index < sizeof files / sizeof *files; }

@@ -1,0 +1,84 @@
+// Modal dialogs and toasts. They live outside the view, so live updates never close them.
+import { button, notice } from "./components.js";
+import { h, patch } from "./dom.js";
+import { icon } from "./icons.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+
+const toastMilliseconds = 6000;
+const toastsMax = 4;
+
+/** @param {HTMLDialogElement} dialog */
+function show(dialog) {
+  dialog.addEventListener("close", () => dialog.remove());
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/** Closes all dialogs, when the page or the user changes. */
+export function closeDialogs() {
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+}
+
+/**
+ * Shows information until the user closes it.
+ * @param {string} title
+ * @param {...Child} children
+ * @returns {HTMLDialogElement}
+ */
+export function inform(title, ...children) {
+  const dialog = h("dialog.dialog", { "aria-label": title },
+    h("form", { method: "dialog" }, h("h2", title), h("div.dialog-body", children),
+      h("footer.actions", button("Close", { type: "submit", autofocus: true }))));
+  show(dialog);
+  return dialog;
+}
+
+/**
+ * Asks before a change. If `run` throws, the dialog stays open and shows the error.
+ * @param {{title: string, body: Child, label: string, danger?: boolean, run: (form: FormData) => Promise<void>}} action
+ */
+export function confirmAction({ title, body, label, danger, run }) {
+  const failure = h("div.dialog-error");
+  const kind = danger ? "danger" : "primary";
+  const submit = button(label, { type: "submit", kind, "data-action": "confirm" });
+  const cancel = button("Cancel", { "data-action": "cancel", onclick: () => dialog.close() });
+  let isRunning = false;
+  const onsubmit = async (/** @type {any} */ event) => {
+    event.preventDefault();
+    if (isRunning) return;
+    isRunning = true;
+    submit.setAttribute("aria-busy", "true");
+    patch(failure);
+    try {
+      await run(new FormData(event.target));
+      dialog.close();
+    } catch (error) {
+      const heading = error.status >= 400 && error.status < 500 ? "The request was refused" : "The request failed";
+      if (dialog.open) patch(failure, notice("bad", h("strong", heading), h("p", error.message)));
+      else toast("bad", `${heading}: ${error.message}`);
+    } finally {
+      isRunning = false;
+      submit.removeAttribute("aria-busy");
+    }
+  };
+  const dialog = h("dialog.dialog", { "aria-label": title },
+    h("form", { onsubmit }, h("h2", title), h("div.dialog-body", body, failure), h("footer.actions", cancel, submit)));
+  show(dialog);
+  dialog.querySelector("input[type=number]")?.select();
+}
+
+/**
+ * Shows a short message. Warnings and errors stay until they are dismissed.
+ * @param {import("./components.js").Tone} tone
+ * @param {string} text
+ */
+export function toast(tone, text) {
+  const list = /** @type {HTMLElement} */ (document.getElementById("toasts"));
+  const dismiss = () => item.remove();
+  const item = h("div.toast", { class: tone }, icon(tone), h("span", text),
+    button(null, { icon: "close", kind: "quiet", small: true, "aria-label": "Dismiss", onclick: dismiss }));
+  list.append(item);
+  if (list.children.length > toastsMax) list.firstElementChild?.remove();
+  if (tone !== "bad" && tone !== "warn") setTimeout(dismiss, toastMilliseconds);
+}

@@ -1,0 +1,87 @@
+// Starts the page, and switches between signing in and the dashboard.
+import { get, sleep } from "./api.js";
+import { button, emptyState, loading } from "./components.js";
+import { closeDialogs } from "./dialogs.js";
+import { h, patch } from "./dom.js";
+import { capitalize } from "./format.js";
+import { mountFrame } from "./frame.js";
+import { session } from "./session.js";
+import { signInPage, tokenIn } from "./sign-in.js";
+import { store } from "./store.js";
+import { restoreTheme } from "./theme.js";
+
+const retryMilliseconds = 3000;
+const root = /** @type {HTMLElement} */ (document.getElementById("app"));
+let screen = new AbortController();
+let wasSignedIn = false;
+
+/** Ends whatever is shown, with its requests. @returns {AbortSignal} Aborts when the next screen ends. */
+function nextScreen() {
+  screen.abort();
+  screen = new AbortController();
+  closeDialogs();
+  root.replaceChildren();
+  document.getElementById("toasts")?.replaceChildren();
+  delete document.body.dataset.view;
+  delete document.body.dataset.connection;
+  return screen.signal;
+}
+
+/** @param {string} reason Why the token was rejected; empty if none was. */
+function showSignIn(reason) {
+  nextScreen();
+  const title = wasSignedIn ? "Your session has ended" : "The token was not accepted";
+  wasSignedIn = false;
+  patch(root, signInPage(reason ? { title, detail: capitalize(reason) } : undefined, signIn));
+  document.title = "Sign in · swarmd";
+  document.body.dataset.view = "sign-in";
+  root.querySelector("input")?.focus();
+}
+
+/** @param {string} text A token or a sign-in link. */
+function signIn(text) {
+  const token = tokenIn(text);
+  wasSignedIn = false;
+  if (!token) return session.end("This is not a token. Copy all of it, starting with swarmd_.");
+  session.begin(token);
+  showDashboard();
+}
+
+/** Waits for a manager that can verify the token. A rejected token ends the session, and so this screen. */
+async function showDashboard() {
+  const signal = nextScreen();
+  patch(root, h("main.sign-in", loading("Signing in…")));
+  while (!session.caller) {
+    try {
+      session.caller = await get("/swarmd/whoami", { signal });
+    } catch (error) {
+      if (signal.aborted) return;
+      const text = [capitalize(error.message.replace(/\.?$/, ".")), " Trying again…"];
+      const action = button("Use another token", { onclick: () => session.end() });
+      const state = emptyState({ icon: "warn", title: "The cluster is not available", text, action });
+      patch(root, h("main.sign-in", h("div.card.error-state", { role: "alert" }, state)));
+      await sleep(retryMilliseconds, signal);
+    }
+    if (signal.aborted) return;
+  }
+  wasSignedIn = true;
+  store.follow(signal);
+  mountFrame(root, signal);
+}
+
+/** Signs in with the token in the address, and removes it from there. @returns {boolean} Whether there was one. */
+function signInFromLink() {
+  const link = location.hash;
+  if (!link.startsWith("#token=")) return false;
+  history.replaceState(null, "", "#/");
+  signIn(link);
+  return true;
+}
+
+restoreTheme();
+session.onEnd = showSignIn;
+addEventListener("hashchange", signInFromLink);
+if (!signInFromLink()) {
+  if (session.token) showDashboard();
+  else showSignIn("");
+}

@@ -1,0 +1,153 @@
+// Names, addresses and states of nodes, services and tasks, as every view shows them.
+import { capitalize, compareNames, now, shortID } from "./format.js";
+import { store } from "./store.js";
+
+/** @typedef {import("./store.js").ClusterNode} ClusterNode */
+/** @typedef {import("./store.js").Service} Service */
+/** @typedef {import("./store.js").Task} Task */
+/** @typedef {{tone: import("./components.js").Tone, label: string}} State */
+
+const endStates = new Set(["complete", "shutdown", "failed", "rejected", "remove", "orphaned"]);
+/** A service whose tasks fail this often within this time is restarting, even while all of them run. */
+export const restartLoop = { failures: 3, milliseconds: 120000 };
+
+/** @param {Record<string, string | undefined>} values @returns {string} */
+function queryOf(values) {
+  const query = String(new URLSearchParams(Object.entries(values).filter(([, value]) => value)));
+  return query && `?${query}`;
+}
+
+/** @type {Record<string, (id: string, other?: string) => string>} */
+export const links = {
+  service: (id) => `#/services/${encodeURIComponent(id)}`,
+  stack: (stack) => `#/services${queryOf({ stack })}`,
+  node: (id) => `#/nodes/${encodeURIComponent(id)}`,
+  task: (id) => `#/tasks/${encodeURIComponent(id)}`,
+  terminal: (id) => `#/tasks/${encodeURIComponent(id)}/terminal`,
+  logs: (service, task) => `#/logs${queryOf({ service, task })}`,
+};
+
+/** @param {ClusterNode | string | undefined} node A node or its ID. @returns {string} */
+export function nodeName(node) {
+  if (typeof node === "string") return store.nodes.get(node)?.Hostname || shortID(node);
+  return node ? node.Hostname || shortID(node.ID) : "";
+}
+
+/** A global service's task is named after its node's ID; this shows the host name. @param {Task} task */
+export function taskName(task) {
+  return !task.Slot && task.NodeID ? task.Name.replace(task.NodeID, () => nodeName(task.NodeID)) : task.Name;
+}
+
+/** @param {Service} service @returns {string} Empty for a service outside any stack. */
+export const stackOf = (service) => service.Stack ?? "";
+/** @param {Service} service @returns {boolean} */
+export const isJob = (service) => service.Mode.endsWith("-job");
+/** @param {Service} service @returns {boolean} */
+export const isUpdating = (service) => ["updating", "rollback_started"].includes(service.UpdateStatus?.State ?? "");
+/** @param {Service} service @returns {boolean} */
+export const isPaused = (service) => ["paused", "rollback_paused"].includes(service.UpdateStatus?.State ?? "");
+/** @param {Service} service @returns {boolean} */
+export const awaitsPromotion = (service) => service.Canary?.State === "waiting for promotion";
+/** @param {Task} task @returns {boolean} */
+export const hasFailed = (task) => task.State === "failed" || task.State === "rejected";
+/** @param {Task} task @returns {boolean} */
+export const isUnwanted = (task) => endStates.has(task.DesiredState) && task.DesiredState !== "complete";
+/** @param {Task} a @param {Task} b @returns {number} */
+export const newestFirst = (a, b) => Date.parse(b.Timestamp) - Date.parse(a.Timestamp) || compareNames(a.ID, b.ID);
+/** @param {Task} a @param {Task} b @returns {number} */
+export const byTaskName = (a, b) => compareNames(a.Name, b.Name) || compareNames(a.CreatedAt, b.CreatedAt);
+
+/** Whether a task belongs to the present. A node that is down never reports its tasks' end. @param {Task} task */
+export function isCurrent(task) {
+  if (endStates.has(task.State)) return false;
+  return !isUnwanted(task) || store.nodes.get(task.NodeID ?? "")?.State === "ready";
+}
+
+/** @returns {ClusterNode[]} Managers first. */
+export function sortedNodes() {
+  return [...store.nodes.values()].sort((a, b) => compareNames(a.Role + nodeName(a), b.Role + nodeName(b)));
+}
+
+/** Why a task failed or waits; empty if it does neither. @param {Task} task @returns {string} */
+export function taskProblem(task) {
+  return task.Err || (hasFailed(task) && task.ExitCode ? `exit code ${task.ExitCode}` : "");
+}
+
+/** @param {Task} task @returns {State} */
+export function taskState(task) {
+  const label = capitalize(task.State);
+  if (hasFailed(task)) return { tone: "bad", label };
+  if (endStates.has(task.State)) return { tone: "idle", label: task.State === "shutdown" ? "Stopped" : label };
+  if (isUnwanted(task)) return { tone: "idle", label: isCurrent(task) ? "Stopping" : "Lost" };
+  if (task.State !== "running") {
+    if (task.Err) return { tone: "warn", label };
+    return { tone: "busy", label: task.State === "ready" ? "Waiting to start" : label };
+  }
+  if (task.Err) return { tone: "bad", label: "Unhealthy" };
+  if (task.Quarantined) return { tone: "warn", label: "Quarantined" };
+  return task.NotReady ? { tone: "warn", label: "Not ready" } : { tone: "ok", label };
+}
+
+/** @param {ClusterNode} node @returns {State} */
+export function nodeState(node) {
+  if (node.State !== "ready") return { tone: node.State === "down" ? "bad" : "warn", label: capitalize(node.State) };
+  if (node.Reachability === "unreachable") return { tone: "warn", label: "Unreachable" };
+  if (node.Availability === "pause") return { tone: "idle", label: "Paused" };
+  if (node.Availability === "active") return { tone: "ok", label: "Ready" };
+  const isDraining = store.tasksOfNode(node.ID).some(isCurrent);
+  return isDraining ? { tone: "busy", label: "Draining" } : { tone: "idle", label: "Drained" };
+}
+
+/** The failed tasks of the service's current version that count as now, newest first. @param {Service} service */
+export function recentFailures(service) {
+  const since = now() - restartLoop.milliseconds;
+  const isRecent = (/** @type {Task} */ task) => !task.Outdated && Date.parse(task.Timestamp) > since;
+  return store.tasksOfService(service.ID).filter((task) => hasFailed(task) && isRecent(task)).sort(newestFirst);
+}
+
+/** @param {Service} service @returns {State} */
+function jobState(service) {
+  const tasks = store.tasksOfService(service.ID);
+  const current = tasks.filter(isCurrent);
+  if (current.some((task) => task.Err)) return { tone: "warn", label: "Waiting" };
+  if (recentFailures(service).length >= restartLoop.failures && current.length) {
+    return { tone: "warn", label: "Restarting" };
+  }
+  if (current.length) return { tone: "busy", label: "Running" };
+  const last = tasks.toSorted(newestFirst)[0];
+  if (last && hasFailed(last)) return { tone: "bad", label: "Failed" };
+  return service.Completed ? { tone: "ok", label: "Completed" } : { tone: "idle", label: "Idle" };
+}
+
+/** @param {Service} service @returns {State} */
+export function serviceState(service) {
+  if (isJob(service)) return jobState(service);
+  const current = store.tasksOfService(service.ID).filter((task) => isCurrent(task) && !isUnwanted(task));
+  const tones = current.map((task) => taskState(task).tone);
+  const failures = recentFailures(service).length;
+  const isShort = service.Running < service.Desired;
+  // Tasks that are on their way, with no error in sight, are no reason for alarm.
+  const isStarting = tones.includes("busy") && !tones.includes("warn") && failures === 0;
+  if (isShort && service.Running === 0 && !isStarting && (failures || !isUpdating(service))) {
+    return { tone: "bad", label: "Down" };
+  }
+  if (isPaused(service)) {
+    return { tone: "warn", label: service.UpdateStatus?.State === "paused" ? "Update paused" : "Rollback paused" };
+  }
+  if (service.Quarantined) return { tone: "warn", label: "Quarantined" };
+  if (awaitsPromotion(service) && !isShort) return { tone: "info", label: "Awaiting promotion" };
+  if (service.UpdateStatus?.State === "rollback_started") return { tone: "busy", label: "Rolling back" };
+  if (isUpdating(service) && !awaitsPromotion(service)) return { tone: "busy", label: "Updating" };
+  if (failures >= restartLoop.failures) return { tone: "warn", label: "Restarting" };
+  if (isShort && isStarting) return { tone: "busy", label: "Starting" };
+  if (isShort || tones.includes("warn") || tones.includes("bad")) return { tone: "warn", label: "Degraded" };
+  return service.Desired === 0 ? { tone: "idle", label: "No replicas" } : { tone: "ok", label: "Healthy" };
+}
+
+/** The task that best shows what is wrong with a service. @param {Service} service @returns {Task | undefined} */
+export function troubledTask(service) {
+  const tasks = store.tasksOfService(service.ID);
+  const stuck = tasks.find((task) => isCurrent(task) && !isUnwanted(task) && (task.Err || task.NotReady));
+  const isUnresolved = isPaused(service) || service.Running < service.Desired || isJob(service);
+  return stuck ?? (isUnresolved ? tasks.filter(hasFailed).sort(newestFirst) : recentFailures(service))[0];
+}

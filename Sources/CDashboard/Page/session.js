@@ -1,0 +1,65 @@
+// Who is signed in, and what their role allows. The server checks every request; this only explains its refusals.
+
+/** @typedef {{Name: string, Role: string, Stacks?: string[]}} Caller */
+/** @typedef {"view" | "logs" | "deploy" | "exec" | "operate" | "administer"} Right */
+
+const storageKey = "swarmd.token";
+const roles = ["viewer", "deployer", "operator", "admin"];
+/** @type {Record<Right, {role: string, activity: string, needsAllStacks?: boolean}>} */
+const rights = {
+  view: { role: "viewer", activity: "Viewing the cluster" },
+  logs: { role: "deployer", activity: "Reading logs" },
+  deploy: { role: "deployer", activity: "Changing a service" },
+  exec: { role: "operator", activity: "Opening a terminal" },
+  operate: { role: "operator", activity: "Changing a node", needsAllStacks: true },
+  administer: { role: "admin", activity: "Reading the audit log", needsAllStacks: true },
+};
+
+/** A browser may forbid storage. The token then lasts until the page is reloaded. @returns {Storage | undefined} */
+function storage() {
+  try {
+    return sessionStorage;
+  } catch {
+    return undefined;
+  }
+}
+
+export const session = {
+  token: storage()?.getItem(storageKey) ?? "",
+  /** @type {Caller | undefined} */
+  caller: undefined,
+  /** @type {(reason: string) => void} Called when the session ends; the reason is empty if the user signed out. */
+  onEnd: () => {},
+
+  /** Keeps the token for this tab only. @param {string} token */
+  begin(token) {
+    this.token = token;
+    this.caller = undefined;
+    storage()?.setItem(storageKey, token);
+  },
+
+  /** @param {string} [reason] */
+  end(reason = "") {
+    this.token = "";
+    this.caller = undefined;
+    storage()?.removeItem(storageKey);
+    this.onEnd(reason);
+  },
+};
+
+/** Why the caller lacks a right, or "" if they have it. @param {Right} right @returns {string} */
+export function whyNot(right) {
+  const { role, activity, needsAllStacks } = rights[right];
+  const caller = session.caller;
+  if (!caller) return "You are not signed in.";
+  if (roles.indexOf(caller.Role) < roles.indexOf(role)) {
+    return `${activity} needs the role ${role}, and your token has the role ${caller.Role}.`;
+  }
+  if (needsAllStacks && caller.Stacks) {
+    return `${activity} needs a token for all stacks, and yours is limited to ${caller.Stacks.join(", ")}.`;
+  }
+  return "";
+}
+
+/** @param {Right} right @returns {boolean} */
+export const can = (right) => whyNot(right) === "";
