@@ -16,6 +16,7 @@ package struct RouteAction: Sendable, Equatable {
         "GET /containers/{id}/archive": ("container", "copy-from"),
         "GET /containers/{id}/attach/ws": ("container", "attach"),
         "GET /containers/{id}/export": ("container", "export"),
+        "GET /swarmd/exec/{id}/ws": ("container", "exec-start"),
         "GET /images/get": ("image", "save"),
         "GET /images/{name...}/get": ("image", "save"),
         "PUT /containers/{id}/archive": ("container", "copy-to"),
@@ -83,6 +84,7 @@ package struct RouteAction: Sendable, Equatable {
         case "container.create": object.name = value("name")
         case "container.rename": object.detail = value("name")
         case "container.kill": object.detail = value("signal")
+        case "container.port-forward": object.detail = value("port")
         case "container.copy-from", "container.copy-to": object.detail = value("path")
         case "container.commit": (object.name, object.detail) = (value("container"), tagged(value("repo")))
         case "image.pull": object.name = tagged(value("fromImage"))

@@ -128,9 +128,22 @@ package struct RequestBody: AsyncSequence, Sendable {
 
 /// Sends the parts of a streamed body; a call returns when the kernel has taken the bytes.
 package struct BodyWriter: Sendable {
-    let wire: WireSender
+    private let send: @Sendable (ByteBuffer) async throws -> Void
+    /// Closes the connection without waiting for writes.
+    let abort: @Sendable () -> Void
 
-    package func write(_ bytes: ByteBuffer) async throws { try await wire.send(.body(bytes)) }
+    init(wire: WireSender) {
+        send = { try await wire.send(.body($0)) }
+        abort = { wire.channel.close(promise: nil) }
+    }
+
+    /// A writer that belongs to no connection. `send` must return when its task is cancelled.
+    package init(send: @escaping @Sendable (ByteBuffer) async throws -> Void) {
+        self.send = send
+        abort = {}
+    }
+
+    package func write(_ bytes: ByteBuffer) async throws { try await send(bytes) }
     package func write(_ text: String) async throws { try await write(ByteBuffer(string: text)) }
 }
 
@@ -138,6 +151,8 @@ package struct BodyWriter: Sendable {
 package struct RawConnection: Sendable {
     package let input: RequestBody
     package let output: BodyWriter
+
+    package init(input: RequestBody, output: BodyWriter) { (self.input, self.output) = (input, output) }
 }
 
 /// JSON strings, for the few bodies that are written by hand.

@@ -49,7 +49,7 @@ extension RevocationCheck {
             group.addTask {
                 try await waitForRevocation(of: principal)
                 // Cancellation alone does not end a write to a client that has stopped reading.
-                writer.wire.channel.close(promise: nil)
+                writer.abort()
                 throw CancellationError()
             }
             try await group.next()

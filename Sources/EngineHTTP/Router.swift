@@ -79,6 +79,24 @@ package struct Router: Sendable {
         routes[first, default: []].append(Route(declaration: declaration, pieces: pieces, handler: placed))
     }
 
+    /// Replaces the handlers of some routes. A new handler runs after the caller's rights have been checked.
+    package mutating func wrap(where isChosen: (Declaration) -> Bool, _ wrapper: (@escaping Handler) -> Handler) {
+        routes = routes.mapValues { bucket in
+            bucket.map { route in
+                var route = route
+                if isChosen(route.declaration) { route.handler = wrapper(route.handler) }
+                return route
+            }
+        }
+    }
+
+    /// A copy that has only some of the routes.
+    package func keeping(where isChosen: (Declaration) -> Bool) -> Router {
+        var copy = self
+        copy.routes = routes.mapValues { bucket in bucket.filter { isChosen($0.declaration) } }
+        return copy
+    }
+
     /// The handler, and what it streams, on the global pool.
     ///
     /// An event loop has other connections, too, and who is called from a task that prefers the loop runs on it: a tree

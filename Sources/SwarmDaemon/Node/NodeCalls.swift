@@ -70,6 +70,11 @@ final class NodeCalls {
         }
     }
 
+    /// Makes this node answer a call whose body is not JSON. The name must start with ``prefix``.
+    func register(name: String, _ handler: @escaping @Sendable ([UInt8]) async -> [UInt8]) {
+        handlers[name] = Handler { body throws(SwarmError) in await handler(body) }
+    }
+
     /// The caller must be a manager.
     func answer(_ call: PeerCall) async throws(SwarmError) -> [UInt8] {
         guard let handler = handlers[call.name] else { throw Self.unimplemented(call) }
@@ -158,7 +163,7 @@ final class NodeCalls {
 
     /// The managers that may relay a call, in order; nil is the direct path. Workers are already connected to the
     /// leader, so it comes first.
-    private func paths(to node: ObjectID) -> [ObjectID?] {
+    func paths(to node: ObjectID) -> [ObjectID?] {
         guard let machine = driver.machine, node != machine.nodeID, !Self.isDown(node, in: machine.store) else {
             return [nil]
         }
@@ -170,7 +175,7 @@ final class NodeCalls {
         return paths
     }
 
-    private func sendDirectly(
+    func sendDirectly(
         _ call: PeerCall, to node: ObjectID, timeout: Duration
     ) async throws(SwarmError) -> [UInt8] {
         guard let machine = driver.machine, let session = driver.session else {
