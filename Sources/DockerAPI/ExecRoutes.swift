@@ -66,13 +66,13 @@ extension EngineRoutes {
         return try Self.json(["Id": .string(id)] as JSONDocument, .created)
     }
 
-    private func checkExec(in container: ContainerInfo, isPrivileged: Bool, _ request: Request) async throws {
+    func checkExec(in container: ContainerInfo, isPrivileged: Bool, _ request: Request) async throws {
         if isPrivileged { try request.requireHostAccess(to: "run a privileged exec") }
         try await HostAccess.check(entering: container, request, node.volumes)
     }
 
     /// A command as Docker's events have it: the program, a space, its arguments.
-    private static func shown(_ command: [String]) -> String {
+    static func shown(_ command: [String]) -> String {
         "\(command.first ?? "") " + command.dropFirst().joined(separator: " ")
     }
 

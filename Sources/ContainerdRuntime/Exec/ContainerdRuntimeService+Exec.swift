@@ -20,7 +20,8 @@ extension ContainerdRuntimeService {
             throw SwarmError(.invalidArgument, "No exec command specified")
         }
         var generator = SystemRandomNumberGenerator()
-        let id = Identifier.randomHex(using: &generator)
+        // Any manager finds the exec's node from the end of its ID.
+        let id = String(Identifier.randomHex(using: &generator).prefix(48) + containerID.prefix(16))
         execs.add(ExecInfo(id: id, containerID: containerID, request: request, isRunning: false))
         return id
     }
@@ -185,12 +186,17 @@ extension ContainerdRuntimeService {
     }
 
     /// Ends an exec's process by force; used when a health check takes too long.
-    func killExec(_ info: ExecInfo) async {
+    func killExec(_ info: ExecInfo, signal: Int32 = SIGKILL) async {
         try? await containerd("Tasks.Kill") {
             _ = try await client.tasks.kill(
-                .with { ($0.containerID, $0.execID, $0.signal) = (info.containerID, info.id, 9) },
+                .with { ($0.containerID, $0.execID, $0.signal) = (info.containerID, info.id, UInt32(signal)) },
                 options: ContainerdClient.quick)
         }
+    }
+
+    /// Sends SIGHUP to an exec's process, if it still runs.
+    package func hangUpExec(_ execID: String) async {
+        if let info = execs[execID]?.info, info.isRunning { await killExec(info, signal: SIGHUP) }
     }
 
     // MARK: The process
