@@ -146,37 +146,9 @@ private struct ListedServices: ListedObjects {
 
     func write(_ id: ObjectID, to json: OrderedJSON) throws {
         guard var service = store.services[id].map({ DockerForm.of($0) }) else { return }
-        if withStatus { service.serviceStatus = status(of: service) }
+        if withStatus { service.serviceStatus = store.status(of: service) }
         if redacts { service.redact() }
         try json.write(service)
-    }
-
-    /// One pass over the service's own tasks, none of which is copied.
-    private func status(of service: Service) -> ServiceStatus {
-        let iteration = service.jobStatus?.jobIteration
-        var (running, completed, wanted, unfinished) = (0, 0, 0, 0)
-        store.forEachTask(ofService: service.id) { task in
-            let state = task.status.state
-            if state == .running, task.desiredState <= .complete { running += 1 }
-            if task.desiredState <= .running { wanted += 1 }
-            guard task.jobIteration == iteration else { return }
-            if state == .complete { completed += 1 }
-            if task.desiredState <= .complete, !state.isTerminal { unfinished += 1 }
-        }
-        let desired =
-            if service.spec.mode.global != nil {
-                wanted
-            } else if service.spec.mode.globalJob != nil {
-                // As Docker counts: what is done is no longer wanted.
-                unfinished
-            } else if service.spec.isJob {
-                Int(clamping: service.spec.maxConcurrent)
-            } else {
-                Int(clamping: service.spec.replicas)
-            }
-        return ServiceStatus(
-            runningTasks: UInt64(running), desiredTasks: UInt64(desired),
-            completedTasks: UInt64(service.spec.isJob ? completed : 0))
     }
 }
 
