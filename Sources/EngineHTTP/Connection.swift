@@ -87,6 +87,7 @@ struct Connection: Sendable {
     let usesTLS: Bool
     let presence: PeerPresence
     let guardian: Guardian
+    let frontend: (any Frontend)?
     let patience: Scheduled<Void>?
 
     func run(_ channel: Wire) async throws {
@@ -112,12 +113,19 @@ struct Connection: Sendable {
                         try await PeerIdentity.resolve(peer, on: channel.channel, usesTLS: usesTLS)
                     }
                 known = identity
-                let response = await router.respond(to: head, body: RequestBody(source: parts), from: identity)
+                let response = await respond(to: head, body: RequestBody(source: parts), from: identity)
                 guard try await send(response, to: head, parts, outbound, &posted) else { break }
             }
             // The pipeline closes the channel once everything is flushed; until then input is of no interest.
             try await parts.discardAll()
         }
+    }
+
+    private func respond(to head: HTTPRequestHead, body: RequestBody, from identity: Principal.Identity) async
+        -> Response
+    {
+        guard let frontend else { return await router.respond(to: head, body: body, from: identity) }
+        return await frontend.respond(to: head) { await router.respond(to: $0, body: body, from: identity) }
     }
 
     /// An unread rest of a body is skipped up to this size, as in Go; beyond it the connection ends.

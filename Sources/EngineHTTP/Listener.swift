@@ -31,6 +31,7 @@ package struct Listener: Sendable {
     let logger: Logger
     /// Lowers the ``ClientLimit`` for this address.
     package var maximumClients = Int.max
+    package var frontend: (any Frontend)?
 
     package init(
         _ address: Address, tls: NIOSSLContext? = nil, guardian: Guardian = .none, router: Router,
@@ -142,7 +143,7 @@ package struct Listener: Sendable {
     private func serve(_ accepted: Accepted) async {
         let connection = Connection(
             router: router, peer: accepted.peer, usesTLS: tls != nil, presence: accepted.presence,
-            guardian: guardian, patience: accepted.patience)
+            guardian: guardian, frontend: frontend, patience: accepted.patience)
         do {
             // Where its bytes come and go: a request changes threads for what it asks of others alone. Routes that may
             // wait for a disk leave the loop, see `Router.offLoop`.

@@ -130,7 +130,7 @@ package struct RequestBody: AsyncSequence, Sendable {
 package struct BodyWriter: Sendable {
     private let send: @Sendable (ByteBuffer) async throws -> Void
     /// Closes the connection without waiting for writes.
-    let abort: @Sendable () -> Void
+    package let abort: @Sendable () -> Void
 
     init(wire: WireSender) {
         send = { try await wire.send(.body($0)) }
