@@ -11,8 +11,14 @@ static const struct {
     const char *name;
     const unsigned char *text;
 } files[] = {
+BEGIN("actions.js")
+#embed "Page/actions.js"
+END
 BEGIN("api.js")
 #embed "Page/api.js"
+END
+BEGIN("chart.js")
+#embed "Page/chart.js"
 END
 BEGIN("cluster.css")
 #embed "Page/cluster.css"
@@ -23,11 +29,17 @@ END
 BEGIN("components.js")
 #embed "Page/components.js"
 END
+BEGIN("deployment.js")
+#embed "Page/deployment.js"
+END
 BEGIN("dialogs.js")
 #embed "Page/dialogs.js"
 END
 BEGIN("dom.js")
 #embed "Page/dom.js"
+END
+BEGIN("explanation.js")
+#embed "Page/explanation.js"
 END
 BEGIN("format.js")
 #embed "Page/format.js"
@@ -50,14 +62,35 @@ END
 BEGIN("main.js")
 #embed "Page/main.js"
 END
+BEGIN("missing.js")
+#embed "Page/missing.js"
+END
 BEGIN("model.js")
 #embed "Page/model.js"
+END
+BEGIN("node-view.js")
+#embed "Page/node-view.js"
+END
+BEGIN("nodes-view.js")
+#embed "Page/nodes-view.js"
+END
+BEGIN("overview-view.js")
+#embed "Page/overview-view.js"
+END
+BEGIN("paging.js")
+#embed "Page/paging.js"
 END
 BEGIN("router.js")
 #embed "Page/router.js"
 END
 BEGIN("routes.js")
 #embed "Page/routes.js"
+END
+BEGIN("service-view.js")
+#embed "Page/service-view.js"
+END
+BEGIN("services-view.js")
+#embed "Page/services-view.js"
 END
 BEGIN("session.js")
 #embed "Page/session.js"
@@ -71,11 +104,20 @@ END
 BEGIN("store.js")
 #embed "Page/store.js"
 END
+BEGIN("task-view.js")
+#embed "Page/task-view.js"
+END
+BEGIN("tasks.js")
+#embed "Page/tasks.js"
+END
 BEGIN("theme.js")
 #embed "Page/theme.js"
 END
 BEGIN("tokens.css")
 #embed "Page/tokens.css"
+END
+BEGIN("usage.js")
+#embed "Page/usage.js"
 END
 BEGIN("views.css")
 #embed "Page/views.css"

@@ -97,14 +97,15 @@ export function errorState(title, error, retry) {
  *   right, `wide` takes the spare width, and `optional` is hidden on narrow screens.
  * @param {Row[]} rows
  * @param {(row: Row) => string} key Also becomes the row's `data-id`.
+ * @param {(row: Row) => Record<string, any>} [props] More properties of a row.
  * @returns {HTMLElement}
  */
-export function table(columns, rows, key) {
+export function table(columns, rows, key, props) {
   const cells = (/** @type {Row} */ row) =>
     columns.map((column) => h("td", { class: column.class, "data-label": column.label }, column.cell(row)));
   return h("div.table-scroll", h("table.table",
     h("thead", h("tr", columns.map((column) => h("th", { class: column.class, scope: "col" }, column.label)))),
-    h("tbody", rows.map((row) => h("tr", { key: key(row), "data-id": key(row) }, cells(row))))));
+    h("tbody", rows.map((row) => h("tr", { key: key(row), "data-id": key(row), ...props?.(row) }, cells(row))))));
 }
 
 /** Names and values; a pair without a value is left out. @param {[string, Child][]} pairs @returns {HTMLElement} */

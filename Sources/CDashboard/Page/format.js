@@ -71,5 +71,7 @@ export const shortID = (id) => id.slice(0, 12);
 export const image = (name) => (name ?? "").replace(/@sha256:[0-9a-f]+$/, "");
 /** @param {string} text @returns {string} */
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+/** Removes terminal escapes and other control characters. @param {string} text @returns {string} */
+export const plainText = (text) => text.replace(/\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0b-\x1f\x7f]/g, "");
 /** Compares names so that web.2 comes before web.10. @type {(a: string, b: string) => number} */
 export const compareNames = new Intl.Collator("en", { numeric: true }).compare;

@@ -10,7 +10,6 @@ import { store } from "./store.js";
  * @property {string} title
  * @property {string} detail
  * @property {string} href
- * @property {import("./store.js").Service} [service]
  * @property {import("./store.js").Task} [task] The task that shows the cause.
  */
 
@@ -42,7 +41,7 @@ function nodeFindings(node) {
 function serviceFindings(service) {
   const { tone, label } = model.serviceState(service);
   if (tone === "ok" || tone === "idle") return [];
-  const base = { id: service.ID, href: model.links.service(service.ID), service };
+  const base = { id: service.ID, href: model.links.service(service.ID) };
   if (tone === "info") {
     const detail = `The new version takes ${service.Canary?.Share} of new connections`;
     return [{ ...base, tone, title: `${service.Name} is waiting for promotion`, detail }];

@@ -63,6 +63,25 @@ export function isCurrent(task) {
   return !isUnwanted(task) || store.nodes.get(task.NodeID ?? "")?.State === "ready";
 }
 
+/** @param {ClusterNode} node @returns {string} */
+export const nodeRole = (node) => (node.ID === store.cluster.LeaderID ? "leader" : node.Role);
+
+/** @param {Service} service @returns {string} */
+export function replicaText(service) {
+  return isJob(service) ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
+}
+
+/** @param {Service} service @returns {string[]} */
+export function portTexts(service) {
+  return (service.Ports ?? []).map(({ PublishedPort, TargetPort, Protocol }) =>
+    `${PublishedPort || "*"}:${TargetPort}${Protocol === "tcp" ? "" : `/${Protocol}`}`);
+}
+
+/** The pages above a service's page. @param {Service} service @returns {[string, string][]} */
+export function crumbsOf({ Stack }) {
+  return Stack ? [["Services", "#/services"], [Stack, links.stack(Stack)]] : [["Services", "#/services"]];
+}
+
 /** @returns {ClusterNode[]} Managers first. */
 export function sortedNodes() {
   return [...store.nodes.values()].sort((a, b) => compareNames(a.Role + nodeName(a), b.Role + nodeName(b)));

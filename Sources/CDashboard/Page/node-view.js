@@ -1,0 +1,61 @@
+// One node: its state, its usage and its tasks.
+import { nodeButtons } from "./actions.js";
+import { badge, card, facts, pageHeader, tag } from "./components.js";
+import { h, keep } from "./dom.js";
+import { followExplanation } from "./explanation.js";
+import { bytes, capitalize, count } from "./format.js";
+import { missingPage, whenFound } from "./missing.js";
+import * as model from "./model.js";
+import { store } from "./store.js";
+import { taskTable } from "./tasks.js";
+import { followUsage, usageCharts } from "./usage.js";
+
+/** @typedef {import("./store.js").ClusterNode} ClusterNode */
+
+/** @param {ClusterNode} node @returns {HTMLElement} */
+function details(node) {
+  const labels = Object.entries(node.Labels ?? {}).map(([name, value]) => tag(`${name}=${value}`));
+  return card({ title: "Details", name: "details" }, facts([
+    ["State", [capitalize(node.State), node.Message].filter(Boolean).join(": ")],
+    ["Availability", capitalize(node.Availability)],
+    ["Manager status", capitalize(node.Reachability ?? "")],
+    ["Architecture", node.Architecture],
+    ["Engine version", node.EngineVersion],
+    ["ID", h("span.mono", node.ID)],
+    ["Labels", labels.length ? h("div.chips", labels) : "None"],
+  ]));
+}
+
+/** @param {import("./router.js").ViewContext} view @param {ClusterNode} first */
+function show(view, first) {
+  const id = first.ID;
+  const usage = followUsage(view, { node: id }, () => refresh.soon());
+  const charts = usageCharts(view, { node: id });
+  const tasks = taskTable(view, { showsNode: false, usage }, () => refresh());
+  const explanation = followExplanation(view, "node", id, () => refresh.soon());
+  view.setTitle(model.nodeName(first));
+  const refresh = view.live(() => {
+    const node = store.nodes.get(id);
+    if (!node) return missingPage("node", model.nodeName(first), "nodes");
+    const { tone, label } = model.nodeState(node);
+    const summary = [
+      capitalize(model.nodeRole(node)), node.Addr, count(node.NanoCPUs / 1e9, "core"), bytes(node.MemoryBytes),
+    ];
+    return [
+      pageHeader({
+        title: model.nodeName(node), crumbs: [["Nodes", "#/nodes"]], status: badge(tone, label),
+        subtitle: summary.filter(Boolean).join(" · "), actions: nodeButtons(node),
+      }),
+      explanation(tone !== "ok" && label),
+      keep(charts),
+      tasks(store.tasksOfNode(id)),
+      details(node),
+    ];
+  });
+}
+
+/** @param {HTMLElement} root @param {import("./router.js").ViewContext} view */
+export function mount(root, view) {
+  const { id } = view.params;
+  whenFound(view, () => store.findNode(id), () => missingPage("node", id, "nodes"), (node) => show(view, node));
+}
