@@ -6,12 +6,14 @@ package protocol RequestAuditor: Sendable {
     func audit(_ attempt: RequestAttempt, _ serve: () async -> RequestOutcome) async -> Response
 }
 
-/// What is known of a request before it is authenticated. It has neither headers nor a body, which may hold secrets.
+/// What is known of a request before it is authenticated. It leaves out what may hold secrets, such as the body.
 package struct RequestAttempt: Sendable {
     package var route: Router.Declaration
     package var identity: Principal.Identity
     package var captures: [String: String]
     package var query: [(name: String, value: String)]
+    /// The `traceparent` header, not yet validated.
+    package var traceParent: String?
 
     package init(
         route: Router.Declaration, identity: Principal.Identity, captures: [String: String],

@@ -167,8 +167,9 @@ package struct Router: Sendable {
                 }
             }
             guard let auditor else { return await serve().response }
-            return await auditor.audit(
-                RequestAttempt(route: declaration, identity: identity, captures: captures, query: query), serve)
+            var attempt = RequestAttempt(route: declaration, identity: identity, captures: captures, query: query)
+            attempt.traceParent = head.headers.first(name: "traceparent")
+            return await auditor.audit(attempt, serve)
         }
         return .error(.notFound, "page not found")
     }

@@ -119,7 +119,9 @@ package enum SwarmCommand {
             throw CommandFailure(help.refusal(complaint: complaint))
         }
         let token = command.usesDaemon ? try BearerToken(environment: environment) : nil
-        let client = try EngineClient(host: try host(for: command, global, environment, console), token: token)
+        let client = try EngineClient(
+            host: try host(for: command, global, environment, console), token: token,
+            traceParent: environment["TRACEPARENT"])
         if token != nil, let warning = BearerToken.exposure(on: client.host) { console.complain(warning) }
         let invocation = Invocation(
             path: path, flags: parsed, arguments: parsed.arguments, client: client, console: console,

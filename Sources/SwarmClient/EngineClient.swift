@@ -19,13 +19,19 @@ package final class EngineClient: Sendable {
 
     package let host: EngineHost
     let token: BearerToken?
+    /// Sent with each request, so that the daemon continues the caller's trace.
+    private let traceParent: String?
     let address: DialAddress
     private let relay: SSHRelay?
     private let http: HTTPClient
 
     /// - Throws: `.invalidArgument` when a file of the host's TLS cannot be used.
-    package init(host: EngineHost, token: BearerToken? = nil) throws(SwarmError) {
+    package init(host: EngineHost, token: BearerToken? = nil, traceParent: String? = nil) throws(SwarmError) {
         (self.host, self.token) = (host, token)
+        // The daemon validates it. Only a value that could make the request fail is left out here.
+        self.traceParent = traceParent.flatMap { text in
+            text.utf8.count <= 512 && text.utf8.allSatisfy { (0x21...0x7e).contains($0) } ? text : nil
+        }
         var configuration = HTTPClient.Configuration()
         configuration.timeout.connect = .seconds(Self.connectTimeoutSeconds)
         // A daemon that is not there is reported at once instead of being tried again in the background.
@@ -124,6 +130,7 @@ package final class EngineClient: Sendable {
         request.headers.add(name: "Host", value: host.name)
         request.headers.add(name: "User-Agent", value: "swarmctl")
         if let token { request.headers.add(name: "Authorization", value: token.header) }
+        if let traceParent { request.headers.add(name: "traceparent", value: traceParent) }
         for (name, value) in headers { request.headers.add(name: name, value: value) }
         request.body = body
         let response: HTTPClientResponse
