@@ -48,7 +48,11 @@ package final class Authenticator: Sendable {
     ) async throws -> Principal {
         if let bearer = BearerHeader(headers) {
             // The limit is consulted only after a failure, so a stranger at the same address locks nobody out.
-            do throws(APIError) { return try await principal(identity, bearer) } catch {
+            do throws(APIError) {
+                let secret = try bearer.secret()
+                let table = if let leased = cache.leased { leased } else { try await table(within: timeout) }
+                return try principal(identity, secret, table)
+            } catch {
                 throw error.status == .unauthorized ? limited(error, identity, policy) : error
             }
         }
@@ -69,9 +73,10 @@ package final class Authenticator: Sendable {
         throw MissingCredentials(limited(refusal, identity, policy))
     }
 
-    private func principal(_ identity: Principal.Identity, _ bearer: BearerHeader) async throws(APIError) -> Principal {
-        let secret = try bearer.secret()
-        guard let token = try await table(within: timeout).token(for: secret) else {
+    private func principal(
+        _ identity: Principal.Identity, _ secret: TokenSecret, _ table: AccessTable
+    ) throws(APIError) -> Principal {
+        guard let token = table.token(for: secret) else {
             throw APIError(.unauthorized, "the token is not valid: it was revoked, or it belongs to another swarm")
         }
         try checkExpiry(of: token)

@@ -5,12 +5,14 @@ import COpenSSL
 /// Not `Sendable`: one owner feeds it, piece by piece.
 @safe package final class SHA256 {
     package static let byteCount = 32
+    /// With `EVP_sha256()`, OpenSSL looks the implementation up for every message, which costs more than a short hash.
+    private nonisolated(unsafe) static let algorithm: OpaquePointer? = unsafe EVP_MD_fetch(nil, "SHA2-256", nil)
     private let context: OpaquePointer
 
     package init() {
         guard let context = unsafe EVP_MD_CTX_new() else { preconditionFailure("EVP_MD_CTX_new: out of memory") }
         unsafe self.context = context
-        let status = unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil)
+        let status = unsafe EVP_DigestInit_ex(context, Self.algorithm, nil)
         precondition(status == 1, "EVP_DigestInit_ex refused SHA-256")
     }
 
