@@ -17,6 +17,9 @@ END
 BEGIN("api.js")
 #embed "Page/api.js"
 END
+BEGIN("audit-view.js")
+#embed "Page/audit-view.js"
+END
 BEGIN("chart.js")
 #embed "Page/chart.js"
 END
@@ -38,8 +41,17 @@ END
 BEGIN("dom.js")
 #embed "Page/dom.js"
 END
+BEGIN("event-text.js")
+#embed "Page/event-text.js"
+END
+BEGIN("events-view.js")
+#embed "Page/events-view.js"
+END
 BEGIN("explanation.js")
 #embed "Page/explanation.js"
+END
+BEGIN("follower.js")
+#embed "Page/follower.js"
 END
 BEGIN("format.js")
 #embed "Page/format.js"
@@ -59,8 +71,35 @@ END
 BEGIN("index.html")
 #embed "Page/index.html"
 END
+BEGIN("log-buffer.js")
+#embed "Page/log-buffer.js"
+END
+BEGIN("log-decoder.js")
+#embed "Page/log-decoder.js"
+END
+BEGIN("log-list.js")
+#embed "Page/log-list.js"
+END
+BEGIN("log-text.js")
+#embed "Page/log-text.js"
+END
+BEGIN("logs-view.js")
+#embed "Page/logs-view.js"
+END
 BEGIN("main.js")
 #embed "Page/main.js"
+END
+BEGIN("map-diagram.js")
+#embed "Page/map-diagram.js"
+END
+BEGIN("map-graph.js")
+#embed "Page/map-graph.js"
+END
+BEGIN("map-layout.js")
+#embed "Page/map-layout.js"
+END
+BEGIN("map-view.js")
+#embed "Page/map-view.js"
 END
 BEGIN("missing.js")
 #embed "Page/missing.js"
@@ -79,6 +118,9 @@ BEGIN("overview-view.js")
 END
 BEGIN("paging.js")
 #embed "Page/paging.js"
+END
+BEGIN("record-cells.js")
+#embed "Page/record-cells.js"
 END
 BEGIN("router.js")
 #embed "Page/router.js"
@@ -109,6 +151,33 @@ BEGIN("task-view.js")
 END
 BEGIN("tasks.js")
 #embed "Page/tasks.js"
+END
+BEGIN("terminal-emulator.js")
+#embed "Page/terminal-emulator.js"
+END
+BEGIN("terminal-keys.js")
+#embed "Page/terminal-keys.js"
+END
+BEGIN("terminal-parser.js")
+#embed "Page/terminal-parser.js"
+END
+BEGIN("terminal-renderer.js")
+#embed "Page/terminal-renderer.js"
+END
+BEGIN("terminal-screen.js")
+#embed "Page/terminal-screen.js"
+END
+BEGIN("terminal-session.js")
+#embed "Page/terminal-session.js"
+END
+BEGIN("terminal-style.js")
+#embed "Page/terminal-style.js"
+END
+BEGIN("terminal-view.js")
+#embed "Page/terminal-view.js"
+END
+BEGIN("terminal-widget.js")
+#embed "Page/terminal-widget.js"
 END
 BEGIN("theme.js")
 #embed "Page/theme.js"

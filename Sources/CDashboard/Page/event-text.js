@@ -1,0 +1,84 @@
+// Describes an event of the Engine API in words.
+
+/**
+ * @typedef {object} Entry One row of the list of events.
+ * @property {string} key The same whenever the same event is received.
+ * @property {number} time Milliseconds since 1970.
+ * @property {string} type Such as "service" or "node".
+ * @property {string} id
+ * @property {string} name
+ * @property {import("./components.js").Tone} tone
+ * @property {string} title
+ * @property {string} detail
+ * @typedef {[import("./components.js").Tone, string]} Headline
+ */
+
+/** @type {Map<string, Headline>} By the new value of an attribute, the most telling ones first. */
+const CHANGES = new Map([
+  ["state=down", ["bad", "Went down"]],
+  ["state=ready", ["ok", "Became ready"]],
+  ["leader=true", ["info", "Became the leader"]],
+  ["reachability=unreachable", ["warn", "Became unreachable"]],
+  ["reachability=reachable", ["ok", "Became reachable"]],
+  ["leader=false", ["idle", "Stopped leading"]],
+  ["availability=drain", ["info", "Set to drain"]],
+  ["availability=pause", ["info", "Paused"]],
+  ["availability=active", ["ok", "Activated"]],
+  ["role=manager", ["info", "Promoted"]],
+  ["role=worker", ["info", "Demoted"]],
+  ["updatestate=updating", ["busy", "Update started"]],
+  ["updatestate=completed", ["ok", "Update completed"]],
+  ["updatestate=paused", ["warn", "Update paused"]],
+  ["updatestate=rollback_started", ["warn", "Rollback started"]],
+  ["updatestate=rollback_paused", ["bad", "Rollback paused"]],
+  ["updatestate=rollback_completed", ["info", "Rolled back"]],
+]);
+
+/** @type {Map<string, Headline>} */
+const ACTIONS = new Map([
+  ["create", ["info", "Created"]],
+  ["update", ["idle", "Updated"]],
+  ["remove", ["idle", "Removed"]],
+  ["destroy", ["idle", "Removed"]],
+  ["start", ["ok", "Started"]],
+  ["stop", ["idle", "Stopped"]],
+  ["kill", ["idle", "Signalled"]],
+  ["die", ["idle", "Exited"]],
+  ["oom", ["bad", "Out of memory"]],
+  ["exec_create", ["idle", "Command created"]],
+  ["exec_start", ["idle", "Command started"]],
+  ["exec_die", ["idle", "Command exited"]],
+  ["health_status", ["info", "Health changed"]],
+]);
+
+/** @param {string} value @returns {string} An image's digest is cut to twelve digits. */
+const shorten = (value) => value.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
+
+/**
+ * @param {{Type: string, Action: string, Actor?: {ID: string, Attributes?: Record<string, string>}, timeNano: number}}
+ *   event
+ * @returns {Entry}
+ */
+export function describe(event) {
+  const [id, attributes] = [event.Actor?.ID ?? "", event.Actor?.Attributes ?? {}];
+  const [action, ...argument] = event.Action.split(": ");
+  // A container's attributes are its labels, which can have any name.
+  const isChange = action === "update" && (event.Type === "service" || event.Type === "node");
+  const changed = Object.keys(attributes).filter((name) => isChange && name.endsWith(".new")).sort();
+  const pairs = changed.map((name) => `${name.slice(0, -4)}=${attributes[name]}`);
+  const main = [...CHANGES.keys()].find((pair) => pairs.includes(pair));
+  const details = changed.filter((_, index) => pairs[index] !== main).map((name) => {
+    const [subject, old] = [name.slice(0, -4), attributes[`${name.slice(0, -4)}.old`]];
+    return `${subject} ${old ? `${shorten(old)} → ` : ""}${shorten(attributes[name])}`;
+  });
+  if (argument.length > 0) details.push(argument.join(": "));
+  if (action.endsWith("die") && attributes.exitCode) details.push(`exit code ${attributes.exitCode}`);
+  const scaled = changed.join() === "replicas.new" ? ["info", "Scaled"] : undefined;
+  const joined = event.Type === "node" && action === "create" ? ["ok", "Joined"] : undefined;
+  const [tone, title] = CHANGES.get(main ?? "") ?? scaled ?? joined ?? ACTIONS.get(action)
+    ?? ["idle", action.charAt(0).toUpperCase() + action.slice(1)];
+  return {
+    key: [event.timeNano, event.Type, id, event.Action, ...pairs].join(" "), time: Math.floor(event.timeNano / 1e6),
+    type: event.Type, id, name: attributes.name || id.slice(0, 12), tone, title, detail: details.join(", "),
+  };
+}
