@@ -71,6 +71,10 @@ package struct RaftMachine: Sendable {
     package var isLeader: Bool { role == .leader }
     /// Whether this leader takes no proposals, until another one is elected or the time is up.
     package var isHandingOver: Bool { transfer != nil }
+    /// How far each other member has got, and when it last answered. Empty unless this member leads.
+    package var followers: [(member: MemberID, matched: LogIndex, lastHeard: Instant)] {
+        isLeader ? peers.compactMap { peer in progress[peer].map { (peer, $0.matched, $0.lastHeard) } } : []
+    }
     var peers: [MemberID] { membership.members.subtracting([id]).sorted() }
     package var isMember: Bool { configurations[configurations.count - 1].configuration.isMember(id) }
     var isVoter: Bool { membership.isVoter(id) }

@@ -94,6 +94,8 @@ package struct NodeStep: Sendable {
     package var attachments: [ContainerAttachment]?
     /// The term of the Raft leader that this node knows; nil on a worker and during an election.
     package var leaderTerm: Term?
+    /// Nil unless this node is the Raft leader.
+    package var leaderCommitIndex: LogIndex?
 }
 
 /// A node to be reached, with the addresses at which it was last known, best first.

@@ -238,7 +238,8 @@ package struct NodeMachine: Sendable {
             effects: effects, wakeAfter: nextDeadline(now: now, time: time), isManager: isManager,
             // A node that agrees with itself alone has all of it in its log.
             assignment: voters.count > 1 || !isManager ? takeAssignment() : nil,
-            attachments: agent.containerAttachments, leaderTerm: raft.leader == nil ? nil : raft.hardState.term)
+            attachments: agent.containerAttachments, leaderTerm: raft.leader == nil ? nil : raft.hardState.term,
+            leaderCommitIndex: raft.isLeader ? raft.commitIndex : nil)
     }
 
     private mutating func handle(_ event: NodeEvent, at now: Instant, time: Timestamp) -> [NodeEffect] {

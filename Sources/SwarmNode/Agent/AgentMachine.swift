@@ -105,6 +105,7 @@ package struct AgentMachine: Sendable {
     private var hasUncheckedAddresses = false
     private var probes = TaskProbes()
     private(set) var external: ExternalEndpoints
+    package private(set) var counts = TaskCounts()
 
     package init(facts: AgentFacts, seed: UInt64) {
         (self.facts, peers) = (facts, facts.formerDataPaths)
@@ -150,7 +151,9 @@ package struct AgentMachine: Sendable {
             hold(assignment)
             isProvisional = false
             if found != nil { effects += reconcile(at: time) }
-        case .task(let id, let taskEvent): effects += step(id, at: time) { $0.receive(taskEvent, at: time) }
+        case .task(let id, let taskEvent):
+            if case .started = taskEvent { counts.started(tasks[id]) }
+            effects += step(id, at: time) { $0.receive(taskEvent, at: time) }
         case .externalReadiness(let id, let isReady): if external.record(id, isReady: isReady) { isNetworkStale = true }
         case .container(let containerEvent): effects += observe(containerEvent, at: time)
         case .networkApplied(let version, let failures, let ports):
@@ -335,6 +338,7 @@ package struct AgentMachine: Sendable {
         case .started, .signalled, .execEnded, .runtimeRestarted: return []
         case .exited(let containerID, let code, let oomKilled, _):
             guard let id = taskIDsByContainer[containerID] else { return [] }
+            if oomKilled { counts.ranOutOfMemory(tasks[id]) }
             return step(id, at: time) { $0.receive(.exited(code: code, oomKilled: oomKilled), at: time) }
         case .health(let containerID, let status, let output):
             guard let id = taskIDsByContainer[containerID] else { return [] }
@@ -420,11 +424,13 @@ package struct AgentMachine: Sendable {
             guard let machine = machines[id] else { continue }
             if !machine.needsNetwork { localAddresses[machine.containerID] = nil }
             if machine.isGone {
+                counts.removed(tasks[id])
                 (machines[id], tasks[id], reported[id]) = (nil, nil, nil)
                 taskIDsByContainer[machine.containerID] = nil
                 // It was listed again during its removal: the next assignment must adopt it, changed or not.
                 if unlisted.remove(id) == nil { reconciled = nil }
             } else if reported[id] != machine.status {
+                counts.statusChanged(of: tasks[id], from: reported[id]?.state, to: machine.status.state)
                 (changed[id], reported[id]) = (machine.status, machine.status)
             }
             let entry = indexEntry(of: id)
