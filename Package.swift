@@ -108,10 +108,10 @@ let modules: [Module] = [
         "ContainerdRuntime", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
-            "LogDrivers", "CZlib", "VolumePlugins", "Tar",
+            "LogDrivers", "CZlib", "VolumePlugins", "Tar", "Telemetry",
         ],
         grpc + nio + [
-            nioTLS, nioSSL, logging, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
+            nioTLS, nioSSL, logging, metrics, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
         ]),
     Module(
         "LinuxNetwork", .adapter,
@@ -124,6 +124,7 @@ let modules: [Module] = [
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
     Module("Telemetry", .adapter, [], [metrics]),
+    Module("NodeUsage", .adapter, ["SwarmCore", "Ports", "Telemetry", "Threading"]),
     Module("EngineHTTP", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
     Module(
         "AccessControl", .adapter, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "LibCrypto", "EngineHTTP"],
@@ -158,6 +159,7 @@ let modules: [Module] = [
             "ImageRules", "ImageVerification", "CISBenchmark",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
+            "NodeUsage",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
         ],
         nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
@@ -186,6 +188,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ("ClusterTests", ["SwarmCore"], []),
         ("EngineHTTPTests", ["EngineHTTP", "SwarmModel"], [nioHTTP, nioSSL, logging]),
         ("TelemetryTests", ["Telemetry"], [metrics]),
+        ("NodeUsageTests", ["NodeUsage", "Ports", "SwarmCore", "SwarmModel", "Telemetry"], []),
         (
             "DockerAPITests",
             [
@@ -256,7 +259,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
-                "AuditLog", "Execution", "EngineHTTP", "ImageRules",
+                "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Telemetry",
             ],
             nio + [nioHTTP, logging]
         ),

@@ -13,6 +13,8 @@ import SwiftProtobuf
 /// Creating, starting, stopping and removing one container.
 extension ContainerdRuntimeService {
     package func create(_ request: ContainerRequest) async throws(SwarmError) {
+        let began = ContinuousClock.now
+        defer { metrics.record(.create, since: began) }
         guard !table[request.id].isCreating else {
             throw SwarmError(.conflict, "container \(request.id) is being created already")
         }
@@ -164,6 +166,8 @@ extension ContainerdRuntimeService {
     }
 
     package func start(_ containerID: String) async throws(SwarmError) -> Int {
+        let began = ContinuousClock.now
+        defer { metrics.record(.start, since: began) }
         if case .unstartable(let failure) = table[containerID].state { throw failure }
         let record = try table.record(of: containerID)
         if record.standalone != nil { return try await startStandalone(containerID) }
@@ -266,6 +270,8 @@ extension ContainerdRuntimeService {
     }
 
     package func remove(_ containerID: String, force: Bool) async throws(SwarmError) {
+        let began = ContinuousClock.now
+        defer { metrics.record(.delete, since: began) }
         if !force, try await isRunning(containerID) {
             let text = "You cannot remove a running container \(containerID). "
             throw SwarmError(.conflict, text + "Stop the container before attempting removal or force remove")

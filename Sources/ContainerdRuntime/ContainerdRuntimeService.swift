@@ -18,6 +18,7 @@ package actor ContainerdRuntimeService {
     package nonisolated let client: ContainerdClient
     package nonisolated let images: ImageService
     let pump = LogPump()
+    let metrics = RuntimeMetrics()
     let poller = DescriptorPoller()
     let appArmor: AppArmorLoader
     let volumeTurns = Turnstile(limit: 1)

@@ -76,9 +76,17 @@ final class DatagramLoop: @unchecked Sendable {
     private func serve(_ socket: ResolverSocket, _ batch: OpaquePointer) {
         let count = unsafe clinux_batch_receive(batch, socket.descriptor)
         guard count > 0 else { return }
-        let view = socket.view.current
+        let (view, statistics, start) = (socket.view.current, shared.counters.local, Instant.now())
         socket.memo.use(version: shared.version &<< 20 ^ view.version)
-        var answered = 0
+        var (answered, failed) = (0, 0)
+        // Successes are counted once for the whole batch.
+        func note(flags: UInt8) {
+            answered += 1
+            let code = QueryStatistics.code(flags: flags)
+            guard code != 0 else { return }
+            failed += 1
+            statistics.addResult(code: code)
+        }
         for index in 0..<count {
             var length = 0
             guard let bytes = unsafe clinux_batch_query(batch, index, &length),
@@ -88,7 +96,7 @@ final class DatagramLoop: @unchecked Sendable {
             let reply = unsafe UnsafeMutableRawBufferPointer(start: room, count: Int(CLINUX_REPLY_MAX))
             if let known = unsafe socket.memo.answer(query, into: reply) {
                 unsafe clinux_batch_set_reply(batch, index, known)
-                answered += 1
+                note(flags: unsafe reply[3])
                 continue
             }
             let asked = unsafe Array(query)
@@ -96,10 +104,13 @@ final class DatagramLoop: @unchecked Sendable {
             guard let made = socket.resolve(asked, view, shared, peer) else { continue }
             unsafe made.withUnsafeBytes { unsafe reply.copyMemory(from: $0) }
             unsafe clinux_batch_set_reply(batch, index, made.count)
-            answered += 1
+            note(flags: unsafe reply[3])
         }
         unsafe clinux_batch_send(batch, socket.descriptor)
+        guard answered > 0 else { return }
         shared.counters.add(answered: answered)
+        statistics.addResult(code: 0, count: answered - failed)
+        statistics.addDuration(nanoseconds: Instant.now().nanoseconds - start.nanoseconds, count: answered)
     }
 }
 

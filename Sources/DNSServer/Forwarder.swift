@@ -49,8 +49,13 @@ final class Forwarder: Sendable {
 
     func forward(
         _ bytes: [UInt8], _ query: Message, for view: ScopeBox.View, isStream: Bool,
-        _ reply: @escaping @Sendable ([UInt8]) -> Void
+        _ send: @escaping @Sendable ([UInt8]) -> Void
     ) {
+        let now = Instant.now()
+        let reply: @Sendable ([UInt8]) -> Void = { [statistics = counters.upstream] response in
+            statistics.add(response, nanoseconds: Instant.now().nanoseconds - now.nanoseconds)
+            send(response)
+        }
         let route = UpstreamRoute(view, host: host.recent())
         let key = UpstreamCache.Key(query, servers: route.servers.map(\.address), scope: route.cacheScope)
         let limit = ServiceResolver.limit(query, isStream: isStream)
@@ -64,7 +69,6 @@ final class Forwarder: Sendable {
             case ask(UpstreamQuery)
             case wait, refuse
         }
-        let now = Instant.now()
         let turn = state.withLock { state -> Turn in
             if let known = state.cache.answer(query, key: key, at: now) { return .answer(known) }
             if let waiting = state.waiters[key]?.count {

@@ -144,16 +144,20 @@ final class StreamHandler: ChannelInboundHandler {
     }
 
     private func answer(_ bytes: [UInt8], _ context: ChannelHandlerContext) {
-        let view = self.view.current
+        let (view, start) = (self.view.current, Instant.now())
         let resolution = shared.resolve(bytes, isStream: true, scope: view.scope)
         let channel = context.channel
+        func send(_ reply: [UInt8]) {
+            shared.counters.local.add(reply, nanoseconds: Instant.now().nanoseconds - start.nanoseconds)
+            channel.writeAndFlush(Self.framed(reply), promise: nil)
+        }
         switch resolution {
         case .answer(let reply):
             shared.counters.add(answered: 1)
-            channel.writeAndFlush(Self.framed(reply), promise: nil)
+            send(reply)
         case .malformed(let reply):
             shared.counters.add(malformed: 1)
-            channel.writeAndFlush(Self.framed(reply), promise: nil)
+            send(reply)
         case .drop:
             shared.counters.add(malformed: 1)
             context.close(promise: nil)

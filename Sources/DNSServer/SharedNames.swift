@@ -57,6 +57,10 @@ package final class NameCounters: Sendable {
     private let forwardedCount = Atomic<Int>(0)
     private let malformedCount = Atomic<Int>(0)
     private let refusedCount = Atomic<Int>(0)
+    /// Responses from the swarm's own names.
+    package let local = QueryStatistics()
+    /// Responses from the upstream servers or their cache.
+    package let upstream = QueryStatistics()
 
     func add(answered: Int = 0, forwarded: Int = 0, malformed: Int = 0, refused: Int = 0) {
         if answered > 0 { answeredCount.wrappingAdd(answered, ordering: .relaxed) }

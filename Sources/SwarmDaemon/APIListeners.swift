@@ -44,9 +44,11 @@ struct APIListeners {
         guard let text = configuration.metricsAddress,
             case .tcp(let host, let port) = try APIAddress("tcp://" + text)
         else { return nil }
-        return Listener(
+        var listener = Listener(
             .tcp(host: host, port: port), guardian: .network(names: nil), router: router, commonHeaders: [],
             logger: logger)
+        listener.maximumClients = MetricsScraper.maximumClients
+        return listener
     }
 
     /// Names that a client may call this machine by.

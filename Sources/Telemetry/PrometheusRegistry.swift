@@ -48,16 +48,27 @@ package final class PrometheusRegistry: Sendable {
 
     /// All metrics in Prometheus' text format, version 0.0.4.
     package func render() -> String {
-        var page = PrometheusText()
-        for (name, family) in families.withLock({ $0 }).sorted(by: { $0.key < $1.key }) where !family.series.isEmpty {
-            page.begin(name, family.kind, help: family.help ?? name)
+        var page = MetricsPage()
+        add(to: &page)
+        return page.text
+    }
+
+    package func add(to page: inout MetricsPage) {
+        for (name, family) in families.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
+            let help = family.help ?? name
             for (key, series) in family.series.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-                page.add(series, labels: stride(from: 0, to: key.count, by: 2).map { (key[$0], key[$0 + 1]) })
+                let labels = LabelSet(stride(from: 0, to: key.count, by: 2).map { (key[$0], key[$0 + 1]) })
+                let sample = series.sample
+                switch family.kind {
+                case .counter: page.counter(name, help, sample.value, labels)
+                case .gauge: page.gauge(name, help, sample.value, labels)
+                case .histogram(let bounds):
+                    page.histogram(name, help, bounds: bounds, counts: sample.buckets, sum: sample.value, labels)
+                }
             }
         }
-        page.begin(dropped.name, .counter, help: "Series that were refused, because of the limit or a name conflict.")
-        page.add(dropped, labels: [])
-        return page.text
+        page.counter(
+            dropped.name, "Series that were refused, because of the limit or a name conflict.", dropped.sample.value)
     }
 
     private func remove(_ handler: AnyObject) {

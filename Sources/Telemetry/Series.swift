@@ -9,14 +9,6 @@ enum MetricKind: Sendable, Equatable {
 
     /// Bounds for durations in seconds.
     static let defaultHistogram = histogram(bounds: [0.001, 0.005, 0.025, 0.1, 0.25, 1, 2.5, 10, 60])
-
-    var name: String {
-        switch self {
-        case .counter: "counter"
-        case .gauge: "gauge"
-        case .histogram: "histogram"
-        }
-    }
 }
 
 /// The value of one metric with one set of labels.

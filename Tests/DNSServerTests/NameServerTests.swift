@@ -142,6 +142,9 @@ import Testing
             #expect(dig(namespace, "+short +tcp big.test").split(separator: "\n").count == 60)
             #expect(dig(namespace, "nosuch.test").contains("NXDOMAIN"))
             #expect(server.counters.forwarded >= 3)
+            let results = server.counters.upstream.resultCounts
+            #expect(results[0] >= 3 && results[3] >= 1)
+            #expect(server.counters.upstream.durationCounts.reduce(0, +) >= 4)
             await server.shutdown()
         }
         try await upstream.stop()

@@ -54,7 +54,7 @@ import Testing
         let files = try FileManager.default.subpathsOfDirectory(atPath: sources.path).filter { file in
             guard file.hasSuffix(".swift") else { return false }
             let text = try String(contentsOf: sources.appending(path: file), encoding: .utf8)
-            return text.prefix(2000).contains("import CoreMetrics") && file != "Telemetry/Instruments.swift"
+            return text.prefix(2000).contains("import Telemetry") || file == "Telemetry/PrometheusRegistry.swift"
         }
         let declared = Set(try files.flatMap { try names(in: $0, quote: "\"") })
         #expect(!declared.isEmpty)

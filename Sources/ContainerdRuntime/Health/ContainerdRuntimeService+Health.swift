@@ -58,6 +58,7 @@ extension ContainerdRuntimeService {
             guard let command = table[id].health?.machine.settings.command else { return }
             Task {
                 let result = await self.runCheck(check, command, in: id)
+                self.metrics.recordHealthCheck(exitCode: result.exitCode)
                 self.stepHealth(of: id, .finished(check: check, result))
             }
         case .kill:

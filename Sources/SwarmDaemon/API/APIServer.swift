@@ -23,7 +23,7 @@ struct APIServer: Service {
         ]
         let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)
-        let metrics = try configured.metrics(MetricsRoutes.router(api), logger)
+        let metrics = try configured.metrics(MetricsScraper(api.node.context, api.node.driver).router, logger)
         let access = NodeAccess(api.node.context, api.node.driver)
         let protect = { @Sendable [router] in access.authenticator.protect(router, $0) }
         let listen = { @Sendable in Listener($0, router: protect($1), commonHeaders: headers, logger: logger) }

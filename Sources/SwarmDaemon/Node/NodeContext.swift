@@ -1,4 +1,5 @@
 import Logging
+import NodeUsage
 import SwarmNode
 
 /// What all parts of a node share, and none of them changes.
@@ -8,12 +9,14 @@ final class NodeContext: Sendable {
     let ports: NodePorts
     let logger: Logger
     let paths: StatePaths
+    let usage: UsageSampler
     let events = EventHub()
     let files = StateFiles()
 
     init(configuration: DaemonConfiguration, facts: NodeFacts, ports: NodePorts, logger: Logger) {
         (self.configuration, self.facts, self.ports, self.logger) = (configuration, facts, ports, logger)
         paths = StatePaths(directory: configuration.dataDirectory + "/swarm")
+        usage = UsageSampler(startedAt: ports.clock.timestamp()) { (try? await ports.runtime.containers()) ?? [] }
     }
 
     var clock: any NodeClock { ports.clock }

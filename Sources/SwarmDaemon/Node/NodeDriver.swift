@@ -59,6 +59,7 @@ final class NodeDriver {
     private var timer: (at: Instant, cancel: CancelTimer)?
     private var deadline: Instant?
     private var metrics = ConsensusMetrics()
+    private let plannerMetrics = PlannerMetrics()
 
     init(_ context: NodeContext) { (self.context, clock) = (context, context.clock) }
 
@@ -133,7 +134,7 @@ final class NodeDriver {
         guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
         isManager = step.isManager
         for effect in step.effects { perform(effect) }
-        metrics.record(step)
+        metrics.record(step, at: now)
         if let assignment = step.assignment { session?.agentState.save(assignment) }
         delegate?.didStep(attachments: step.attachments)
         if !watchers.isEmpty, let machine {
@@ -188,8 +189,10 @@ final class NodeDriver {
         switch effect {
         case .persist(let batch): session?.log?.append(batch)
         case .plan(let store, let facts, let limit, let seed):
-            Task.detached { [clock] in
-                let plan = Planner.plan(store, at: clock.timestamp(), facts: facts, maximumActions: limit, seed: seed)
+            Task.detached { [clock, plannerMetrics] in
+                let plan = plannerMetrics.measure {
+                    Planner.plan(store, at: clock.timestamp(), facts: facts, maximumActions: limit, seed: seed)
+                }
                 await self.step(.planned(plan), of: generation)
             }
         case .saveSnapshot(let store, let index, let term, let members): saveSnapshot(store, index, term, members)

@@ -1,9 +1,11 @@
+import CoreMetrics
 import DNSServer
 import LinuxNetwork
 import NameService
 import Overlay
 import SwarmCore
 import SwarmNode
+import Telemetry
 
 /// The kernel's networks together with the embedded DNS server.
 struct KernelContainerNetwork: ContainerNetwork {
@@ -11,10 +13,15 @@ struct KernelContainerNetwork: ContainerNetwork {
     let server: NameServer
     let encryptor: OverlayEncryptor
     let connections = ConnectionCounter()
+    let updates = Timer(
+        "engine_daemon_network_actions_seconds", help: "Time that a change of the node's networks took.",
+        labels: [("action", "update")])
 
     func apply(
         _ networking: DesiredNetworking, _ names: NameSpaceView
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
+        let began = ContinuousClock.now
+        defer { updates.record(began.duration(to: .now)) }
         // Names go before their addresses do, and a new namespace is served only once it exists.
         await server.forget(allBut: names)
         let encryptionFailure = await encryptor.prepare(for: networking)
@@ -51,6 +58,8 @@ struct KernelContainerNetwork: ContainerNetwork {
     func canaryConnections() async throws(SwarmError) -> [String: CanaryConnections] {
         try await kernel.canaryConnections()
     }
+
+    func addMetrics(to page: inout MetricsPage) { DNSMetrics.add(server.counters, to: &page) }
 
     func droppedQueries() -> (malformed: Int, refused: Int) {
         let counters = server.counters

@@ -8,6 +8,7 @@ import Persistence
 import Ports
 import SwarmCore
 import SwarmNode
+import Telemetry
 import Transport
 
 /// Everything outside the process that the node's parts use. Tests replace each port with one in memory.
@@ -125,6 +126,7 @@ protocol ContainerNetwork: Sendable {
     func hostResolver() -> ResolverConfiguration
     /// How many DNS queries so far were malformed, or refused because of load.
     func droppedQueries() -> (malformed: Int, refused: Int)
+    func addMetrics(to page: inout MetricsPage)
 }
 
 /// The part of `ContainerRuntime` that changes a container's life cycle. The API uses the rest directly.

@@ -6,6 +6,7 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 import Synchronization
+import Telemetry
 
 @testable import SwarmDaemon
 
@@ -28,6 +29,7 @@ final class MemoryNetwork: ContainerNetwork {
     func hostRoutes() -> [IPv4Subnet] { [] }
     func hostResolver() -> ResolverConfiguration { ResolverConfiguration(parsing: "") }
     func droppedQueries() -> (malformed: Int, refused: Int) { (0, 0) }
+    func addMetrics(to page: inout MetricsPage) {}
 }
 
 /// Containers that start at once and run until they are stopped. They outlive the node's restarts.

@@ -1,0 +1,64 @@
+import DockerAPI
+import EngineHTTP
+import NIOCore
+import NIOHTTP1
+import NodeUsage
+import Ports
+import SwarmNode
+import Telemetry
+
+/// What `--metrics-addr` serves. One collection runs at a time, and scrapes that arrive meanwhile share its result.
+actor MetricsScraper {
+    /// Each client holds at most one collection and one piece of its text.
+    static let maximumClients = 64
+    private static let pieceSize = 64 << 10
+    /// A client that has not read the whole page by then is disconnected.
+    private static let sendTimeout: Duration = .seconds(60)
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private var collection: Task<MetricsPage, Never>?
+
+    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+
+    nonisolated var router: Router {
+        var router = Router(versions: EngineRoutes.minimumVersion...EngineRoutes.maximumVersion)
+        router.on(.GET, "/metrics", access: .open) { _ in
+            let page = await self.page()
+            return Response(
+                .ok, headers: ["Content-Type": "text/plain; version=0.0.4; charset=utf-8"],
+                body: .stream { try await Self.send(page, to: $0) })
+        }
+        return router
+    }
+
+    func page() async -> MetricsPage {
+        if let collection { return await collection.value }
+        let started = Task.detached { [context, driver] in await Self.collect(context, driver) }
+        collection = started
+        defer { collection = nil }
+        return await started.value
+    }
+
+    private static func collect(_ context: NodeContext, _ driver: NodeDriver) async -> MetricsPage {
+        var page = MetricsPage()
+        let containers = (try? await context.runtime.containers()) ?? []
+        let swarm = await SwarmMetrics(driver, at: context.clock.now())
+        DockerMetrics.add(context.facts, containers, swarm, to: &page)
+        swarm?.add(to: &page)
+        context.ports.network.addMetrics(to: &page)
+        PrometheusRegistry.shared.add(to: &page)
+        return await context.usage.addingMetrics(
+            to: page, of: containers, at: context.clock.timestamp(),
+            directories: ["/", context.configuration.dataDirectory], labels: { $0.shownLabels })
+    }
+
+    private static func send(_ page: MetricsPage, to writer: BodyWriter) async throws {
+        let deadline = Task {
+            try await Task.sleep(for: sendTimeout)
+            writer.abort()
+        }
+        defer { deadline.cancel() }
+        for piece in page.pieces(size: pieceSize) { try await writer.write(ByteBuffer(bytes: piece)) }
+    }
+}
