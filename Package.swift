@@ -81,6 +81,7 @@ let modules: [Module] = [
             "Admission",
         ]),
     Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "Admission", "ImageRules"]),
+    Module("DaemonLog", .pure, ["SwarmCore", "SwarmModel", "Store", "AuditLog"]),
     // The world in which seeds find what nobody thought of
     Module(
         "Simulation", .pure,
@@ -91,6 +92,7 @@ let modules: [Module] = [
     // Adapters
     Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
     Module("Threading", .adapter, ["SwarmCore", "CLinux"]),
+    Module("LogOutput", .adapter, ["SwarmCore", "DaemonLog", "Threading"], [logging]),
     Module("Listening", .adapter, [], nio),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
     Module("Backup", .adapter, ["SwarmCore", "LibCrypto", "ClusterSecurity"]),
@@ -155,7 +157,7 @@ let modules: [Module] = [
             "AccessControl",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
-            "OverlayEncryption", "WireGuard",
+            "OverlayEncryption", "WireGuard", "DaemonLog", "LogOutput",
             "ImageRules", "ImageVerification", "CISBenchmark",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
@@ -208,6 +210,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             nio + [nioHTTP]
         ),
         ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
+        ("LogOutputTests", ["LogOutput", "DaemonLog", "SwarmCore"], [logging]),
         ("ThreadingTests", ["Threading"], []),
         ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
         (

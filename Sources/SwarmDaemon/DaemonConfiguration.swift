@@ -1,4 +1,5 @@
 import Backup
+import DaemonLog
 import FoundationEssentials
 package import Logging
 package import SwarmCore
@@ -24,6 +25,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var containerdSocket: String?
     package var cgroupParent = "/swarmd"
     package var logLevel = Logger.Level.info
+    var logFormat = LogEncoder.Format.logfmt
     /// `HOST`, `HOST:PORT` or networks: registries without a trusted certificate. All places' values add up.
     package var insecureRegistries: [String] = []
     package var registries = RegistryOptions()

@@ -7,6 +7,7 @@ package enum DaemonProcess {
     /// Other threads are still running, and the handlers free what they use: OpenSSL's frees its providers and locks,
     /// and a thread that is hashing or encrypting then crashes. The daemon's files are durable without any handler.
     package static func exit(code: Int32) -> Never {
+        ProcessLog.flush()
         _ = fflush(nil)
         _exit(code)
     }

@@ -23,10 +23,8 @@ do {
     let file = try? String(contentsOf: URL(filePath: DaemonConfiguration.file), encoding: .utf8)
     let configuration = try DaemonConfiguration(
         arguments: arguments, environment: ProcessInfo.processInfo.environment, fileText: file)
-    LoggingSystem.bootstrap { StreamLogHandler.standardError(label: $0) }
+    let logger = ProcessLog.start(configuration)
     PrometheusRegistry.bootstrap()
-    var logger = Logger(label: "swarmd")
-    logger.logLevel = configuration.logLevel
     try await Daemon.run(configuration, logger: logger)
     DaemonProcess.exit(code: 0)
 } catch {

@@ -20,7 +20,7 @@ import Testing
         (["--nope", "1"], [:], nil, "SWARMD_NOPE"), ([], ["SWARMD_WHAT": "1"], nil, "SWARMD_WHAT"),
         ([], [:], "SWARMD_DATADIR=/x", "SWARMD_DATADIR"), ([], [:], "DATA_DIR=/x", "line 1"),
         (["--data-dir"], [:], nil, "--data-dir needs a value"), (["--host", "tcp://1:2"], [:], nil, "tcp://1:2"),
-        (["--log-level", "loud"], [:], nil, "log level loud"),
+        (["--log-level", "loud"], [:], nil, "log level loud"), (["--log-format", "xml"], [:], nil, "logfmt or json"),
         (["--gossip-profile", "moon"], [:], nil, "lan, wan or local"),
     ] as [([String], [String: String], String?, String)])
     func `what is not known is refused by its name`(

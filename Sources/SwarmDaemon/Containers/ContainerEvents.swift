@@ -1,3 +1,5 @@
+import LogOutput
+import Logging
 import Ports
 import SwarmCore
 import SwarmNode
@@ -19,10 +21,12 @@ final class ContainerEvents {
 
     /// Keeps the runtime's order, however long looking up a container takes. The task ends when the event is out.
     func publish(_ event: ContainerEvent) -> Task<Void, Never> {
-        let task = Task.detached { [earlier = last, runtime = context.runtime] in
+        let task = Task.detached { [earlier = last, runtime = context.runtime, logger = context.logger] in
             await earlier?.value
             guard let (id, action, extra) = Self.describe(event) else { return }
-            guard let info = try? await runtime.inspect(id) else { return self.publish(action, id: id, extra) }
+            let info = try? await runtime.inspect(id)
+            if let entry = ContainerFailureLog.entry(for: event, name: info?.name) { logger.log(entry) }
+            guard let info else { return self.publish(action, id: id, extra) }
             self.publish(action, info, extra)
         }
         last = task

@@ -37,11 +37,13 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     private let tasks: TaskRunner
     private let readiness: ReadinessMonitor
     private let containerEvents: ContainerEvents
+    private let clusterLog: ClusterEventLogger
     private var refusals = RefusalReporter()
 
     init(_ context: NodeContext) {
         self.context = context
         driver = NodeDriver(context)
+        clusterLog = ClusterEventLogger(context, driver)
         containerEvents = ContainerEvents(context)
         networkUpdater = NetworkUpdater(context, driver)
         standalone = StandaloneDriver(context, driver, networkUpdater, containerEvents)
@@ -146,12 +148,14 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         if driver.isManager != (driver.session?.hasManagerCertificate == true) { certificates.check() }
         standalone.follow(attachments)
         audit.followSession()
+        clusterLog.followLeader()
     }
 
     func didReplay(_ commit: Commit) { audit.note(commit) }
 
     func didCommit(_ commit: Commit) {
         audit.note(commit)
+        clusterLog.log(commit)
         logs.notifyWatchers(of: commit)
         for change in commit.changes {
             switch change.after ?? change.before {
@@ -184,6 +188,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     func sessionResumed() async { await certificates.renewIfExpired() }
 
     func sessionClosed() {
+        clusterLog.sessionClosed()
         tasks.cancelQueued()
         readiness.removeAll()
         networkUpdater.forgetTaskVersion()

@@ -41,6 +41,8 @@ final class NodeDriver {
     private(set) var session: SwarmSession?
     /// Cached after each step. Every request asks, and even a comparison with nil would copy the machine.
     private(set) var isManager = false
+    /// The term of the known leader after the last step; nil on a worker and during an election.
+    private(set) var leaderTerm: Term?
     /// Counts sessions. Answers to an earlier session's effects are ignored.
     private(set) var generation = 0
     /// Why the log cannot be written at present.
@@ -132,7 +134,7 @@ final class NodeDriver {
         let now = clock.now()
         // In place, because the machine is large.
         guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
-        isManager = step.isManager
+        (isManager, leaderTerm) = (step.isManager, step.leaderTerm)
         for effect in step.effects { perform(effect) }
         metrics.record(step, at: now)
         if let assignment = step.assignment { session?.agentState.save(assignment) }

@@ -1,5 +1,6 @@
 import Backup
 import ContainerdRuntime
+import DaemonLog
 import Logging
 import RegistryClient
 import SwarmCore
@@ -27,6 +28,11 @@ enum DaemonSettings {
         DaemonSetting(
             "log-level", .value("LEVEL"), "Least severe level to log: \(logLevels)", default: standard.logLevel.rawValue
         ) { $0.logLevel = try $1.require(Logger.Level(rawValue: $1.text), "log level", "one of \(logLevels)") },
+        DaemonSetting("log-format", .value("FORMAT"), "Format of the daemon's log: logfmt or json", default: "logfmt") {
+            // dockerd calls logfmt "text".
+            let format = $1.text == "text" ? .logfmt : LogEncoder.Format(rawValue: $1.text)
+            $0.logFormat = try $1.require(format, "log format", "logfmt or json")
+        },
         DaemonSetting("label", .value("KEY=VALUE"), "Engine label of this node; can be repeated") {
             guard $1.text.contains("="), !$1.text.hasPrefix("=") else {
                 throw SwarmError(.invalidArgument, "bad attribute format: \($1.text) in \($1.place): must be key=value")

@@ -82,7 +82,7 @@ keeps_streaming "while the daemon is stopped"
 [[ $(ctl network rotate-keys 2>&1) == *"has not finished on"* ]] || fail "a rotation overtook an unfinished one"
 cluster start 3
 eventually 30 "the restarted node finishes the rotation" keys_are State "ready ready ready"
-cluster logs 3 | finds "process.id=$before .*device adopted" || fail "wireguard-go was not adopted"
+cluster logs 3 | finds "device adopted.* process.id=$before\\b" || fail "wireguard-go was not adopted"
 for node in 2 3; do eventually 30 "node $node removes its old device" has_one_device $node; done
 keeps_streaming "after the rotations"
 kill $stream

@@ -46,7 +46,7 @@ echo "== readiness: a failing task leaves traffic, also across a restart of swar
 in_slot 2 rm /www/ready
 eventually 20 "only task 1 to serve" served_by slot1 1
 shows ready '^ready.2 Running .*"not ready: http 80: status 404"' || fail "service ps does not show the reason"
-cluster logs 2 | finds 'status 404.*task is not ready' || fail "the node did not log the reason"
+cluster logs 2 | finds 'task is not ready.*status 404' || fail "the node did not log the reason"
 # The new probe passes in no task, and takes so long that only a kept verdict can explain what follows.
 change --ready-http "" --ready-cmd 'touch /probed; sleep 500; true' --ready-timeout 10m ready
 eventually 20 "the command to run" in_slot 1 rm /probed
