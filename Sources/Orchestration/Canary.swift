@@ -110,25 +110,33 @@ extension Workspace {
 
     /// Why the canary must be aborted; nil if it may go on.
     private mutating func failure(among tasks: [SwarmTask], of service: Service, since start: Timestamp) -> String? {
-        var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
+        let deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
         for task in tasks {
             var hasFailed: Bool = task.isStopped || task.status.isWithdrawn
             if let limit = task.notReadySince.map({ $0 + service.spec.update.effectiveMonitor }) {
                 if limit <= now { hasFailed = true } else { revisit(at: limit) }
             }
             if hasFailed { return "canary task \(task.displayName) \(deadline.blocker(of: task))" }
-            deadline.note(new: task)
         }
+        guard let expiry = canaryExpiry(for: tasks, of: service, since: start) else { return nil }
+        guard expiry.time > now else { return "the canary made \(expiry.reason)" }
+        revisit(at: expiry.time)
+        return nil
+    }
+
+    /// When the canary misses its deadline; nil if it has none, or waits for no task.
+    func canaryExpiry(
+        for tasks: [SwarmTask], of service: Service, since start: Timestamp
+    ) -> (time: Timestamp, reason: String)? {
+        var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
+        for task in tasks { deadline.note(new: task) }
         let waiting: [SwarmTask] = tasks.filter { !$0.isRoutedEverywhere }
         guard !waiting.isEmpty || tasks.isEmpty && service.spec.isGlobal else { return nil }
         store.forEachTask(ofService: service.id) { task in
             if task.isCanary == true, !task.isCurrent { deadline.note(replaced: task) }
         }
         let obstacle: String = "no active node satisfies its placement"
-        guard let expiry = deadline.expiry(waitingFor: waiting, obstacle: obstacle) else { return nil }
-        guard expiry.time > now else { return "the canary made \(expiry.reason)" }
-        revisit(at: expiry.time)
-        return nil
+        return deadline.expiry(waitingFor: waiting, obstacle: obstacle)
     }
 }
 

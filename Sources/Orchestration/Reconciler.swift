@@ -130,15 +130,8 @@ extension Workspace {
                     revisit(at: start)
                     continue
                 }
-                let stopping = slot.tasks.filter { other in
-                    !other.isCurrent && !other.isStopped
-                        && store.nodes[other.nodeID ?? ""]?.status.state != "down"
-                }
-                let longest = stopping.map(\.longestStop).max() ?? .zero
-                let wait = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
-                let deadline = max(start, task.createdAt) + wait
-                if !stopping.isEmpty && deadline > now {
-                    revisit(at: deadline)
+                if let wait = StopWait(of: task, among: slot.tasks, in: store), wait.deadline > now {
+                    revisit(at: wait.deadline)
                     continue
                 }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }

@@ -23,7 +23,7 @@ extension Workspace {
             all = updatedSlots(of: service, since: started)
         }
         // What a global service has on a paused node stays as it is: a successor would wait there.
-        let movable = all.filter { isOpen($0.slot.key) && !$0.slot.isHeld }
+        let movable = all.filter(isMovable)
         let held = all.first { $0.slot.isHeld && $0.outdated.contains(where: \.isCurrent) }?.slot
         guard status?.isPaused != true else { return cancelReplacements(of: service, movable, config) }
         let outdated = movable.filter { needsReplacement($0, of: service) }
@@ -54,13 +54,15 @@ extension Workspace {
         draft.put(.service(service))
     }
 
-    private mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {
+    mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {
         slots(of: service).sorted { $0.key < $1.key }.map { _, slot in
             UpdatedSlot(slot, since: start) { isCurrentVersion($0, of: service) }
         }
     }
 
-    private func needsReplacement(_ updated: UpdatedSlot, of service: Service) -> Bool {
+    func isMovable(_ updated: UpdatedSlot) -> Bool { isOpen(updated.slot.key) && !updated.slot.isHeld }
+
+    func needsReplacement(_ updated: UpdatedSlot, of service: Service) -> Bool {
         guard updated.slot.current.isEmpty else { return updated.upToDate.isEmpty }
         return retired(in: updated.slot, of: service).contains { !isCurrentVersion($0, of: service) }
     }
@@ -155,9 +157,7 @@ extension Workspace {
     /// Whether a slot's new task still has to take traffic, or has not yet run for the delay between batches.
     private mutating func isBusy(_ slot: UpdatedSlot, _ config: UpdateConfig) -> Bool {
         guard !slot.isWaiting else { return true }
-        guard let task = slot.task, task.status.state == .running else { return false }
-        let free = task.status.timestamp + config.effectiveDelay
-        guard free > now else { return false }
+        guard let free = slot.endOfDelay(config), free > now else { return false }
         revisit(at: free)
         return true
     }
@@ -166,9 +166,7 @@ extension Workspace {
     private mutating func isWatching(_ slots: [UpdatedSlot], _ config: UpdateConfig) -> Bool {
         var isWatching = false
         for slot in slots {
-            guard let task = slot.task, task.status.state == .running, let since = task.runningSince else { continue }
-            let free = since + config.effectiveMonitor
-            guard free > now else { continue }
+            guard let free = slot.endOfMonitoring(config), free > now else { continue }
             revisit(at: free)
             isWatching = true
         }

@@ -54,6 +54,16 @@ extension Workspace {
     private mutating func missedDeadline(
         of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig, _ obstacle: String?
     ) -> String? {
+        guard let expiry = expiry(of: service, slots, config, obstacle) else { return nil }
+        guard expiry.time > now else { return expiry.reason }
+        revisit(at: expiry.time)
+        return nil
+    }
+
+    /// When the update misses its deadline if it makes no progress; nil if it has no deadline.
+    func expiry(
+        of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig, _ obstacle: String?
+    ) -> (time: Timestamp, reason: String)? {
         let start: Timestamp = max(service.updateStatus?.startedAt ?? now, service.canary?.enteredAt ?? .zero)
         var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
         for slot in slots {
@@ -61,10 +71,7 @@ extension Workspace {
             for task in slot.outdated where !task.isCurrent { deadline.note(replaced: task) }
         }
         let waiting: [SwarmTask] = slots.filter(\.isWaiting).compactMap(\.task)
-        guard let expiry = deadline.expiry(waitingFor: waiting, obstacle: obstacle) else { return nil }
-        guard expiry.time > now else { return expiry.reason }
-        revisit(at: expiry.time)
-        return nil
+        return deadline.expiry(waitingFor: waiting, obstacle: obstacle)
     }
 
     /// Stops waiting for a slot's new task. If the old task still runs, the new one is cancelled.

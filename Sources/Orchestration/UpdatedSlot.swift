@@ -41,6 +41,18 @@ struct UpdatedSlot {
         return !task.isRoutedEverywhere
     }
 
+    /// When the delay between batches ends for ``task``; nil unless it runs.
+    func endOfDelay(_ config: UpdateConfig) -> Timestamp? {
+        guard let task, task.status.state == .running else { return nil }
+        return task.status.timestamp + config.effectiveDelay
+    }
+
+    /// When a failure of ``task`` stops counting against the update; nil unless it runs.
+    func endOfMonitoring(_ config: UpdateConfig) -> Timestamp? {
+        guard let task, task.status.state == .running else { return nil }
+        return task.runningSince.map { $0 + config.effectiveMonitor }
+    }
+
     /// Whether an older task keeps the slot filled if ``task`` is cancelled.
     var hasFallback: Bool {
         guard let task else { return false }

@@ -8,9 +8,9 @@ struct NodeLoads {
     let nodes: [Node]
     let positions: [ObjectID: Int]
     private(set) var totals: [Int]
-    private let isAvailable: [Bool]
-    private var freeNanoCPUs: [Int64]
-    private var freeMemory: [Int64]
+    let isAvailable: [Bool]
+    private(set) var freeNanoCPUs: [Int64]
+    private(set) var freeMemory: [Int64]
     private var freeGeneric: [GenericPool]
     private var hostPorts: [Set<PortConfig>]
 
@@ -46,7 +46,11 @@ struct NodeLoads {
     }
 
     func refusal(of wishes: Wishes, at position: Int, count: Int) -> Refusal? {
-        guard isAvailable[position] else { return .notAvailable }
+        isAvailable[position] ? refusal(ifAvailable: wishes, at: position, count: count) : .notAvailable
+    }
+
+    /// Applies every filter except the node's availability.
+    func refusal(ifAvailable wishes: Wishes, at position: Int, count: Int) -> Refusal? {
         let known = refusal(ofKnown: wishes, at: position, count: count)
         if known == .resources || wishes.isUndemanding { return known }
         let node = nodes[position]

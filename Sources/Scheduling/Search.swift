@@ -14,7 +14,7 @@ struct ServiceSearches {
 
     private(set) var counts: [Int]
     /// What is held against each node: 0 for fewer failures than ``failuresMin``.
-    private let failures: [Int]
+    let failures: [Int]
     private var searches: [Search] = []
 
     init(of service: ObjectID, in store: ObjectStore, among nodes: NodeLoads, at now: Timestamp) {
@@ -200,7 +200,7 @@ private struct Group {
 }
 
 /// What a placement preference spreads over: a label of the cluster's, or of the engine's.
-private enum SpreadLabel {
+enum SpreadLabel {
     case node(String)
     case engine(String)
 

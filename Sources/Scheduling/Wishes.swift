@@ -3,21 +3,24 @@ import SwarmModel
 
 /// What a task asks of its node, read once for many nodes.
 struct Wishes {
-    let service: ObjectID
-    let nanoCPUs: Int64
-    let memory: Int64
+    var service: ObjectID = ""
+    var nanoCPUs: Int64 = 0
+    var memory: Int64 = 0
     /// How many of each kind of generic resource.
-    let generic: [String: Int64]
+    var generic: [String: Int64] = [:]
     /// Nil when one of them cannot be read: no node satisfies it.
-    let constraints: [PlacementConstraint]?
-    let platforms: [Platform]
+    var constraints: [PlacementConstraint]? = []
+    var platforms: [Platform] = []
     /// The log and volume drivers that the task names.
-    let plugins: [EnginePlugin]
-    let hostPorts: Set<PortConfig>
-    let replicasMax: UInt64
+    var plugins: [EnginePlugin] = []
+    var hostPorts: Set<PortConfig> = []
+    var replicasMax: UInt64 = 0
 
     /// Whether any node will do that has room.
     var isUndemanding: Bool { plugins.isEmpty && platforms.isEmpty && constraints?.isEmpty == true }
+
+    /// No requirement at all.
+    init() {}
 
     init(_ task: SwarmTask) {
         service = task.serviceID ?? ""
