@@ -4,6 +4,7 @@ import Telemetry
 /// Writes one container's usage under cAdvisor's names.
 struct ContainerSeries {
     private static let allCPUs: LabelSet = ["cpu": "total"]
+    private static let unknownDevice: LabelSet = ["device": "unknown"]
 
     private let devices: [DeviceNumber: String]
     private let time: Timestamp
@@ -45,6 +46,9 @@ struct ContainerSeries {
             page.counter("container_fs_reads_bytes_total", "Bytes read.", disk.readBytes, labels, device)
             page.counter("container_fs_writes_bytes_total", "Bytes written.", disk.writtenBytes, labels, device)
         }
+        guard let sum = details.processDisks else { return }
+        page.counter("container_fs_reads_bytes_total", "Bytes read.", sum.readBytes, labels, Self.unknownDevice)
+        page.counter("container_fs_writes_bytes_total", "Bytes written.", sum.writtenBytes, labels, Self.unknownDevice)
     }
 
     private func addCPU(_ total: UInt64, _ details: ContainerDetails, _ labels: LabelSet, to page: inout MetricsPage) {

@@ -11,9 +11,13 @@ struct ControlGroupFiles {
     private static let unlimitedMemory: UInt64 = 1 << 62
 
     private let accounting, cpu, memory, pids, disks: Directory
+    private let root: String
+    private var processDisks = ProcessDiskCounter()
 
     /// `membership` is /proc/PID/cgroup. Nil unless the process is in the container's group or below it.
-    init?(membership: KernelText, containerID: String, mount: String) {
+    init?(membership: KernelText, containerID: String, root: String) {
+        self.root = root
+        let mount = root + "/sys/fs/cgroup"
         var paths: [Substring: String] = [:]
         for line in membership.lines {
             let fields = KernelText.string(line).split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
@@ -37,7 +41,7 @@ struct ControlGroupFiles {
     }
 
     /// Returns false if the group is gone.
-    func fill(_ usage: inout ContainerUsage, withDetails: Bool) -> Bool {
+    mutating func fill(_ usage: inout ContainerUsage, withDetails: Bool) -> Bool {
         var details = ContainerDetails()
         if accounting.isUnified {
             guard let times = accounting["cpu.stat"] else { return false }
@@ -60,6 +64,10 @@ struct ControlGroupFiles {
         details.outOfMemoryKills = memory[memory.isUnified ? "memory.events" : "memory.oom_control"]?["oom_kill "] ?? 0
         details.threads = pids["pids.current"]?.number ?? 0
         details.disks = disks.isUnified ? unifiedDisks() : legacyDisks()
+        if details.disks.isEmpty, !disks.isUnified {
+            processDisks.update(processes: disks["cgroup.procs"], root: root)
+            details.processDisks = processDisks
+        }
         usage.details = details
         return true
     }

@@ -86,6 +86,8 @@ struct ContainerDetails: Sendable, Equatable {
     var outOfMemoryKills: UInt64 = 0
     var threads: UInt64 = 0
     var disks: [DiskUsage] = []
+    /// Instead of `disks`, where the kernel counts none.
+    var processDisks: ProcessDiskCounter?
 }
 
 struct DeviceNumber: Sendable, Hashable {

@@ -53,7 +53,7 @@ package actor UsageSampler {
             if let service = usage.serviceID { services.insert(service) }
             guard let pid = container.pid else { continue }
             let process = "\(root)/proc/\(pid)"
-            guard let group = known[container.id] ?? findGroup(of: container.id, process),
+            guard var group = known[container.id] ?? findGroup(of: container.id, process),
                 group.fill(&usage, withDetails: withDetails)
             else { continue }
             groups[container.id] = group
@@ -72,7 +72,7 @@ package actor UsageSampler {
 
     private func findGroup(of containerID: String, _ process: String) -> ControlGroupFiles? {
         KernelText(path: process + "/cgroup").flatMap {
-            ControlGroupFiles(membership: $0, containerID: containerID, mount: root + "/sys/fs/cgroup")
+            ControlGroupFiles(membership: $0, containerID: containerID, root: root)
         }
     }
 }

@@ -38,6 +38,20 @@ import Testing
         #expect(usage.taskID == "t-c1" && usage.serviceID == "s1")
     }
 
+    @Test func `where the kernel counts no disk for a cgroup, its processes are added up`() async throws {
+        let (sampler, container) = (host.sampler(), try host.addContainer("c1", pid: 10, layout: .hybrid))
+        let group = "/sys/fs/cgroup/blkio/swarmd/c1/"
+        try host.write(group + "blkio.throttle.io_serviced_recursive", "Total 0\n")
+        func written(_ bytes: [Int: Int]) async throws -> [Double] {
+            try host.write(group + "cgroup.procs", bytes.keys.map { "\($0)\n" }.joined())
+            for (pid, count) in bytes { try host.write("/proc/\(pid)/io", "read_bytes: 1\nwrite_bytes: \(count)\n") }
+            return await Scrape(sampler, [container]).values("container_fs_writes_bytes_total", "/docker/")
+        }
+        #expect(try await written([10: 100, 12: 50]) == [150])
+        #expect(try await written([10: 100]) == [150])
+        #expect(try await written([10: 110]) == [160])
+    }
+
     @Test func `the host is the root container, without virtual interfaces and partitions`() async {
         let scrape = await Scrape(host.sampler(), [])
         #expect(scrape.values("container_cpu_usage_seconds_total", #"id="/""#) == [4])
