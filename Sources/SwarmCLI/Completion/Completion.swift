@@ -177,7 +177,7 @@ struct UsagePlace: Equatable {
         isRepeated = text.hasSuffix("...]") || text.hasSuffix("...")
         // A tag or path after a name is part of the same word: `IMAGE[:TAG]`.
         let bare = text.replacing("[:TAG]", with: "").replacing("[:TAG|@DIGEST]", with: "")
-            .filter { !"[]().".contains($0) }
+            .replacing("[.SLOT]", with: "").filter { !"[]().".contains($0) }
         for choice in bare.split(separator: "|").map(String.init) {
             let name = choice.prefix { $0 != "=" && $0 != ":" }
             if let noun = Noun(rawValue: name.hasPrefix("SOURCE_") ? String(name.dropFirst(7)) : String(name)) {

@@ -48,7 +48,11 @@ enum TaskVerbs {
             // Without a swarm there are still containers.
         }
         let found: ContainerInspection = try await invocation.client.get("/containers/\(container)/json")
-        guard found.state?.running == true, let pid = found.state?.pid, pid > 0 else {
+        // A manager also inspects the containers of other nodes.
+        let local: [ContainerSummary] = try await invocation.client.get("/containers/json")
+        guard local.contains(where: { $0.id == found.id }), found.state?.running == true,
+            let pid = found.state?.pid, pid > 0
+        else {
             throw CommandFailure("no running container for '\(argument)'")
         }
         invocation.console.print(String(pid))

@@ -33,6 +33,8 @@ extension ContainerVerbs {
         from container: String, _ path: String, to target: String, _ invocation: Invocation
     ) async throws {
         let client = invocation.client
+        // The archive comes from the task's node, which must not choose the name that is written here.
+        let ownName = ["/", ".."].contains(CopyPlace.name(path)) ? nil : CopyPlace.name(path)
         var path = path
         if invocation.isOn("follow-link") {
             for _ in 0..<linksMax {
@@ -51,7 +53,7 @@ extension ContainerVerbs {
         switch LocalFile.isFolder(target) {
         case true?:
             // `/.` at the end means what the folder has, not the folder.
-            (folder, name) = (target, path.hasSuffix("/.") ? "" : nil)
+            (folder, name) = (target, path.hasSuffix("/.") ? "" : ownName)
         case false?:
             guard !isFolder else { throw CommandFailure("cannot copy directory") }
             (folder, name) = (CopyPlace.parent(target), CopyPlace.name(target))

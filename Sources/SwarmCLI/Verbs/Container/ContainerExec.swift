@@ -64,6 +64,9 @@ extension ContainerVerbs {
                 letGo: letGo)
         }
         let ended: ExecInspection = try await client.get("/exec/\(id)/json")
+        guard ended.exitCode != nil || ended.running != true else {
+            throw CommandFailure("the connection to the command was lost, and the command is still running")
+        }
         let status = Int32(truncatingIfNeeded: ended.exitCode ?? 0)
         if status != 0 { throw CommandFailure("", status: status) }
     }.endingFlagsAtArguments()

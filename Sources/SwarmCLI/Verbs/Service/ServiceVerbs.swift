@@ -8,7 +8,7 @@ enum ServiceVerbs {
         "service", "Manage Swarm services",
         children: [
             create, RolloutVerbs.history, inspect, list, logs, RolloutVerbs.promote, processes, remove, rollback, scale,
-            update,
+            update, TaskAccessVerbs.exec, TaskAccessVerbs.copy, ServiceStats.command, PortForward.command,
         ])
 
     static let list = Command(
