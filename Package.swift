@@ -132,6 +132,8 @@ let modules: [Module] = [
         "AccessControl", .adapter, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "LibCrypto", "EngineHTTP"],
         [product("NIOCore", "swift-nio"), nioHTTP]),
     Module(
+        "NodeStreams", .adapter, ["SwarmCore", "SwarmModel", "EngineHTTP"], [product("NIOCore", "swift-nio"), nioHTTP]),
+    Module(
         "DockerAPI", .adapter,
         [
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
@@ -158,7 +160,7 @@ let modules: [Module] = [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "DaemonLog", "LogOutput",
-            "ImageRules", "ImageVerification", "CISBenchmark",
+            "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "NodeUsage",
@@ -201,6 +203,10 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ),
         (
             "AccessControlTests", ["AccessControl", "EngineHTTP", "SwarmCore", "SwarmModel"],
+            [product("NIOCore", "swift-nio"), nioHTTP]
+        ),
+        (
+            "NodeStreamsTests", ["NodeStreams", "EngineHTTP", "SwarmCore", "SwarmModel"],
             [product("NIOCore", "swift-nio"), nioHTTP]
         ),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
@@ -261,7 +267,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "AccessControl",
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
-                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup",
+                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup", "NodeStreams",
                 "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Telemetry",
             ],
             nio + [nioHTTP, logging]

@@ -51,6 +51,7 @@ struct APIServer: Service {
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)
         RefusalRoute.add(to: &router, api)
+        RemoteTaskRoutes.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         AccessRoutes(api).add(to: &router)
         AuditRoute.add(to: &router, api.node)

@@ -25,6 +25,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let logs: Logs
     let audit: Audit
     let nodeCalls: NodeCalls
+    let streams: PeerStreams
     let backups: Backups
     let scheduledBackups: ScheduledBackups
     let overlayKeys: OverlayKeyServer
@@ -54,6 +55,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         logs = Logs(context, driver)
         audit = Audit(context, driver)
         nodeCalls = NodeCalls(context, driver)
+        streams = PeerStreams(nodeCalls, driver)
         announcer = NodeAnnouncer(context, driver)
         let imageChecker = ImageChecker(context)
         serviceImages = ServiceImageGate(driver: driver, checker: imageChecker)
