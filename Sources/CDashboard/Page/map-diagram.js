@@ -1,8 +1,10 @@
 // Draws the map's services and links as SVG.
 import { h } from "./dom.js";
+import { count } from "./format.js";
 import { activityOf } from "./map-graph.js";
 import { BOX, curveThrough } from "./map-layout.js";
 import { serviceState } from "./model.js";
+import { store } from "./store.js";
 
 /**
  * @typedef {import("./map-graph.js").End} End
@@ -11,44 +13,63 @@ import { serviceState } from "./model.js";
  * @typedef {object} Interaction
  * @property {string} selected The key of the service whose neighbours are shown.
  * @property {string} pointed The key of the box under the pointer or with the focus.
- * @property {(key: string) => void} onSelect
+ * @property {(end: End) => void} onSelect
  * @property {(key: string) => void} onPoint
  */
 
 export const MARGIN = 24;
-const NAME_MAX = 19;
+const TITLE_MAX = 16;
+const NOTE_MAX = 21;
 /** With more links, only those of the box under the pointer show their ports. */
 const LABELLED_LINKS_MAX = 16;
 const ARROW = 7;
 
-/** @param {string} name @returns {string} Cut in the middle, since the names of a stack differ at their ends. */
-function shorten(name) {
-  return name.length <= NAME_MAX ? name : `${name.slice(0, 6)}…${name.slice(7 - NAME_MAX)}`;
+/** @param {string} text @param {number} most @returns {string} Cut in the middle, since names differ at their ends. */
+function shorten(text, most) {
+  return text.length <= most ? text : `${text.slice(0, 6)}…${text.slice(7 - most)}`;
+}
+
+/** @param {End} end @returns {{title: string, note: string, tone?: string}} What the box shows. */
+function summaryOf({ name, note, service, stack }) {
+  const isTroubled = (/** @type {{tone: string}} */ { tone }) => tone === "bad" || tone === "warn";
+  if (stack) {
+    const states = [...store.services.values()].filter((each) => each.Stack === stack).map(serviceState);
+    const troubled = states.filter(isTroubled).length;
+    const size = count(states.length, "service");
+    return { title: name, note: troubled ? `${troubled} of ${states.length} unhealthy` : `stack of ${size}`,
+      tone: troubled ? "warn" : "ok" };
+  }
+  if (!service) return { title: name, note };
+  const state = serviceState(service);
+  const hasPrefix = service.Stack && name.startsWith(`${service.Stack}_`);
+  const size = isTroubled(state) ? state.label : `${service.Running}/${service.Desired}`;
+  if (!hasPrefix) return { title: name, note: isTroubled(state) ? state.label : note, tone: state.tone };
+  return { title: name.slice(service.Stack.length + 1), note: `${service.Stack} · ${size}`, tone: state.tone };
 }
 
 /** @param {End} end @param {Point} corner @param {boolean} isDimmed @param {Interaction} interaction */
-function box({ key, name, note, service }, corner, isDimmed, { selected, onSelect, onPoint }) {
-  const state = service && serviceState(service);
-  const isTroubled = state && state.tone !== "ok" && state.tone !== "idle";
+function box(end, corner, isDimmed, { selected, onSelect, onPoint }) {
+  const { key, name } = end;
+  const { title, note, tone } = summaryOf(end);
   const onkeydown = (/** @type {KeyboardEvent} */ event) => {
     if (event.key !== "Enter" && event.key !== " ") return;
     event.preventDefault();
-    onSelect(key);
+    onSelect(end);
   };
   const [enter, leave] = [() => onPoint(key), () => onPoint("")];
+  const x = tone ? 26 : 14;
   return h("g.map-box", {
     key, "data-box": name, transform: `translate(${corner.x} ${corner.y})`,
-    class: [state?.tone ?? "peers", isDimmed && "dimmed"].filter(Boolean).join(" "),
-    tabindex: 0, role: "button", "aria-pressed": key === selected, "aria-label": `${name}, ${state?.label ?? note}`,
-    onclick: () => onSelect(key), onkeydown,
+    class: `${tone ?? "peers"}${isDimmed ? " dimmed" : ""}`,
+    tabindex: 0, role: "button", "aria-pressed": key === selected, "aria-label": `${name}, ${note}`,
+    onclick: () => onSelect(end), onkeydown,
     onpointerenter: enter, onpointerleave: leave, onfocus: enter, onblur: leave,
   },
   h("title", name),
   h("rect", { ...BOX, rx: 9 }),
-  state && h("circle", { cx: 16, cy: 19, r: 4 }),
-  h("text.map-name", { x: state ? 27 : 14, y: 23 }, shorten(name)),
-  h("text.map-note", { x: state ? 27 : 14, y: 40 },
-    isTroubled ? `${service.Running}/${service.Desired} · ${state.label}` : note));
+  tone && h("circle", { cx: 15, cy: 18, r: 4 }),
+  h("text.map-name", { x, y: 22 }, shorten(title, TITLE_MAX)),
+  h("text.map-note", { x, y: 38 }, shorten(note, NOTE_MAX)));
 }
 
 /** @param {MapLink} link @param {Point[]} points @param {boolean} isDimmed @returns {Element} */

@@ -13,13 +13,13 @@
  *   a key a gap in a column through which a longer link passes. `y` is its middle.
  */
 
-export const BOX = { width: 176, height: 52 };
-const COLUMN_GAP = 88;
-const ROW_GAP = 16;
-const PASSAGE_HEIGHT = 12;
+export const BOX = { width: 156, height: 50 };
+const COLUMN_GAP = 72;
+const ROW_GAP = 20;
+const PASSAGE_HEIGHT = 16;
 const GROUP_GAP = 40;
 /** Between the ends of two links on one side of a box. */
-const PORT_GAP = 10;
+const PORT_GAP = 13;
 const SWEEPS = 4;
 
 /** @param {string} a @param {string} b */
@@ -77,7 +77,13 @@ function columnsOf(links) {
  * @param {"left" | "right"} side
  */
 function align(column, side) {
+  const opposite = side === "left" ? "right" : "left";
   for (const slot of column) if (slot[side].length > 0) slot.y = mean(slot[side].map((other) => other.y));
+  // A slot without such neighbours goes beside the slots with which it shares one on the other side.
+  for (const slot of column.filter((each) => each[side].length === 0)) {
+    const siblings = slot[opposite].flatMap((other) => other[side]).filter((other) => other[side].length > 0);
+    if (siblings.length > 0) slot.y = mean(siblings.map((other) => other.y));
+  }
   column.sort((a, b) => a.y - b.y);
   /** @type {{slots: Slot[], top: number, height: number}[]} Runs of slots that touch. */
   const blocks = [];
@@ -122,10 +128,9 @@ function layOutGroup(links) {
     }
     return chain;
   });
-  columns.forEach((column) => align(column, "left"));
   for (let sweep = 0; sweep < SWEEPS; sweep++) {
-    [...columns].reverse().forEach((column) => column && align(column, "right"));
-    columns.forEach((column) => align(column, "left"));
+    for (const column of columns) align(column, "left");
+    for (const column of columns.toReversed()) align(column, "right");
   }
 
   const slots = columns.flat();
@@ -133,8 +138,11 @@ function layOutGroup(links) {
   for (const slot of slots) slot.y = Math.round(slot.y - top);
   /** @param {Slot} slot */
   const leftOf = (slot) => slot.column * (BOX.width + COLUMN_GAP);
-  /** The ends on one side of a box are spread in the order of their other ends.
-   * @param {Slot[]} chain @param {number} index @param {"left" | "right"} side @returns {Point} */
+  /**
+   * The ends on one side of a box are spread in the order of their other ends.
+   * @param {Slot[]} chain @param {number} index @param {"left" | "right"} side
+   * @returns {Point}
+   */
   const portOf = (chain, index, side) => {
     const [slot, step] = [chain[index], side === "left" ? -1 : 1];
     const x = leftOf(slot) + (side === "left" ? 0 : BOX.width);
@@ -142,7 +150,7 @@ function layOutGroup(links) {
     const otherEnd = (/** @type {Slot[]} */ each) => (side === "left" ? each.at(-2) : each[1]);
     const peers = chains.filter((each) => each.at(step > 0 ? 0 : -1) === slot);
     peers.sort((a, b) => otherEnd(a).y - otherEnd(b).y);
-    const gap = Math.min(PORT_GAP, (BOX.height - 2 * PORT_GAP) / peers.length);
+    const gap = Math.min(PORT_GAP, (BOX.height - PORT_GAP) / peers.length);
     return { x, y: slot.y + (peers.indexOf(chain) - (peers.length - 1) / 2) * gap };
   };
   const paths = chains.map((chain, number) => {
@@ -158,7 +166,7 @@ function layOutGroup(links) {
 }
 
 /**
- * @param {Link[]} links At most one for each ordered pair. A service's link to itself is left out.
+ * @param {Link[]} links At most one for each ordered pair. A service's link to itself gets no path.
  * @param {number} widthMax Groups are placed side by side up to this width.
  * @returns {Layout}
  */
@@ -167,8 +175,11 @@ export function layOut(links, widthMax) {
   sorted.sort((a, b) => compare(a.from, b.from) || compare(a.to, b.to));
   /** @type {Layout} */
   const all = { boxes: new Map(), paths: [], width: 0, height: 0 };
+  const linked = new Set(keysOf(sorted));
+  const lone = keysOf(links).filter((key) => !linked.has(key))
+    .map((key) => ({ boxes: new Map([[key, { x: 0, y: 0 }]]), paths: [], ...BOX }));
   let [x, y] = [0, 0];
-  for (const group of groupsOf(sorted).map(layOutGroup)) {
+  for (const group of [...groupsOf(sorted).map(layOutGroup), ...lone]) {
     if (x > 0 && x + group.width > widthMax) [x, y] = [0, all.height + GROUP_GAP];
     /** @param {Point} point */
     const moved = (point) => ({ x: point.x + x, y: point.y + y });

@@ -15,7 +15,9 @@ import { store } from "./store.js";
 const POLL_MILLISECONDS = 5000;
 /** More links than these make no readable picture. */
 const DRAWN_LINKS_MAX = 400;
-const LAYOUT_WIDTH = 1300;
+/** With more linked services than these, the diagram starts with one box for each stack. */
+const UNGROUPED_MAX = 30;
+const LAYOUT_WIDTH = 1100;
 /** The diagram shrinks to fit, but its text stays readable unless the user zooms out. */
 const SCALE = { least: 0.25, leastFitted: 0.7, most: 1.5, step: 1.25 };
 
@@ -35,7 +37,7 @@ function stateCell(link) {
 const COLUMNS = [
   { label: "From", cell: (link) => endCell(link.ends[0]) },
   { label: "To", class: "map-target", cell: (link) => endCell(link.ends[1]) },
-  { label: "Ports", class: "wide mono muted", cell: (link) => link.ports.join(", ") },
+  { label: "Ports", class: "wide map-ports", cell: (link) => h("span.mono.muted", link.ports.join(", ")) },
   { label: "State", cell: stateCell },
   { label: "Open", class: "number", cell: (link) => link.open.toLocaleString("en-US") },
   { label: "Last 2 min", class: "number", cell: (link) => link.recent.toLocaleString("en-US") },
@@ -80,20 +82,22 @@ class MapPage {
     this.#refresh();
   }
 
-  /** @param {MapLink[]} links @param {string} selected @returns {HTMLElement} */
-  #diagramCard(links, selected) {
+  /** @param {MapLink[]} links @param {string} selected @param {HTMLElement | false} choice @returns {HTMLElement} */
+  #diagramCard(links, selected, choice) {
+    const heading = { name: "map", flush: true, title: choice && "Diagram", actions: choice };
     if (links.length > DRAWN_LINKS_MAX) {
       const title = `${count(links.length, "link")} are too many to draw`;
-      return ui.card({ name: "map" }, ui.emptyState({ icon: "map", title, text: "Choose a stack or a service." }));
+      return ui.card(heading, ui.emptyState({ icon: "map", title, text: "Choose a stack or a service." }));
     }
-    const signature = links.map((link) => `${link.from} ${link.to}`).join("\n");
+    const signature = links.map((link) => `${link.from} ${link.to}`).sort().join("\n");
     if (signature !== this.#laidOut.signature) this.#laidOut = { signature, layout: layOut(links, LAYOUT_WIDTH) };
     const { layout } = this.#laidOut;
     const room = (this.#view.root.firstElementChild?.clientWidth ?? LAYOUT_WIDTH) - MARGIN;
-    const scale = this.#zoom ?? Math.max(SCALE.leastFitted, Math.min(1, room / (layout.width + 2 * MARGIN)));
+    const fitted = Math.min(1, room / (layout.width + 2 * MARGIN), (innerHeight * 0.75) / layout.height);
+    const scale = this.#zoom ?? Math.max(SCALE.leastFitted, fitted);
     const draw = () => diagram(links, layout, scale, {
       selected, pointed: this.#pointed,
-      onSelect: (key) => this.#setFilter({ service: key === selected ? null : key }),
+      onSelect: ({ key, stack }) => this.#setFilter(stack ? { stack } : { service: key === selected ? null : key }),
       onPoint: (key) => {
         this.#pointed = key;
         requestAnimationFrame(() => this.#redraw());
@@ -111,7 +115,7 @@ class MapPage {
       },
     });
     const legend = [["active", "Active"], ["quiet", "Earlier this hour"], ["refused", "Refused"]];
-    return ui.card({ name: "map", flush: true },
+    return ui.card(heading,
       h("div.map-canvas", { tabindex: 0, role: "group", "aria-label": "Diagram of the connections" }, draw()),
       h("footer.panel-footer",
         h("span.map-legend.grow", legend.map(([name, text]) => h("span", h("span.map-sample", { class: name }), text))),
@@ -137,12 +141,18 @@ class MapPage {
       .sort((a, b) => compareNames(a.from, b.from) || compareNames(a.to, b.to));
     const linked = new Set(links.flatMap((link) => [link.from, link.to]));
     const alone = selected ? [] : services.filter((service) => !linked.has(service.Name));
+    const stacks = new Set(services.filter((service) => linked.has(service.Name)).map(stackOf));
+    const canGroup = !selected && linked.size > UNGROUPED_MAX && stacks.size > 1;
+    const grouping = this.#view.query.get("show") ?? "";
+    const drawn = canGroup && !grouping ? linksOf(this.#connections, store.services, true) : links;
+    const choice = canGroup && ui.segmented("Boxes", [["", "Stacks"], ["services", "Services"]],
+      grouping, (show) => this.#setFilter({ show }));
     const silent = (this.#connections.SilentNodes ?? []).map(nodeName).sort(compareNames);
     const text = "Links appear once tasks connect to each other, to outside hosts, or get clients on a published port.";
     return [
       this.#error && ui.notice("warn", `The map is not up to date. ${this.#error.message}`),
       silent.length > 0 && ui.notice("warn", `Connections may be missing: no response from ${silent.join(", ")}.`),
-      links.some((link) => link.from !== link.to) && this.#diagramCard(links, selected),
+      drawn.length > 0 && this.#diagramCard(drawn, selected, choice),
       links.length > 0 ? this.#tableCard(links)
         : ui.card({ name: "empty" }, ui.emptyState({ icon: "map", title: "No connections seen", text })),
       alone.length > 0 && ui.card({ name: "alone", title: "Without connections", note: count(alone.length, "service") },

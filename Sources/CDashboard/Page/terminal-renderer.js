@@ -1,5 +1,5 @@
 // Draws a terminal's screen and scrollback as rows of text, which the browser can scroll, select and search.
-import { PLAIN, cssColour } from "./terminal-style.js";
+import { PLAIN, cssColours } from "./terminal-style.js";
 
 /**
  * @typedef {import("./terminal-screen.js").Line} Line
@@ -13,8 +13,7 @@ function styledSpan(text, style) {
   const span = document.createElement("span");
   span.textContent = text;
   if (style === PLAIN) return span;
-  const colours = [cssColour(style.foreground, "--terminal-text"), cssColour(style.background, "--terminal-back")];
-  [span.style.color, span.style.backgroundColor] = style.inverse ? colours.reverse() : colours;
+  [span.style.color, span.style.backgroundColor] = cssColours(style);
   span.classList.add(...ATTRIBUTES.filter((name) => style[name]).map((name) => `ansi-${name}`));
   return span;
 }
@@ -48,8 +47,10 @@ export class TerminalRenderer {
     this.#container = container;
   }
 
-  /** Rows that have not changed stay in place, and so does a selection in them.
-   * @param {import("./terminal-emulator.js").Emulator} emulator */
+  /**
+   * Rows that have not changed stay in place, and so does a selection in them.
+   * @param {import("./terminal-emulator.js").Emulator} emulator
+   */
   draw({ screen, modes }) {
     const lines = new Set(screen.isAlternate ? screen.lines : [...screen.scrollback, ...screen.lines]);
     for (const [line, row] of this.#rows) {

@@ -79,11 +79,11 @@ export function restyle(style, parameters) {
   return Object.entries(PLAIN).every(([name, value]) => next[name] === value) ? PLAIN : next;
 }
 
-/**
- * @param {Colour} colour
- * @param {string} fallback The name of the default's CSS variable.
- * @returns {string}
- */
-export function cssColour(colour, fallback) {
-  return typeof colour === "string" ? colour : `var(${colour === null ? fallback : `--ansi-${colour}`})`;
+/** @param {Style} style @returns {[string, string]} The CSS colours of the text and of its background. */
+export function cssColours({ foreground, background, inverse }) {
+  const text = typeof foreground === "number" ? `var(--ansi-${foreground})` : foreground ?? "var(--terminal-text)";
+  // Some colours have a darker shade for backgrounds, on which programs put white text.
+  const back = typeof background === "number" ? `var(--ansi-back-${background}, var(--ansi-${background}))`
+    : background ?? "var(--terminal-back)";
+  return inverse ? [back, text] : [text, back];
 }
