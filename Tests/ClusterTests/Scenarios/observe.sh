@@ -34,7 +34,7 @@ leader() {
   cluster ctl "${1:-1}" node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^node\(.\) Leader$/\1/p'
 }
 # follower: the number of a manager that does not lead.
-follower() { echo $(($(leader) % 3 + 1)); }
+follower() { echo $(($(leader 1) % 3 + 1)); }
 # is_healthy: all nodes are ready and active, and all managers are reachable.
 is_healthy() {
   [ "$(ctl node ls --format '{{.Status}} {{.Availability}} {{.ManagerStatus}}' |

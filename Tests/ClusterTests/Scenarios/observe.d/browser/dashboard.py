@@ -1,0 +1,365 @@
+"""The dashboard as its users see it. The tests share one browser and three services, and run in the order below."""
+
+import functools
+import http.server
+import json
+import re
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, Chromium, wait
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[4]
+SITE = "https://198.18.0.11:9000"
+# If any of it became markup, the page would have an element of the class "injected".
+MARKUP = """<img class="injected" src=x onerror='alert(1)'>&amp;"""
+ROWS = ".terminal-rows > div"
+WEB_SCRIPT = r"""
+printf '%s\n' "$MARKUP"
+printf '\033]0;title\007\033[2J\033[31mred\033[0m and\rplain\n'
+echo "warning of slot $SLOT" >&2
+echo "hello from slot $SLOT"
+exec httpd -f -h /www
+"""
+
+
+def cluster(*arguments):
+    result = subprocess.run([ROOT / "Scripts/cluster", *arguments], capture_output=True, text=True, timeout=90)
+    assert result.returncode == 0, f"{arguments}: {result.stderr}"
+    return result.stdout.strip()
+
+
+def ctl(*arguments):
+    return cluster("ctl", "1", *arguments)
+
+
+def create(name, stack, *arguments):
+    flags = ["--detach", "--no-resolve-image", "--stop-grace-period=1s", f"--label=com.docker.stack.namespace={stack}"]
+    ctl("service", "create", "--name", name, *flags, *arguments)
+
+
+def replicas(service):
+    return json.loads(ctl("service", "inspect", service))[0]["Spec"]["Mode"]["Replicated"]["Replicas"]
+
+
+def running_task(service, slot):
+    def find():
+        listed = ctl("service", "ps", "--no-trunc", "--format={{.ID}} {{.Name}} {{.CurrentState}}", service)
+        return re.search(rf"^(\w+) {service}\.{slot}\S* Running", listed, re.MULTILINE)
+
+    return wait(f"{service}.{slot} runs", find)[1]
+
+
+@functools.cache
+def token(role, *flags):
+    return ctl("token", "create", "--quiet", "--expires=1h", "--role", role, *flags, f"browser-{role}")
+
+
+class OtherSite(http.server.SimpleHTTPRequestHandler):
+    """Another origin, on loopback. It serves this directory, and the page's modules for their unit tests."""
+
+    def translate_path(self, path):
+        directory = ROOT / "Sources/CDashboard/Page" if path.startswith("/page/") else HERE
+        return str(directory / Path(path).name)
+
+    def log_message(self, *_):
+        pass
+
+
+def sign_in(role, *flags):
+    link = f"{SITE}/#token={token(role, *flags)}"
+    browser.open(link)
+    browser.see(".caller", f"browser-{role}")
+    browser.see("body[data-connection=live][data-view=overview]")
+
+
+def go(address, view):
+    browser.run("document.querySelector('main > *').dataset.left = ''; location.hash = arguments[0]", address)
+    browser.see(f"body[data-view={view}] main > :not([data-left])")
+
+
+def test_modules():
+    browser.open(f"{other_site}/blank.html")
+    for file in sorted(HERE.glob("*-tests.js")):
+        results = browser.run("return (await import('/check.js')).runAll(arguments[0])", f"/{file.name}")
+        assert results["passed"] > 0 and not results["failures"], "\n".join([file.name, *results["failures"]])
+
+
+def test_sign_in():
+    browser.open(SITE)
+    browser.fill("input[name=token]", "swarmd_" + "0" * 64 + ENTER)
+    browser.see(".sign-in [role=alert]", "not accepted")
+    browser.fill("input[name=token]", token("admin") + ENTER)
+    browser.see("[data-health=ok]")
+    browser.click("[data-action=sign-out]")
+    browser.see("body[data-view=sign-in]")
+    assert browser.run("return sessionStorage.length") == 0
+    sign_in("admin")
+    assert "swarmd_" not in browser.command("/url")
+
+
+def test_created_services_appear():
+    go("#/services", "services")
+    browser.see(".empty", "No services yet")
+    ctl("network", "create", "--driver=overlay", "browser")
+    on_worker = ["--network=browser", "--constraint=node.hostname==node4"]
+    environment = ["--env=SLOT={{.Task.Slot}}", f"--env=MARKUP={MARKUP}"]
+    create("shop_web", "shop", "--replicas=2", *on_worker, *environment, "busybox:latest", "sh", "-c", WEB_SCRIPT)
+    loop = "seq 700; while sleep 0.5; do wget -qO- http://shop_web/; done"
+    create("shop_client", "shop", "--network=browser", "--tty", "busybox:latest", "sh", "-c", loop)
+    create("broken", f"{MARKUP}\n\x1b[31m", "--restart-condition=none", "busybox:latest", "<b class=injected>")
+    browser.see("[data-service=shop_web]", "2/2")
+    browser.see("[data-service=shop_client]", "1/1")
+    browser.see("[data-service=broken]", "0/1")
+
+
+def test_text_stays_text():
+    go("#/services", "services")
+    browser.see("h2", MARKUP)
+    check_page()
+    ctl("node", "update", "--label-add", f"note={MARKUP}\nsecond line", "node2")
+    go("#/nodes/node2", "node")
+    browser.see("main", MARKUP)
+    check_page()
+    ctl("node", "update", "--label-rm", "note", "node2")
+    go(f"#/tasks/{ctl('service', 'ps', '--quiet', '--no-trunc', 'broken')}", "task")
+    browser.see("[data-task-error]", "<b class=injected>")
+    browser.see("[data-card=explanation]", "<b class=injected>")
+    check_page()
+    go("#/", "overview")
+    browser.see("[data-card=attention]", "<b class=injected>")
+
+
+def test_logs():
+    go("#/logs?service=shop_web", "logs")
+    wait("four lines of each task", lambda: len(browser.texts(".log-line")) == 8)
+    lines = browser.texts(".log-text")
+    assert lines.count(MARKUP) == 2 and lines.count("red and␍plain") == 2, lines
+    assert browser.command("/title") == "Logs of shop_web · swarmd"
+    assert sorted(browser.texts(".stderr .log-task")) == ["shop_web.1", "shop_web.2"]
+    assert set(browser.texts(".log-node")) == {"node4"}
+    check_page()
+    browser.fill("input[type=search]", "HELLO from")
+    wait("the matches", lambda: browser.texts(".log-text mark") == ["hello from"] * 2)
+    browser.click(f"select[aria-label=Task] option[value='{running_task('shop_web', 2)}']")
+    wait("one task's match", lambda: browser.texts(".log-text") == ["hello from slot 2"])
+
+    # This service has a terminal, so its lines come without frames. It writes one for each request.
+    go("#/logs?service=shop_client", "logs")
+    browser.see(".log-text", "hello from busybox")
+    browser.run("document.querySelector('.log-list').scrollTop = 0")
+    browser.see("[data-action=resume]")
+    paused = browser.texts(".log-line")
+    browser.see("[data-action=resume]", "new line")
+    assert browser.texts(".log-line") == paused and len(paused) == 500
+    browser.click(".log-list > .button")
+    wait("the first line", lambda: browser.texts(".log-text")[0] == "1")
+    browser.click("[data-action=resume]")
+    browser.see_none("[data-action=resume]")
+    assert browser.texts(".log-line")[-1] != paused[-1]
+
+
+def see_row(text):
+    wait(f"the terminal's row {text!r}", lambda: text in [row.rstrip() for row in browser.texts(ROWS)])
+
+
+def enter(command, output):
+    """Waits for the next prompt too, because the shell echoes early input in the middle of the output."""
+    browser.type(command + ENTER)
+    see_row(output)
+    see_prompt()
+
+
+def see_prompt():
+    wait("a prompt", lambda: re.search(r"# *$", "".join(browser.texts(ROWS))))
+
+
+def test_terminal():
+    go(f"#/tasks/{running_task('shop_web', 1)}", "task")
+    browser.click("[data-action=terminal]")
+    browser.see("[data-terminal=open]")
+    see_prompt()
+    enter('echo "slot $SLOT $MARKUP"', f"slot 1 {MARKUP}")
+    enter(r"printf '\033[1;32m\346\227\245\303\251\033[0m\n'", "日é")
+    assert browser.texts(".terminal-wide.ansi-bold") == ["日"]
+
+    size = "return document.querySelector('[data-size]').dataset.size"
+    before = browser.run(size)
+    enter("stty size", before)
+    browser.command("/window/rect", {"width": 1100, "height": 700})
+    wait("the terminal's new size", lambda: browser.run(size) != before)
+    browser.type("while sleep 0.2; do stty size; done" + ENTER)
+    wait("the command's new size", lambda: browser.run(size) in [row.rstrip() for row in browser.texts(ROWS)])
+    browser.type("c", holding=CONTROL)
+    see_prompt()
+
+    browser.type("vi /tmp/note" + ENTER)
+    see_row("~")
+    assert f"slot 1 {MARKUP}" not in browser.texts(ROWS)
+    browser.type("ifrom the editor")
+    see_row("from the editor")
+    browser.type(ESCAPE)
+    browser.see(ROWS, "- /tmp/note [Modified]")
+    browser.type(":wq" + ENTER)
+    see_row(f"slot 1 {MARKUP}")
+    see_prompt()
+    enter("tr a-z A-Z </tmp/note", "FROM THE EDITOR")
+
+    browser.type(TAB, holding=SHIFT)
+    assert browser.run("return document.activeElement.dataset.action") == "close"
+    browser.click(".terminal")
+    browser.type("exit 3" + ENTER)
+    browser.see(".terminal-ending", "exited with status 3")
+
+
+def test_map():
+    go("#/map", "map")
+    browser.see("[data-card=connections] tr[data-id='shop_client shop_web']", "80/tcp")
+    browser.see("[data-card=alone]", "broken")
+    browser.click("[data-box=shop_web]")
+    browser.see("[data-box=shop_web][aria-pressed=true]")
+    browser.see("[data-box=shop_client]")
+
+
+def test_other_site_cannot_act():
+    """Even a page that has the token gets no further, while the dashboard's own page does."""
+    container = json.loads(ctl("inspect", running_task("shop_web", 1)))[0]["Status"]["ContainerStatus"]["ContainerID"]
+    command = browser.run(
+        "const { post } = await import('/api.js');"
+        "return (await post(`/containers/${arguments[0]}/exec`, { Cmd: ['true'], AttachStdout: true })).Id",
+        container,
+    )
+    attempts = (HERE / "cross-site.js").read_text() + "return attempt(...arguments)"
+    check_page()
+    browser.open(f"{other_site}/blank.html")
+    results = browser.run(attempts, SITE, token("admin"), command)
+    assert results == {"withoutToken": "opaque", "withToken": "blocked", "socket": "refused"}, results
+    assert "cross-site" not in ctl("volume", "ls")
+    browser.run("document.body.append(Object.assign(document.createElement('iframe'), { src: arguments[0] }))", SITE)
+    wait("the refusal to be framed", lambda: any("frame-ancestors" in each["message"] for each in browser.console()))
+    sign_in("admin")
+    results = browser.run(attempts, SITE, token("admin"), command)
+    assert results == {"withoutToken": 401, "withToken": 201, "socket": "open"}, results
+    ctl("volume", "rm", "cross-site")
+
+
+def test_update():
+    go("#/services/shop_web", "service")
+    ctl("service", "update", "--detach", "--env-add=VERSION=2", "--canary-steps=25%:manual", "shop_web")
+    browser.see("[data-card=deployment] [data-update=updating]", "Awaiting promotion")
+    browser.see("[data-card=deployment]", "25% of new connections")
+    browser.click("[data-action=promote]")
+    browser.click("dialog[open] [data-action=confirm]")
+    browser.see("[data-card=deployment] [data-update=completed]")
+
+
+def test_scale():
+    go("#/services/shop_web", "service")
+    browser.click("[data-action=scale]")
+    browser.fill("dialog[open] input[name=replicas]", "9")
+    browser.click("dialog[open] [data-action=cancel]")
+    browser.see_none("dialog")
+    browser.click("[data-action=scale]")
+    browser.fill("dialog[open] input[name=replicas]", "3")
+    assert replicas("shop_web") == 2
+    browser.click("dialog[open] [data-action=confirm]")
+    browser.see("[data-replicas]", "3/3")
+    assert replicas("shop_web") == 3
+
+
+def test_viewer_is_refused():
+    sign_in("viewer")
+    go("#/services/shop_web", "service")
+    browser.click("[data-action=scale][aria-disabled=true]")
+    browser.see("dialog[open]", "needs the role deployer")
+    pages = {"logs": "#/logs?service=shop_web", "terminal": f"#/tasks/{running_task('shop_web', 1)}/terminal"}
+    for view, address in {**pages, "audit": "#/audit"}.items():
+        go(address, view)
+        browser.see("[data-card=refusal]", "your token has the role viewer")
+    # The manager refuses too, if the page does not know the role.
+    browser.run("(await import('/session.js')).session.caller.Role = 'admin'")
+    go("#/services/shop_web", "service")
+    before = replicas("shop_web")
+    browser.click("[data-action=scale]")
+    browser.fill("dialog[open] input[name=replicas]", "0" + ENTER)
+    browser.see("dialog[open] [role=alert]", "permission denied")
+    assert replicas("shop_web") == before
+    for view, address in pages.items():
+        go(address, view)
+        browser.see("main [role=alert]", "ermission denied")
+    sign_in("admin")
+
+
+def test_stack_limit():
+    sign_in("deployer", "--stack=shop")
+    go("#/services", "services")
+    assert browser.texts("[data-service] a.name") == ["shop_client", "shop_web"]
+    go("#/events", "events")
+    ctl("service", "update", "--detach", "--label-add=seen=no", "broken")
+    ctl("service", "scale", "--detach", "shop_client=0")
+    browser.see("[data-card=events] tr", "shop_clientScaledreplicas 1 → 0")
+    assert "broken" not in browser.texts("main")[0]
+    ctl("token", "rm", "browser-deployer")
+    browser.see(".sign-in [role=alert]", "Your session has ended")
+    sign_in("admin")
+
+
+def test_events_and_audit():
+    go("#/events", "events")
+    browser.see("[data-card=events] tr", "shop_webCreated")
+    browser.fill("input[type=search]", "injected")
+    wait("the failed task alone", lambda: browser.texts("[data-card=events] .name") == ["broken.1"])
+    check_page()
+    go("#/audit", "audit")
+    browser.fill("input[name=action]", "service.remove" + ENTER)
+    browser.run(
+        "const { request } = await import('/api.js');"
+        "await request('DELETE', `/services/${encodeURIComponent(arguments[0])}`).catch(() => {})",
+        "<b class=injected>\n\x1b[2J",
+    )
+    browser.see("[data-card=audit] tbody tr:first-child", "<b class=injected>␊␛[2J")
+    assert set(browser.texts("[data-card=audit] button.link")) == {"service.remove"}
+    browser.click("[data-card=audit] button.link")
+    browser.see("dialog[open]", "token:browser-admin")
+
+
+def test_node_loss():
+    go("#/nodes", "nodes")
+    browser.see("[data-node=node4][data-state=ready] [data-task]")
+    cluster("kill", "4")
+    browser.see("[data-node=node4][data-state=down]")
+    go("#/", "overview")
+    browser.see("[data-card=attention]", "node4 is down")
+    browser.see("[data-card=attention]", "shop_web is down")
+    go("#/events?problems=1", "events")
+    browser.see("[data-card=events] tr", "node4Went down")
+
+
+def check_page():
+    """No user's text became markup, and the console has no script error or policy violation."""
+    assert not browser.texts(".injected"), "a user's text became markup"
+    # The browser also logs each refused request, and those are checked where they are expected.
+    errors = [each for each in browser.console() if each["level"] == "SEVERE" and each.get("source") != "network"]
+    assert not errors, errors
+
+
+tests = {name.removeprefix("test_"): test for name, test in list(globals().items()) if name.startswith("test_")}
+chosen = ["sign_in", "created_services_appear", *sys.argv[1:]] if sys.argv[1:] else tests
+server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OtherSite)
+threading.Thread(target=server.serve_forever, daemon=True).start()
+other_site = f"http://127.0.0.1:{server.server_port}"
+with Chromium() as browser:
+    for name in chosen:
+        started = time.monotonic()
+        try:
+            tests[name]()
+            check_page()
+        except Exception:
+            print(f"{name} failed. The page:", browser.run("return document.body.innerText.slice(-1500)"), sep="\n")
+            print("The console:", browser.console()[-5:])
+            raise
+        print(f"{name}: {time.monotonic() - started:.1f} s")
