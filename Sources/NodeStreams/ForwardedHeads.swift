@@ -103,7 +103,7 @@ extension StreamMessage {
     /// The bytes of a body's next part, or nil at its end.
     func part() throws(SwarmError) -> [UInt8]? {
         switch kind {
-        case .data: return bytes
+        case .data, .partialData: return bytes
         case .end: return nil
         case .failure: throw failure
         case .head: throw SwarmError(.invalidArgument, "the stream has a second head")

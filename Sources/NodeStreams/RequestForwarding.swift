@@ -39,7 +39,9 @@ package struct RequestForwarding: Sendable {
             }
             response.body = .bytes(ByteBuffer(bytes: bytes))
         case .stream: response.body = .stream { try await deliver(to: $0) }
-        case .hijack: response.body = .hijack { try await relay($0) }
+        case .hijack:
+            let isFramed = response.headers["Content-Type"] == ["application/vnd.docker.multiplexed-stream"]
+            response.body = .hijack { try await relay($0, isFramed: isFramed) }
         }
         return response
     }
@@ -65,18 +67,39 @@ package struct RequestForwarding: Sendable {
         return bytes
     }
 
+    /// Repeats the node's writes whole, so that a broken stream does not end in the middle of a frame.
     private func deliver(to writer: BodyWriter) async throws {
         defer { stream.close() }
-        while let part = try await stream.receive().part() { try await writer.write(ByteBuffer(bytes: part)) }
+        var pending = ByteBuffer()
+        while true {
+            let message = try await stream.receive()
+            guard let part = try message.part() else { return }
+            pending.writeBytes(part)
+            if message.kind == .partialData, pending.readableBytes < StreamLimits.windowBytes { continue }
+            try await writer.write(pending)
+            pending = ByteBuffer()
+        }
+    }
+
+    /// Docker's frame for an error of the daemon, which makes a client fail.
+    private static func errorFrame(_ error: SwarmError) -> ByteBuffer {
+        let text = "the connection to the container's node was lost: \(error)\n"
+        var frame = ByteBuffer(bytes: [3, 0, 0, 0])
+        frame.writeInteger(UInt32(text.utf8.count))
+        frame.writeString(text)
+        return frame
     }
 
     /// The end of the client's input is passed on. The end of the node's output ends the connection.
-    private func relay(_ raw: RawConnection) async throws {
+    private func relay(_ raw: RawConnection, isFramed: Bool) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             // The output decides the result: what the node has sent is delivered even if the input fails.
             group.addTask { try? await send(raw.input) }
             defer { group.cancelAll() }
-            try await deliver(to: raw.output)
+            do { try await deliver(to: raw.output) } catch let error as SwarmError where isFramed {
+                // A command may have succeeded although its output did not arrive.
+                try await raw.output.write(Self.errorFrame(error))
+            }
         }
     }
 }

@@ -8,6 +8,8 @@ package struct StreamMessage: Sendable, Equatable {
         case end = 3
         /// The response is cut short. The bytes are the reason.
         case failure = 4
+        /// Data of a write that the next message continues.
+        case partialData = 5
     }
 
     package var kind: Kind
@@ -21,7 +23,8 @@ package struct StreamMessage: Sendable, Equatable {
     /// Splits data into messages.
     static func data(_ bytes: [UInt8]) -> [StreamMessage] {
         stride(from: 0, to: bytes.count, by: StreamLimits.messageBytes).map { start in
-            StreamMessage(.data, Array(bytes[start..<min(bytes.count, start + StreamLimits.messageBytes)]))
+            let end = min(bytes.count, start + StreamLimits.messageBytes)
+            return StreamMessage(end == bytes.count ? .data : .partialData, Array(bytes[start..<end]))
         }
     }
 

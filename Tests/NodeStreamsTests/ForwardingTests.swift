@@ -118,6 +118,21 @@ import Testing
         #expect(await Self.read(response, input: ["std", "in"]) == ("STDIN", true))
     }
 
+    @Test func `a multiplexed connection that fails ends with Docker's error frame`() async {
+        let output = String(repeating: "x", count: 40_000)
+        let response = await call(.POST, "/things/a") { _ in
+            Response(
+                .ok, headers: ["Content-Type": "application/vnd.docker.multiplexed-stream"],
+                body: .hijack { raw in
+                    try await raw.output.write(output)
+                    throw CancellationError()
+                })
+        }
+        let text = await Self.read(response).text
+        let hasErrorFrame = text.utf8.starts(with: Array(output.utf8) + [3, 0, 0, 0])
+        #expect(hasErrorFrame)
+    }
+
     @Test func `a node cannot serve a page, set a cookie or fill the manager's memory`() async {
         let page = await call(.GET, "/things/a") { _ in
             Response(.ok, headers: ["Content-Type": "text/html", "Set-Cookie": "a=b"])

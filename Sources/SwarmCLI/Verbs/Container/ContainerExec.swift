@@ -142,8 +142,10 @@ extension ContainerVerbs {
             stream.finish()
         }
         var splitter = FrameSplitter()
+        var hasFailed = false
         func show(_ bytes: [UInt8]) {
             for frame in isRaw ? [.init(stream: .stdout, bytes: bytes)] : splitter.frames(adding: bytes) {
+                if frame.stream == .systemError { hasFailed = true }
                 if frame.stream == .stderr || frame.stream == .systemError {
                     console.writeError(bytes: frame.bytes)
                 } else {
@@ -156,6 +158,7 @@ extension ContainerVerbs {
         while let bytes = try await stream.next() { show(bytes) }
         // The command has ended; nobody reads what is still typed.
         sender.cancel()
+        if hasFailed { throw CommandFailure("") }
     }
 }
 

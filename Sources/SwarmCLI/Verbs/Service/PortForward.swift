@@ -158,7 +158,7 @@ final class PortForward: Sendable {
                     return false
                 }
                 group.addTask {
-                    try await Self.deliver(stream, to: local)
+                    try await self.deliver(stream, to: local)
                     return true
                 }
                 defer { group.cancelAll() }
@@ -168,12 +168,14 @@ final class PortForward: Sendable {
     }
 
     /// An empty frame is the end of the task's output.
-    private static func deliver(_ stream: RawStream, to local: any Channel) async throws {
+    private func deliver(_ stream: RawStream, to local: any Channel) async throws {
         var (stream, splitter) = (stream, FrameSplitter())
         var next: [UInt8]? = stream.first
         while let bytes = next {
             for frame in splitter.frames(adding: bytes) {
-                if frame.bytes.isEmpty {
+                if frame.stream == .systemError {
+                    console.writeError(bytes: frame.bytes)
+                } else if frame.bytes.isEmpty {
                     try await local.close(mode: .output).get()
                 } else {
                     try await local.writeAndFlush(ByteBuffer(bytes: frame.bytes)).get()
