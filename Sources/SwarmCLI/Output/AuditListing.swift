@@ -40,7 +40,7 @@ package struct AuditListing {
     /// Returns the text that can be printed now.
     package mutating func add(_ record: JSONValue) throws(CommandFailure) -> String {
         switch format {
-        case .json: return Self.escaped(record.compact) + "\n"
+        case .json: return record.compact.printable + "\n"
         case .lines(let template): return try template.render(Self.document(record)) + "\n"
         case .table(let template?): rows.append(Self.cells(try template.render(Self.document(record))))
         case .table(nil): rows.append(row(Self.document(record)))
@@ -79,31 +79,11 @@ package struct AuditListing {
 
     /// The record with every key, and with text that is safe to print.
     private static func document(_ record: JSONValue) -> JSONValue {
-        func printable(_ value: JSONValue) -> JSONValue {
-            if case .array(let elements) = value { return .array(elements.map(printable)) }
-            return value.text.map { .string(escaped($0)) } ?? value
-        }
         let defaults: [String: JSONValue] = ["Fields": .array([]), "Status": .number("0"), "Count": .number("1")]
-        return .object(keys.map { JSONMember($0, printable(record[$0] ?? defaults[$0] ?? .string(""))) })
+        return .object(keys.map { JSONMember($0, (record[$0] ?? defaults[$0] ?? .string("")).printable) })
     }
 
     private static func cells(_ line: String) -> [String] {
         line.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
-    }
-
-    /// Spells out, as JSON does, the characters that would end a line, move the cursor or reverse the text.
-    private static func escaped(_ text: String) -> String {
-        guard text.utf8.contains(where: { $0 < 0x20 || $0 >= 0x7F }) else { return text }
-        var result = ""
-        for scalar in text.unicodeScalars {
-            switch scalar.value {
-            case 0x0A: result += "\\n"
-            case 0x09: result += "\\t"
-            case ..<0x20, 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069:
-                result += "\\u" + ("000" + String(scalar.value, radix: 16)).suffix(4)
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result
     }
 }
