@@ -60,6 +60,7 @@ enum QuarantineRoutes {
         _ request: Request, _ api: NodeAPI, _ make: (ObjectID) throws -> ResourceRequest
     ) async throws -> Response {
         var entry = try find(request.capture("id"), in: try await api.read(), for: request.principal)
+        let wasQuarantined = entry.since != nil
         _ = try await api.submit(.resource(try make(entry.id)), as: request.principal)
         // The change is stored, so losing the leader now must not look like a failure.
         let store = if let current = try? await api.read() { current } else { await api.snapshot() }
@@ -71,6 +72,9 @@ enum QuarantineRoutes {
                 + "check with `swarmctl doctor --cluster`"
         }
         if entry.since == nil {
+            if request.head.method == .DELETE, !wasQuarantined {
+                entry.warnings = ["\(entry.kind) \(entry.name) is not quarantined, so nothing was released"]
+            }
             entry.warnings? += tasks.filter { $0.hasOwnQuarantine && !$0.status.state.isTerminal }.map {
                 "task \($0.displayName) has a quarantine of its own, and stays cut off until you release it"
             }
