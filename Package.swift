@@ -70,6 +70,10 @@ let modules: [Module] = [
     Module(
         "ClusterDiagnosis", .pure,
         ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis", "NetworkPolicy", "SwarmNode"]),
+    Module("Explanations", .pure, ["SwarmCore"]),
+    Module(
+        "Explaining", .pure,
+        ["SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
     Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
@@ -160,7 +164,7 @@ let modules: [Module] = [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "DaemonLog", "LogOutput",
-            "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams",
+            "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "NodeUsage",
@@ -173,7 +177,7 @@ let modules: [Module] = [
         [
             "OverlayEncryption",
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
-            "RegistryLogins", "LogDrivers", "Tar", "ImageRules",
+            "RegistryLogins", "LogDrivers", "Tar", "ImageRules", "Explanations",
         ],
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation", "SwarmCore"]),
@@ -182,7 +186,7 @@ let modules: [Module] = [
 ]
 
 /// Seams without logic of their own, and planner steps that the node machine's scenarios exercise.
-let untested: Set<String> = ["Ports", "Allocation", "Orchestration"]
+let untested: Set<String> = ["Ports", "Explanations", "Allocation", "Orchestration"]
 
 /// Test targets and the modules that each exercises; a test target may import only these.
 let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
@@ -223,7 +227,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "RegistryClientTests", ["RegistryClient", "RegistryLogins", "SwarmCore", "SwarmModel", "LibCrypto"],
             nio + [nioHTTP, httpClient, logging]
         ),
-        ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose"], []),
+        ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose", "Explanations"], []),
         (
             "PersistenceTests",
             ["Persistence", "SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "Threading"], []

@@ -14,7 +14,7 @@ package enum SwarmCommand {
             children: [
                 ServiceVerbs.command, StackVerbs.command, NodeVerbs.command, SwarmVerbs.command, NetworkVerbs.command,
                 ImageVerbs.command, VolumeVerbs.command, Doctor.command, ContextVerbs.command, Migrate.command,
-                AuditVerb.command,
+                AuditVerb.command, ExplainVerb.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 PolicyVerbs.command,
                 TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command,

@@ -32,7 +32,8 @@ import Testing
     static let pure: Set<String> = [
         "SwarmCore", "SwarmModel", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration", "Dispatching",
         "Execution", "Overlay", "NameService", "SwarmNode", "Membership", "GoTemplate", "Simulation", "Compose",
-        "LogGathering", "Diagnosis", "LogDrivers", "NameMatching", "NodeLifecycle", "Tar", "AuditLog", "DaemonLog",
+        "LogGathering", "Diagnosis", "LogDrivers", "NameMatching", "NodeLifecycle", "Tar", "AuditLog",
+        "Explaining", "Explanations", "DaemonLog",
     ]
 
     @Test func `there are sources to check`() { #expect(Self.files(under: "Sources").count > 50) }

@@ -1,0 +1,76 @@
+import Explanations
+import Orchestration
+import Store
+import SwarmModel
+
+/// What holds a node's drain, and where its tasks went.
+struct DrainFindings {
+    let node: Node
+    let context: ExplainContext
+
+    var findings: [Finding] {
+        let own = context.store.tasks(onNode: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
+        let remaining = own.filter { !$0.hasEnded }.sortedByName
+        let successors = replacements(for: own)
+        let late = successors.filter { !$0.task.isUp }
+        var findings = remaining.isEmpty ? [] : [holding(remaining)]
+        if !late.isEmpty { findings.append(notRunning(late)) }
+        if findings.isEmpty {
+            let scope = context.audience.isLimited ? " for your stacks" : ""
+            findings = [context.finding(.info, .drain, "drain-complete", "the drain is complete\(scope)")]
+        }
+        let moved = successors.map(\.task).filter(\.isUp)
+        if !moved.isEmpty {
+            let message = context.sentence(moved, "runs", "run") + " elsewhere now"
+            var finding = context.finding(.info, .drain, "tasks-moved", message, tasks: moved)
+            finding.details = context.lines(moved, context.labelWithNode)
+            findings.append(finding)
+        }
+        return findings
+    }
+
+    private func holding(_ tasks: [SwarmTask]) -> Finding {
+        let quarantined = tasks.first { $0.quarantine != nil && $0.isWanted }
+        let message = "the drain waits for \(Wording.count(tasks.count, "task"))"
+        var finding = context.finding(
+            quarantined == nil ? .waiting : .problem, .drain, "drain-awaits-tasks", message, tasks: tasks)
+        finding.details = context.lines(tasks) { task in
+            guard task.jobIteration == nil || !task.isWanted || node.isDown else {
+                return "\(context.label(task)) belongs to a job, and runs to completion"
+            }
+            return WaitFindings(context: context).line(SlottedTask(task: task, slot: [task]))
+        }
+        if let task = quarantined {
+            let target = task.quarantine?.isInherited == true ? Wording.quoted(context.serviceName(of: task)) : task.id
+            finding.remedies.append("A quarantined task stays until `swarmctl quarantine --release \(target)`.")
+        }
+        if tasks.contains(where: { !$0.isWanted }), !node.isDown {
+            finding.remedies.append("To stop a service's tasks sooner, lower its --drain-timeout.")
+        }
+        return finding
+    }
+
+    private func notRunning(_ entries: [SlottedTask]) -> Finding {
+        let tasks = entries.map(\.task)
+        let isStuck = tasks.contains { $0.status.state < .assigned && $0.status.err != nil }
+        let message = "\(Wording.count(tasks.count, "replacement")) \(tasks.count == 1 ? "is" : "are") not running yet"
+        var finding = context.finding(
+            isStuck ? .problem : .waiting, .drain, "replacements-not-running", message, tasks: tasks)
+        finding.details = context.lines(entries, WaitFindings(context: context).line)
+        finding.remedies = ["See `swarmctl explain \(Wording.quoted(context.name(tasks[0])))`."]
+        return finding
+    }
+
+    /// The current task of each slot whose last task before it to run was on this node.
+    private func replacements(for own: [SwarmTask]) -> [SlottedTask] {
+        let services = Set(own.compactMap(\.serviceID)).compactMap { context.store.services[$0] }
+        return services.filter { !$0.spec.isGlobal && !$0.spec.isJob }.sorted { $0.spec.name < $1.spec.name }
+            .flatMap { ServiceSurvey(of: $0, in: context.store, at: context.now).slots }
+            .compactMap { slot in
+                guard let task = slot.tasks.last(where: \.isWanted), task.nodeID != node.id,
+                    slot.tasks.last(where: { $0.id != task.id && $0.runningSince != nil })?.nodeID == node.id
+                else { return nil }
+                return SlottedTask(task: task, slot: slot.tasks)
+            }
+    }
+}

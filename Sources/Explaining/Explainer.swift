@@ -1,0 +1,35 @@
+package import Explanations
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// Explains the state of a service, a task or a node from a snapshot of the store.
+package struct Explainer {
+    /// What the caller may learn.
+    package struct Audience {
+        /// Whether log lines and the output of health checks and probes may be shown.
+        package var seesOutput = true
+        /// True for a caller with a stack limit, which also gets no totals that include other stacks.
+        package var isLimited = false
+        package var seesService: (Service) -> Bool = { _ in true }
+        package var seesTask: (SwarmTask) -> Bool = { _ in true }
+
+        package init() {}
+    }
+
+    private let context: ExplainContext
+
+    /// With `listsAll`, lists of nodes and tasks are not shortened.
+    package init(_ store: ObjectStore, at now: Timestamp, for audience: Audience = Audience(), listsAll: Bool = false) {
+        context = ExplainContext(store: store, now: now, audience: audience, listsAll: listsAll)
+    }
+
+    /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.
+    package func explain(_ name: String, kind: Explanation.Kind? = nil) throws(SwarmError) -> Explanation {
+        switch try SubjectLookup(context: context).find(name, kind: kind) {
+        case .service(let service): ServiceExplanation(service, context).explanation
+        case .task(let task): TaskExplanation(task, context).explanation
+        case .node(let node): NodeExplanation(node: node, context: context).explanation
+        }
+    }
+}

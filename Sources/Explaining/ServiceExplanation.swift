@@ -1,0 +1,73 @@
+import Explanations
+import Orchestration
+import Store
+import SwarmModel
+
+/// Explains a service: its update, what its tasks wait for, why they ended, and where they run.
+struct ServiceExplanation {
+    private let service: Service
+    private let survey: ServiceSurvey
+    private let context: ExplainContext
+
+    init(_ service: Service, _ context: ExplainContext) {
+        (self.service, self.context) = (service, context)
+        survey = ServiceSurvey(of: service, in: context.store, at: context.now)
+    }
+
+    var explanation: Explanation {
+        let live = survey.liveTasks(of: service.id, in: context.store)
+        let restarts = RestartFindings(context: context)
+        var findings = UpdateFindings(service: service, survey: survey, context: context).findings
+        findings += restarts.failures(in: survey.slots, isJob: service.spec.isJob) + restarts.finished(survey.slots)
+        findings += WaitFindings(context: context).findings(live)
+        let others = [
+            PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks,
+            PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
+        ]
+        findings += others.compactMap(\.self)
+        return Explanation(
+            kind: .service, id: service.id, name: service.spec.name, summary: summary, findings: findings)
+    }
+
+    private var summary: String {
+        let spec = service.spec
+        let running = survey.slots.count { $0.tasks.contains { $0.isWanted && $0.status.state == .running } }
+        if spec.isJob {
+            let completed = survey.slots.count { $0.tasks.contains { $0.status.state == .complete } }
+            let total = spec.isGlobal ? UInt64(survey.slots.count) : spec.totalCompletions
+            return "\(completed) of \(Wording.count(total, "task")) completed, \(running) running"
+        }
+        let filled = survey.slots.count { $0.isFinished || $0.tasks.contains(where: \.isWanted) }
+        let canaries = survey.canaries.isEmpty ? "" : ", and \(Wording.count(survey.canaries.count, "canary task"))"
+        return
+            "\(running) of \(Wording.count(spec.isGlobal ? UInt64(filled) : spec.replicas, "task")) running\(canaries)"
+    }
+
+    private var withoutTasks: Finding? {
+        let (spec, addresses) = (service.spec, service.spec.options.externalAddresses)
+        guard addresses.isEmpty else {
+            let message = "the service runs no tasks: its endpoints are addresses outside the swarm"
+            return context.finding(.info, .scheduling, "external", message)
+        }
+        guard !spec.isGlobal, !spec.isJob, spec.replicas == 0 else { return nil }
+        var finding = context.finding(.info, .scheduling, "no-replicas", "the service is scaled to 0")
+        finding.remedies = ["Start it with `swarmctl service scale \(Wording.quoted(spec.name + "=1"))`."]
+        return finding
+    }
+}
+
+extension ServiceSurvey {
+    /// The tasks that have not ended: those of the slots, the canaries, and those that are being removed.
+    func liveTasks(of service: ObjectID, in store: ObjectStore) -> [SlottedTask] {
+        var live = slots.flatMap { slot in
+            slot.tasks.filter { !$0.hasEnded }.map { SlottedTask(task: $0, slot: slot.tasks) }
+        }
+        var others = canaries
+        store.forEachTask(ofService: service) { if $0.desiredState == .remove { others.append($0) } }
+        others.sort { ($0.slot ?? 0, $0.id) < ($1.slot ?? 0, $1.id) }
+        live += others.filter { !$0.hasEnded }.map { SlottedTask(task: $0, slot: [$0]) }
+        return live
+    }
+
+    func slot(of task: SwarmTask) -> SlotHistory? { slots.first { $0.tasks.contains { $0.id == task.id } } }
+}

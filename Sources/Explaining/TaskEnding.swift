@@ -1,0 +1,145 @@
+import Explanations
+import Store
+import SwarmModel
+
+/// Why a task ended, or was told to, as far as the store shows.
+enum TaskEnding: Hashable {
+    /// The process exited with code 0.
+    case completed
+    case failed(StatusText.Failure, code: Int?)
+    /// The manager stopped the task. The text follows "was stopped".
+    case stopped(String)
+
+    static let healthRemedy =
+        "Fix the application or its health check. If it only starts slowly, raise --health-start-period."
+
+    private static let signals: [Int: String] = [
+        1: "SIGHUP", 2: "SIGINT", 3: "SIGQUIT", 4: "SIGILL", 5: "SIGTRAP", 6: "SIGABRT", 7: "SIGBUS", 8: "SIGFPE",
+        9: "SIGKILL", 10: "SIGUSR1", 11: "SIGSEGV", 12: "SIGUSR2", 13: "SIGPIPE", 14: "SIGALRM", 15: "SIGTERM",
+        24: "SIGXCPU", 25: "SIGXFSZ", 31: "SIGSYS",
+    ]
+
+    /// Returns nil unless the task ended by itself.
+    init?(ownEndOf task: SwarmTask) {
+        guard [.complete, .failed, .rejected].contains(task.status.state), task.status.err != SwarmTask.unfitError
+        else { return nil }
+        let failure = StatusText.failure(task.status.err ?? "")
+        let hasExited = [.exit, .outOfMemory, .unhealthy].contains(failure)
+        let code = hasExited ? task.status.containerStatus?.exitCode : nil
+        self = task.status.state == .complete ? .completed : .failed(failure, code: code)
+    }
+
+    init(of task: SwarmTask, successor: SwarmTask?, _ context: ExplainContext) {
+        self = Self(ownEndOf: task) ?? .stopped(Self.stopReason(of: task, successor: successor, context))
+    }
+
+    private static func stopReason(of task: SwarmTask, successor: SwarmTask?, _ context: ExplainContext) -> String {
+        if task.status.err == SwarmTask.unfitError {
+            return "because its node no longer met its constraints or reservations"
+        }
+        if task.isAbandoned == true { return "because its node went down" }
+        if task.status.state == .orphaned { return "because its node was lost (\(task.status.message ?? "orphaned"))" }
+        if task.missedDeadline == true { return "because it missed the update's deadline" }
+        if task.desiredState == .remove { return "because its service was scaled down or removed" }
+        if task.evictionDeadline != nil { return "because its node was drained" }
+        if task.isCanary == true { return "as a canary that was rolled back or moved" }
+        if let successor, successor.spec != task.spec || successor.options.needsNewTasks(for: task.options) {
+            return "and replaced with another version of the service"
+        }
+        if context.store.nodes[task.nodeID ?? ""]?.spec.availability == "drain" { return "on a node that is drained" }
+        return "by the manager, which does not record why; a drain or an update does that"
+    }
+
+    var isFailure: Bool { if case .failed = self { true } else { false } }
+
+    var reason: String {
+        switch self {
+        case .completed: "completed"
+        case .stopped: "stopped"
+        case .failed(.exit, _): "exited"
+        case .failed(.outOfMemory, _): "out-of-memory"
+        case .failed(.unhealthy, _): "health-check-failed"
+        case .failed(.image, _): "image-unavailable"
+        case .failed(.mount, _): "mount-failed"
+        case .failed(.port, _): "port-in-use"
+        case .failed(.command, _): "command-not-started"
+        case .failed(.other, _): "failed"
+        }
+    }
+
+    var exit: Explanation.Exit? {
+        if self == .completed { return Explanation.Exit(code: 0, signal: nil, isOutOfMemory: false) }
+        guard case .failed(let failure, let code?) = self else { return nil }
+        let signal = code > 128 ? Self.signals[code - 128] : nil
+        return Explanation.Exit(code: code, signal: signal, isOutOfMemory: failure == .outOfMemory)
+    }
+
+    /// What follows the name of one task, and of several.
+    var verbs: (singular: String, plural: String) {
+        func was(_ rest: String) -> (String, String) { ("was \(rest)", "were \(rest)") }
+        func both(_ text: String) -> (String, String) { (text, text) }
+        let code = exit.map { "code \($0.code)" + ($0.signal.map { ", \($0)" } ?? "") } ?? "an unknown code"
+        return switch self {
+        case .stopped(let reason): was("stopped \(reason)")
+        case .completed, .failed(.exit, _): both("exited with \(code)")
+        case .failed(.outOfMemory, _): both("ran out of memory (\(code))")
+        case .failed(.unhealthy, _): was("stopped after failing the health check (\(code))")
+        case .failed(.image, _): both("could not get the image")
+        case .failed(.mount, _): both("could not mount a volume or path")
+        case .failed(.port, _): both("could not open a published port")
+        case .failed(.command, _): both("could not start the command")
+        case .failed(.other, _): both("failed")
+        }
+    }
+
+    func details(of task: SwarmTask, _ context: ExplainContext) -> [String] {
+        guard case .failed(let failure, let code) = self else { return [] }
+        let text = context.shown(task.status.err ?? "")
+        switch failure {
+        case .exit:
+            if code == 126 { return ["Shells use code 126 for a command that is not executable."] }
+            if code == 127 { return ["Shells use code 127 for a command that was not found."] }
+            return exit?.signal.map { ["That code usually means that the signal \($0) ended the process."] } ?? []
+        case .outOfMemory: return [Self.memoryLimit(of: task)]
+        case .unhealthy: return StatusText.healthOutput(in: text).map { ["The check's output: \($0)"] } ?? []
+        case .image, .mount, .port, .command, .other: return ["Error: \(text)"]
+        }
+    }
+
+    private static func memoryLimit(of task: SwarmTask) -> String {
+        guard let limit = task.spec.resources?.limits?.memoryBytes, limit > 0 else {
+            return "The task has no memory limit, so its node ran out of memory."
+        }
+        return "Its memory limit is \(Wording.bytes(limit))."
+    }
+
+    func remedies(for task: SwarmTask, _ context: ExplainContext) -> [String] {
+        let (service, node) = (context.serviceName(of: task), context.nodeName(task.nodeID))
+        func update(_ flags: String) -> String { context.update(service, flags) }
+        switch self {
+        case .stopped: return []
+        case .completed:
+            guard task.jobIteration == nil, task.spec.restartCondition == "any" else { return [] }
+            return [
+                "A service's command must keep running in the foreground. For a command that finishes, use a job or "
+                    + update("--restart-condition on-failure") + "."
+            ]
+        case .failed(.outOfMemory, _):
+            guard (task.spec.resources?.limits?.memoryBytes ?? 0) > 0 else {
+                return ["Reserve what the task needs with \(update("--reserve-memory BYTES")), and limit other tasks."]
+            }
+            return ["Raise the limit with \(update("--limit-memory BYTES")), or make the application use less."]
+        case .failed(.unhealthy, _): return [Self.healthRemedy]
+        case .failed(.image, _):
+            return ["Check the image's name and tag. For a private image, run \(update("--with-registry-auth"))."]
+        case .failed(.mount, _):
+            return [
+                "Make the mount's source available on node \(node), or constrain the service to nodes that have it."
+            ]
+        case .failed(.port, _): return ["Run `swarmctl doctor` on node \(node) to see which process holds the port."]
+        case .failed(.command, _): return ["Check that the command exists in the image and is executable."]
+        case .failed(.exit, _): return ["Read the task's whole log with `swarmctl service logs \(task.id)`."]
+        case .failed(.other, _): return ["The swarmd log on node \(node) may have more."]
+        }
+    }
+}

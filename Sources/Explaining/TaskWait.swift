@@ -1,0 +1,73 @@
+import Orchestration
+import Scheduling
+import Store
+import SwarmModel
+
+/// What a task that has not ended is waiting for.
+enum TaskWait: Hashable {
+    case allocation
+    case address(error: String)
+    case node([Requirement])
+    case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
+    case replacement, stop, quarantine, silentNode, downNode
+
+    /// Returns nil for a task that has ended, or that serves and is meant to.
+    init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
+        let (status, nodeState) = (task.status, context.store.nodes[task.nodeID ?? ""]?.status.state)
+        guard !task.hasEnded, task.isWanted || status.state >= .assigned else { return nil }
+        if status.state < .pending {
+            self = status.err.map { .address(error: $0) } ?? .allocation
+        } else if status.state < .assigned {
+            self = .node(NodeSurvey.requirements(of: task))
+        } else if nodeState != "ready" {
+            self = nodeState == "down" || nodeState == nil ? .downNode : .silentNode
+        } else if !task.isWanted {
+            self = .stop
+        } else if task.quarantine != nil, status.state >= .starting {
+            self = .quarantine
+        } else if task.desiredState == .ready, let start = task.startAfter, start > context.now {
+            self = .restartDelay
+        } else if task.desiredState == .ready, StopWait(of: task, among: slot, in: context.store) != nil {
+            self = .predecessor
+        } else if let wait = Self.onItsNode(task) {
+            self = wait
+        } else {
+            return nil
+        }
+    }
+
+    private static func onItsNode(_ task: SwarmTask) -> TaskWait? {
+        if task.status.state < .ready { return .preparation }
+        if task.status.state == .ready { return .start }
+        if task.status.isWithdrawn { return .unhealthy }
+        if task.status.isNotReady == true || StatusText.isProbeFailure(task.status) { return .readiness }
+        if task.status.state == .starting { return .healthCheck }
+        if task.evictionDeadline != nil { return .replacement }
+        return task.awaitsRouting == true ? .routing : nil
+    }
+
+    /// What follows the name of one task, and of several.
+    var verbs: (singular: String, plural: String) {
+        func waits(_ rest: String) -> (String, String) { ("waits \(rest)", "wait \(rest)") }
+        func `is`(_ rest: String) -> (String, String) { ("is \(rest)", "are \(rest)") }
+        return switch self {
+        case .allocation: waits("for the leader's next plan")
+        case .address: waits("for an IP address")
+        case .node: `is`("pending")
+        case .restartDelay: waits("for the restart delay")
+        case .predecessor: waits("for the previous task to stop")
+        case .preparation: `is`("being prepared")
+        case .start: `is`("about to start")
+        case .healthCheck: `is`("starting")
+        case .readiness:
+            ("fails its readiness probe and gets no traffic", "fail the readiness probe and get no traffic")
+        case .unhealthy: `is`("unhealthy and being stopped")
+        case .routing: waits("to be added to every node's load balancers")
+        case .replacement: `is`("serving on a drained node until a replacement does")
+        case .stop: `is`("stopping")
+        case .quarantine: `is`("quarantined")
+        case .silentNode: `is`("on a node that is not responding")
+        case .downNode: `is`("on a node that is down")
+        }
+    }
+}

@@ -1,0 +1,155 @@
+import Explanations
+import Orchestration
+import Store
+import SwarmCore
+import SwarmModel
+
+/// A task with all tasks of its slot, oldest first.
+struct SlottedTask {
+    var task: SwarmTask
+    var slot: [SwarmTask]
+}
+
+/// One finding for each thing that tasks of a service are waiting for.
+struct WaitFindings {
+    /// A task that has been preparing for this long gets remedies.
+    private static let slowPreparation: Duration = .seconds(30)
+
+    let context: ExplainContext
+
+    func findings(_ tasks: [SlottedTask]) -> [Finding] {
+        var order: [TaskWait] = []
+        var groups: [TaskWait: [SlottedTask]] = [:]
+        for entry in tasks {
+            guard let wait = TaskWait(entry.task, slot: entry.slot, context) else { continue }
+            if groups[wait] == nil { order.append(wait) }
+            groups[wait, default: []].append(entry)
+        }
+        return order.map { finding(for: $0, groups[$0] ?? []) }
+    }
+
+    /// The task's name, its wait, and what is known about that wait.
+    func line(_ entry: SlottedTask) -> String {
+        let name = context.labelWithNode(entry.task)
+        guard let wait = TaskWait(entry.task, slot: entry.slot, context) else {
+            return "\(name) is \(entry.task.status.state.name)"
+        }
+        return "\(name) \(wait.verbs.singular)" + (detail(wait, entry).map { ": \($0)" } ?? "")
+    }
+
+    private func finding(for wait: TaskWait, _ entries: [SlottedTask]) -> Finding {
+        let tasks = entries.map(\.task)
+        if case .address = wait { return PendingFindings(context: context).address(tasks) }
+        if case .node(let needs) = wait { return PendingFindings(context: context).scheduling(tasks, needs) }
+        let (severity, topic, reason) = classify(wait, tasks)
+        let message = context.sentence(tasks, wait.verbs.singular, wait.verbs.plural)
+        var finding = context.finding(severity, topic, reason, message, tasks: tasks)
+        if detail(wait, entries[0]) != nil {
+            finding.details = context.lines(entries) { "\(context.labelWithNode($0.task)): \(detail(wait, $0) ?? "")" }
+        }
+        finding.until = entries.compactMap { end(of: wait, $0) }.max()
+        addAdvice(for: wait, tasks[0], to: &finding)
+        if [.healthCheck, .readiness, .unhealthy].contains(wait) { finding.output = context.output(of: tasks[0]) }
+        return finding
+    }
+
+    private func classify(_ wait: TaskWait, _ tasks: [SwarmTask]) -> (Finding.Severity, Topic, String) {
+        switch wait {
+        case .allocation, .address, .node: (.waiting, .scheduling, "awaits-scheduler")
+        case .restartDelay: (.waiting, .restart, "restart-delay")
+        case .predecessor: (.waiting, .start, "awaits-predecessor")
+        case .preparation: (.waiting, .start, "preparing")
+        case .start, .healthCheck: (.waiting, .start, "starting")
+        // A probe is expected to fail while its task starts.
+        case .readiness: (tasks.contains { $0.status.state == .running } ? .problem : .waiting, .health, "not-ready")
+        case .unhealthy: (.problem, .health, "unhealthy")
+        case .routing: (.waiting, .network, "awaits-routing")
+        case .replacement: (.waiting, .drain, "awaits-replacement")
+        case .stop: (.waiting, .stop, "stopping")
+        case .quarantine: (.problem, .quarantine, "quarantined")
+        case .silentNode: (.waiting, .node, "node-not-responding")
+        case .downNode: (tasks.contains(where: \.isWanted) ? .problem : .info, .node, "node-down")
+        }
+    }
+
+    private func end(of wait: TaskWait, _ entry: SlottedTask) -> Timestamp? {
+        switch wait {
+        case .restartDelay: entry.task.startAfter
+        case .predecessor: StopWait(of: entry.task, among: entry.slot, in: context.store)?.deadline
+        case .replacement: entry.task.evictionDeadline
+        default: nil
+        }
+    }
+
+    private func detail(_ wait: TaskWait, _ entry: SlottedTask) -> String? {
+        let (task, status) = (entry.task, entry.task.status)
+        let since = Wording.duration(context.now - status.timestamp)
+        let left = context.left(until: end(of: wait, entry) ?? context.now)
+        switch wait {
+        case .allocation, .start, .routing: return nil
+        case .address, .node: return status.err
+        case .restartDelay:
+            let delay = task.restartBackoff.map { Duration.nanoseconds($0) } ?? task.spec.restartDelay
+            return "starts in \(left), after a delay of \(Wording.duration(delay))"
+        case .predecessor:
+            let stopping = StopWait(of: task, among: entry.slot, in: context.store)?.stopping ?? []
+            let states = stopping.map { "the one on \(context.nodeName($0.nodeID)) is \(stopProgress(of: $0))" }
+            return states.joined(separator: "; ") + "; the new one starts in \(left) at the latest"
+        case .preparation:
+            guard status.state > .assigned else { return "assigned \(since) ago, and not yet accepted by the node" }
+            return "\(preparationSteps(of: task)), for \(since)"
+        case .healthCheck:
+            let check = task.options.hasReadinessProbe ? "health check or readiness probe" : "health check"
+            return "starting for \(since); it gets no traffic until any \(check) passes"
+        case .readiness: return context.shown(status.err ?? "not ready")
+        case .unhealthy: return "failed its health check \(since) ago"
+        case .replacement: return "stops in \(left) at the latest"
+        case .stop: return stopProgress(of: task)
+        case .quarantine:
+            let reason = task.quarantine?.reason.map { " (\($0))" } ?? ""
+            return "cut off from its networks \(context.ago(task.quarantine?.since ?? context.now))\(reason)"
+        case .silentNode, .downNode:
+            return "last reported as \(status.state.name)" + (task.isWanted ? "" : "; it stops when the node returns")
+        }
+    }
+
+    private func stopProgress(of task: SwarmTask) -> String {
+        if let step = task.status.message, step.hasPrefix("draining: ") { return step }
+        let grace = Wording.duration(task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero)
+        return "draining or stopping, with a stop grace period of \(grace)"
+    }
+
+    /// The node does not report which step it is at.
+    private func preparationSteps(of task: SwarmTask) -> String {
+        let volumes = (task.spec.containerSpec?.mounts ?? []).filter { $0.volumeOptions?.driverConfig != nil }.map {
+            "volume \($0.source ?? $0.target ?? "") (driver \($0.volumeOptions?.driverConfig?.name ?? "local"))"
+        }
+        let image = (task.spec.containerSpec?.image ?? "").prefix { $0 != "@" }
+        let mounting = volumes.isEmpty ? "" : ", mounting " + volumes.joined(separator: " and ")
+        return "pulling image \(image)\(mounting) or setting up its networks"
+    }
+
+    private func addAdvice(for wait: TaskWait, _ task: SwarmTask, to finding: inout Finding) {
+        let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
+        switch wait {
+        case .predecessor, .stop:
+            finding.remedies = ["To stop tasks sooner, lower --drain-timeout or --stop-grace-period."]
+        case .preparation where context.now - task.status.timestamp >= Self.slowPreparation:
+            finding.remedies = [
+                "Check that node \(node) reaches the registry and any storage, and read its swarmd log."
+            ]
+        case .readiness:
+            finding.remedies = ["Fix the application, or the probe (--ready-http, --ready-tcp or --ready-cmd)."]
+        case .unhealthy: finding.remedies = [TaskEnding.healthRemedy]
+        case .routing:
+            let limit = Wording.duration(DrainSettings.confirmationTimeout)
+            finding.details = ["The leader waits up to \(limit) for a node that does not confirm the change."]
+        case .quarantine:
+            let target = task.quarantine?.isInherited == true ? Wording.quoted(service) : task.id
+            finding.details.append("A quarantined task is not stopped by updates, scaling or drains.")
+            finding.remedies = ["End the quarantine with `swarmctl quarantine --release \(target)`."]
+        case .silentNode, .downNode: finding.remedies = ["See `swarmctl explain --type node \(node)`."]
+        default: break
+        }
+    }
+}

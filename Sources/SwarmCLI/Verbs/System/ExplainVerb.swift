@@ -1,0 +1,54 @@
+import Explanations
+import SwarmClient
+import SwarmCore
+
+/// `swarmctl explain`.
+enum ExplainVerb {
+    private static let kinds = Explanation.Kind.allCases.map(\.rawValue)
+
+    private static let kind = FlagKind("string") { text throws(SwarmError) in
+        guard kinds.contains(text) else { throw SwarmError(.invalidArgument, "use service, task or node") }
+    }
+
+    private static let lineCount = FlagKind("int") { text throws(SwarmError) in
+        guard let count = Int(text), (0...Explanation.logLines.maximum).contains(count) else {
+            throw SwarmError(.invalidArgument, "use a number from 0 to \(Explanation.logLines.maximum)")
+        }
+    }
+
+    static let command = Command(
+        "explain", "Show why a service, a task or a node is in its state, and what to do",
+        usage: "[OPTIONS] SERVICE|TASK|NODE", arguments: .exactly(1),
+        flags: [
+            Flag("all", short: "a", .bool, "List every node and task, and the filters that nodes pass"),
+            Inspection.formatFlag,
+            Flag(
+                "tail", short: "n", lineCount, "Log lines to show of a failing task; 0 also skips its health output",
+                default: "\(Explanation.logLines.standard)"),
+            Flag("type", kind, "Only look for a service, a task or a node").offering(.words(kinds)),
+        ]
+    ) { invocation in
+        let (name, console) = (invocation.arguments[0], invocation.console)
+        guard !name.isEmpty, !name.contains("/") else {
+            throw CommandFailure("invalid name \"\(name.printable)\": name a service, a task or a node")
+        }
+        let explanation = try await fetch(name, invocation)
+        switch invocation.flag("format")?.trimmed ?? "" {
+        case "": console.write(ExplanationText(explanation, listsAll: invocation.isOn("all")).text)
+        case "json": console.print(try JSONValue(encoding: explanation).compact.printable)
+        case let format:
+            console.print(try OutputTemplate(format).render(try JSONValue(encoding: explanation).printable))
+        }
+    }
+
+    private static func fetch(_ name: String, _ invocation: Invocation) async throws -> Explanation {
+        let client = invocation.client
+        var query = Query()
+        for key in ["type", "tail"] { if let value = invocation.flag(key) { query.append(key, value) } }
+        if invocation.isOn("all") { query.append("all", "1") }
+        do throws(SwarmError) { return try await client.get("/swarmd/explain/" + name, query) } catch {
+            guard EngineRefusal.isUnknownRoute(error) else { throw error }
+            throw CommandFailure("the daemon at \(client.host) cannot explain: upgrade it to this version of swarmd")
+        }
+    }
+}

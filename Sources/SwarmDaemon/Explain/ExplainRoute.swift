@@ -1,0 +1,61 @@
+import DockerAPI
+import EngineHTTP
+import Explaining
+import Explanations
+import FoundationEssentials
+import NIOHTTP1
+import SwarmCore
+import SwarmModel
+
+/// `GET /swarmd/explain/{name}`: why a service, a task or a node is in its state.
+enum ExplainRoute {
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        router.on(.GET, "/swarmd/explain/{name}", access: .viewer, stacks: .filtered) { request in
+            let (kind, lines, listsAll) = (try kind(request), try lines(request), try listsAll(request))
+            let store = try await api.read()
+            let visible = Visibility(request.principal, store)
+            var audience = Explainer.Audience()
+            (audience.seesOutput, audience.isLimited) = (request.principal.has(.logs), request.principal.stacks != nil)
+            audience.seesService = { visible.includes($0) }
+            audience.seesTask = { visible.includes($0) }
+            var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll)
+                .explain(request.capture("name"), kind: kind)
+            if lines == 0 {
+                explanation.removeOutput()
+            } else {
+                let wanted = explanation.wantedOutput
+                explanation.add(await TaskEvidenceCall.collect(wanted, lines: lines, api.node.nodeCalls), lines: lines)
+            }
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+            return .json(bytes: Array(try encoder.encode(explanation)))
+        }
+    }
+
+    private static func kind(_ request: Request) throws(SwarmError) -> Explanation.Kind? {
+        guard let text = request.value("type"), !text.isEmpty else { return nil }
+        guard let kind = Explanation.Kind(rawValue: text) else {
+            throw SwarmError(.invalidArgument, "invalid type \(text.debugDescription): use service, task or node")
+        }
+        return kind
+    }
+
+    private static func lines(_ request: Request) throws(SwarmError) -> Int {
+        guard let text = request.value("tail") else { return Explanation.logLines.standard }
+        let maximum = Explanation.logLines.maximum
+        guard let count = Int(text), (0...maximum).contains(count) else {
+            throw SwarmError(
+                .invalidArgument, "invalid tail \(text.debugDescription): use a number from 0 to \(maximum)")
+        }
+        return count
+    }
+
+    private static func listsAll(_ request: Request) throws(SwarmError) -> Bool {
+        switch request.value("all") ?? "" {
+        case "1", "true": return true
+        case "", "0", "false": return false
+        case let text:
+            throw SwarmError(.invalidArgument, "invalid value \(text.debugDescription) for all: use true or false")
+        }
+    }
+}
