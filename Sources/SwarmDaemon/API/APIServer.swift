@@ -47,6 +47,7 @@ struct APIServer: Service {
         EncryptionRoutes.add(to: &router, api)
         CISRoute.add(to: &router, api)
         ImagePolicyRoutes.add(to: &router, api)
+        ExplainRoute.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)

@@ -79,6 +79,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         opener.calls.nodeCalls = nodeCalls
         opener.calls.audit = audit
         CanaryCounts.answer(nodeCalls, from: context.ports.network)
+        TaskEvidenceCall.answer(nodeCalls, driver, from: context.runtime)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         opener.calls.overlayKeys = overlayKeys
         EncryptionRoutes.answer(nodeCalls, from: overlayKeys)
