@@ -1,8 +1,21 @@
-global: {scrape_interval: 15s}
-rule_files: [/etc/prometheus/rules.yml]
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files: [rules.yml]
+
 alerting:
   alertmanagers:
-    - dns_sd_configs: [{names: [tasks.alertmanager], type: A, port: 9093}]
+    - static_configs: [{targets: ["alertmanager:9093"]}]
+
 scrape_configs:
-  - job_name: nodes
-    dns_sd_configs: [{names: [tasks.exporter], type: A, port: 9100}]
+  - job_name: swarm
+    # Every node of the swarm at its advertised address. Without a quorum, Prometheus keeps the last list.
+    dockerswarm_sd_configs:
+      - host: unix:///var/run/docker.sock
+        role: nodes
+        port: 9323
+        refresh_interval: 15s
+    relabel_configs:
+      - source_labels: [__meta_dockerswarm_node_hostname]
+        target_label: node

@@ -1,11 +1,132 @@
+# Every manager reports the swarm's nodes and services. The rules believe only managers that know a leader, because one
+# that is cut off reports what it knew last.
 groups:
   - name: nodes
     rules:
-      - alert: NodeGone
-        expr: up{job="nodes"} == 0
-        for: 1m
+      # No `for`: the managers have already waited for the node. Drain a node to take it down without an alert.
+      - alert: NodeDown
+        expr: |
+          max by (node_name) (
+            swarmd_node_ready{availability!="drain"} and on (instance) swarmd_raft_has_leader == 1
+          ) == 0
         labels: {severity: page}
+        annotations: {summary: "Node {{ $labels.node_name }} is down."}
+      - alert: NodeMetricsMissing
+        expr: |
+          max by (node) (up{job="swarm"}) == 0
+          unless on (node) label_replace(swarmd_node_ready == 0, "node", "$1", "node_name", "(.*)")
+        for: 2m
+        labels: {severity: warn}
+        annotations: {summary: "Node {{ $labels.node }} serves no metrics. Check --metrics-addr and the firewall."}
+      - alert: NoNodesFound
+        expr: absent(up{job="swarm"})
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "Prometheus cannot list the nodes. It must run on a manager of a swarm with a quorum."}
       - alert: DiskAlmostFull
-        expr: node_filesystem_avail_bytes / node_filesystem_size_bytes < 0.1
+        expr: min by (node, mountpoint) (node_filesystem_avail_bytes / node_filesystem_size_bytes) < 0.1
         for: 10m
         labels: {severity: warn}
+        annotations: {summary: "Less than 10% of {{ $labels.mountpoint }} is free on node {{ $labels.node }}."}
+      - alert: NodeMemoryLow
+        expr: min by (node) (node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes) < 0.05
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "Less than 5% of the memory is available on node {{ $labels.node }}."}
+      - alert: DNSFailing
+        expr: |
+          sum by (node) (rate(swarmd_dns_queries_total{result=~"servfail|refused"}[5m]))
+          / sum by (node) (rate(swarmd_dns_queries_total[5m])) > 0.1
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "More than 10% of the DNS queries fail on node {{ $labels.node }}."}
+
+  - name: managers
+    rules:
+      - alert: NoLeader
+        expr: max(swarmd_raft_has_leader) == 0
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "The swarm has no leader. Tasks keep running, but none is replaced."}
+      - alert: QuorumAtRisk
+        expr: |
+          max(swarmd_raft_reachable_voters) <= max(swarmd_raft_quorum_size)
+          and max(swarmd_raft_reachable_voters) < max(swarmd_raft_voters)
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "Managers are missing, and the swarm cannot lose another one."}
+      - alert: ManagerCannotWrite
+        expr: min by (node) (swarmd_raft_log_writable) == 0
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "Manager {{ $labels.node }} cannot write its log. Free space on its disk."}
+      - alert: FrequentLeaderChanges
+        expr: max(increase(swarmd_leader_changes_total[1h])) > 3.5
+        labels: {severity: warn}
+        annotations: {summary: "The leader changed more than three times in an hour."}
+      - alert: ManagerBehind
+        expr: max by (node_name) (swarmd_raft_follower_lag_entries) > 1000
+        for: 5m
+        labels: {severity: warn}
+        annotations: {summary: "Manager {{ $labels.node_name }} is more than 1,000 entries behind the leader."}
+      - alert: SlowCommits
+        expr: histogram_quantile(0.9, sum by (le) (rate(swarmd_raft_commit_duration_seconds_bucket[5m]))) > 0.25
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "Commits take more than 250 ms. Check the managers' disks and network."}
+      - alert: BackupFailing
+        expr: sum by (node) (increase(swarmd_backup_failures_total[6h])) > 0
+        labels: {severity: warn}
+        annotations: {summary: "A scheduled backup failed on manager {{ $labels.node }}."}
+
+  - name: services
+    rules:
+      - record: service:swarmd_desired_replicas:max
+        expr: |
+          max by (stack, service) (
+            swarmd_service_desired_replicas{mode!="job"} and on (instance) swarmd_raft_has_leader == 1
+          )
+      - record: service:swarmd_running_replicas:max
+        expr: |
+          max by (stack, service) (
+            swarmd_service_running_replicas{mode!="job"} and on (instance) swarmd_raft_has_leader == 1
+          )
+      - alert: ServiceDown
+        expr: service:swarmd_running_replicas:max == 0 and service:swarmd_desired_replicas:max > 0
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "Service {{ $labels.service }} has no running task."}
+      - alert: ServiceDegraded
+        expr: (service:swarmd_running_replicas:max > 0) < service:swarmd_desired_replicas:max
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "Service {{ $labels.service }} runs fewer tasks than it should."}
+      - alert: UpdatePaused
+        expr: |
+          max by (stack, service) (
+            swarmd_service_update_state{state=~"paused|rollback_paused"} and on (instance) swarmd_raft_has_leader == 1
+          )
+        for: 5m
+        labels: {severity: warn}
+        annotations: {summary: "The update of service {{ $labels.service }} is paused."}
+      - alert: TasksFailing
+        expr: sum by (stack, service) (increase(swarmd_task_failures_total[15m])) > 5
+        labels: {severity: warn}
+        annotations: {summary: "Tasks of service {{ $labels.service }} keep failing."}
+      # A task can be killed before its node's first scrape of the service, so a new series above zero counts too.
+      - alert: TaskOutOfMemory
+        expr: |
+          sum by (stack, service) (
+            increase(swarmd_task_oom_kills_total[10m]) > 0
+            or (swarmd_task_oom_kills_total > 0 unless swarmd_task_oom_kills_total offset 10m)
+          )
+        labels: {severity: warn}
+        annotations: {summary: "A task of service {{ $labels.service }} ran out of memory."}
+      - alert: ContainerMemoryNearLimit
+        expr: |
+          max by (node, name) (
+            container_memory_working_set_bytes{id!="/"} / (container_spec_memory_limit_bytes > 0)
+          ) > 0.9
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "Container {{ $labels.name }} uses more than 90% of its memory limit."}

@@ -1,15 +1,18 @@
-# What the machines do, and who is told when they do it badly.
+# Prometheus, Alertmanager and Grafana for a swarm. Start swarmd on every node with --metrics-addr 0.0.0.0:9323, then:
 #
-#   swarmctl stack deploy -c Compose/monitoring/stack.yml --wait monitoring
+#   ALERT_URL=https://example.com/hook swarmctl stack deploy -c Compose/monitoring/stack.yml --wait monitoring
 #
-# Prometheus finds an exporter on every node by asking the swarm's DNS for tasks.exporter: nodes come and go without a
-# change to any file.
+# Prometheus asks the swarm for its nodes, so nodes come and go without a change to any file. By default, Prometheus and
+# Grafana are published only on the nodes' loopback. See Sources/Documentation/monitoring.md.
 name: monitoring
 
 services:
   prometheus:
     image: prom/prometheus:v3.1.0
-    command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.retention.time=15d"]
+    command:
+      - --config.file=/etc/prometheus/prometheus.yml
+      - --storage.tsdb.path=/prometheus
+      - --storage.tsdb.retention.time=${PROMETHEUS_RETENTION:-15d}
     ports: ["${PROMETHEUS_PORT:-9090}:9090"]
     networks: [monitoring]
     configs:
@@ -17,42 +20,98 @@ services:
         target: /etc/prometheus/prometheus.yml
       - source: rules
         target: /etc/prometheus/rules.yml
-    volumes: ["metrics:/prometheus"]
-    depends_on: [exporter, alertmanager]
+    volumes:
+      - metrics:/prometheus
+      - /var/run/docker.sock:/var/run/docker.sock:ro
+    depends_on: [alertmanager]
     deploy:
+      labels:
+        # The socket can only list and inspect.
+        com.swarmd.api.role: viewer
+        com.swarmd.publish.address: "${PROMETHEUS_ADDRESS:-127.0.0.1}"
+      # Only managers know all nodes.
       placement: {constraints: ["node.role == manager"]}
 
   alertmanager:
     image: prom/alertmanager:v0.28.0
-    command: ["--config.file=/etc/alertmanager/alertmanager.yml"]
+    command:
+      - --config.file=/etc/alertmanager/alertmanager.yml
+      - --storage.path=/alertmanager
+      - --cluster.listen-address=
     networks: [monitoring]
     configs:
       - source: alertmanager
         target: /etc/alertmanager/alertmanager.yml
-
-  exporter:
-    image: prom/node-exporter:v1.8.2
-    command: ["--path.rootfs=/host"]
-    hostname: "{{.Node.Hostname}}"
-    networks: [monitoring]
-    volumes: ["/:/host:ro"]
+    volumes: ["alerts:/alertmanager"]
     deploy:
-      mode: global
+      placement: {constraints: ["node.role == manager"]}
+
+  grafana:
+    image: grafana/grafana:11.4.0
+    environment:
+      GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana_password
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/cluster.json
+    ports: ["${GRAFANA_PORT:-3000}:3000"]
+    networks: [monitoring]
+    secrets: [grafana_password]
+    configs:
+      - source: grafana_datasources
+        target: /etc/grafana/provisioning/datasources/swarm.yml
+      - source: grafana_dashboards
+        target: /etc/grafana/provisioning/dashboards/swarm.yml
+      - source: cluster_dashboard
+        target: /etc/grafana/dashboards/cluster.json
+      - source: services_dashboard
+        target: /etc/grafana/dashboards/services.json
+    volumes: ["grafana:/var/lib/grafana"]
+    deploy:
+      labels:
+        com.swarmd.publish.address: "${GRAFANA_ADDRESS:-127.0.0.1}"
+      placement: {constraints: ["node.role == manager"]}
 
 networks:
   monitoring:
 
 volumes:
   metrics:
+  alerts:
+  grafana:
+
+secrets:
+  grafana_password:
+    content: "${GRAFANA_PASSWORD:-admin}"
 
 configs:
   prometheus:
     file: ./prometheus.yml
   rules:
     file: ./rules.yml
+  cluster_dashboard:
+    file: ./dashboards/cluster.json
+  services_dashboard:
+    file: ./dashboards/services.json
   alertmanager:
     content: |
-      route: {receiver: team, group_by: [alertname]}
+      route: {receiver: team, group_by: [alertname], group_wait: "${ALERT_WAIT:-10s}"}
       receivers:
         - name: team
           webhook_configs: [{url: "${ALERT_URL:-http://127.0.0.1:9}"}]
+  grafana_datasources:
+    content: |
+      apiVersion: 1
+      datasources:
+        - name: Prometheus
+          uid: prometheus
+          type: prometheus
+          access: proxy
+          url: http://prometheus:9090
+          isDefault: true
+          jsonData: {timeInterval: 15s}
+  grafana_dashboards:
+    content: |
+      apiVersion: 1
+      providers:
+        - name: swarm
+          folder: Swarm
+          type: file
+          options: {path: /etc/grafana/dashboards}

@@ -100,7 +100,7 @@ is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl confi
 
 monitoring=("$root/Compose/monitoring/stack.yml" "$here/stacks/monitoring.yml")
 example monitoring ALERT_URL=http://198.18.0.200/ "${monitoring[@]}"
-eventually 20 "three exporters found by DNS" logged monitoring 'prometheus.*up 3$'
+eventually 20 "Grafana's files" logged monitoring 'grafana.*files 4$'
 removed monitoring
 
 example agent LOG_TARGET=elsewhere "$root/Compose/agent.yml" "$here/stacks/agent.yml"
