@@ -145,6 +145,13 @@ let modules: [Module] = [
         ],
         nio + [nioHTTP, logging, metrics]),
     Module(
+        "Dashboard", .adapter,
+        [
+            "SwarmCore", "SwarmModel", "Store", "SwarmNode", "Overlay", "LibCrypto", "EngineHTTP", "DockerAPI",
+            "Explanations",
+        ],
+        [product("NIOCore", "swift-nio"), nioHTTP]),
+    Module(
         "SwarmWire", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Store", "Consensus", "Membership", "Dispatching", "SwarmNode",
@@ -163,7 +170,7 @@ let modules: [Module] = [
             "AccessControl",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
-            "OverlayEncryption", "WireGuard", "DaemonLog", "LogOutput",
+            "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
             "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
@@ -182,7 +189,9 @@ let modules: [Module] = [
         nio + [nioHTTP]),
     Module("simulate", .tool, ["Simulation", "SwarmCore"]),
     Module("swarmctl", .executable, ["SwarmCLI"]),
-    Module("swarmd", .executable, ["CBuildInfo", "CLinux", "SwarmCore", "SwarmDaemon", "Telemetry"], [logging]),
+    Module(
+        "swarmd", .executable, ["CBuildInfo", "CDashboard", "CLinux", "SwarmCore", "SwarmDaemon", "Telemetry"],
+        [logging]),
 ]
 
 /// Seams without logic of their own, and planner steps that the node machine's scenarios exercise.
@@ -211,6 +220,11 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ),
         (
             "NodeStreamsTests", ["NodeStreams", "EngineHTTP", "SwarmCore", "SwarmModel"],
+            [product("NIOCore", "swift-nio"), nioHTTP]
+        ),
+        (
+            "DashboardTests",
+            ["Dashboard", "CDashboard", "EngineHTTP", "SwarmCore", "SwarmModel", "Store", "Overlay", "LibCrypto"],
             [product("NIOCore", "swift-nio"), nioHTTP]
         ),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
@@ -272,7 +286,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup", "NodeStreams",
-                "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Telemetry",
+                "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Dashboard", "Telemetry",
             ],
             nio + [nioHTTP, logging]
         ),
@@ -303,6 +317,7 @@ let systemLibraries: [Target] = [
     .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     .target(name: "CLinux"),
     .target(name: "CBuildInfo"),
+    .target(name: "CDashboard", exclude: ["Page"]),
 ]
 
 let coreOnly = Context.environment["CORE_ONLY"] == "1"

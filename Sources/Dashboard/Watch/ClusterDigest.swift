@@ -1,0 +1,165 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// The encoded summary of every node, service and task. An object is encoded again only after it has changed.
+struct ClusterDigest: Sendable {
+    enum Kind: String, CaseIterable {
+        case nodes = "Nodes"
+        case services = "Services"
+        case tasks = "Tasks"
+    }
+
+    struct Entry: Sendable {
+        var version: UInt64
+        var summary: RawJSON
+        /// For viewers, if they get another.
+        var redacted: RawJSON?
+        /// Nil for a node, which every caller sees.
+        var service: ObjectID?
+        var stack: String?
+        var isOutdated = false
+
+        /// Nil if the object is hidden.
+        func summary(for audience: Audience) -> RawJSON? {
+            guard service == nil || audience.stacks.contains(stack) else { return nil }
+            return audience.seesOutput ? summary : redacted ?? summary
+        }
+    }
+
+    /// What one ``update(to:)`` changed.
+    struct Changes: Sendable {
+        fileprivate var cluster: RawJSON?
+        fileprivate var objects: [Kind: [(id: ObjectID, old: Entry?, new: Entry?)]] = [:]
+
+        fileprivate mutating func note(_ kind: Kind, _ id: ObjectID, from old: Entry?, to new: Entry?) {
+            if old?.summary != new?.summary || old?.stack != new?.stack {
+                objects[kind, default: []].append((id, old, new))
+            }
+        }
+
+        /// Empty if the caller sees none of the changes. An object that leaves its stacks counts as removed.
+        func members(for audience: Audience) -> JSONObject {
+            var (members, removed) = (JSONObject(), JSONObject())
+            members.add("Cluster", cluster)
+            for kind in Kind.allCases {
+                var (changed, gone): ([RawJSON], [ObjectID]) = ([], [])
+                for (id, old, new) in objects[kind] ?? [] {
+                    if let summary = new?.summary(for: audience) {
+                        changed.append(summary)
+                    } else if old?.summary(for: audience) != nil {
+                        gone.append(id)
+                    }
+                }
+                members.add(kind.rawValue, unlessEmpty: changed)
+                removed.add(kind.rawValue, unlessEmpty: gone)
+            }
+            if !removed.isEmpty { members.add("Removed", removed) }
+            return members
+        }
+    }
+
+    private var last: (cluster: ObjectID?, index: UInt64)?
+    private var cluster: RawJSON?
+    private var nodes: [ObjectID: Entry] = [:]
+    private var services: [ObjectID: Entry] = [:]
+    private var tasks: [ObjectID: Entry] = [:]
+
+    func snapshot(for audience: Audience) -> JSONObject {
+        var members = JSONObject()
+        members.add("Cluster", cluster)
+        for (kind, entries) in [(Kind.nodes, nodes), (.services, services), (.tasks, tasks)] {
+            members.add(kind.rawValue, entries.values.compactMap { $0.summary(for: audience) })
+        }
+        return members
+    }
+
+    /// Ignores a store that is older than the last one.
+    mutating func update(to view: ManagerView) -> Changes {
+        var changes = Changes()
+        let (store, summary) = (view.store, Summaries.cluster(view))
+        let index: UInt64? = last?.cluster == store.cluster?.id ? last?.index : nil
+        if let index, store.index < index { return changes }
+        if summary != cluster { (cluster, changes.cluster) = (summary, summary) }
+        guard store.index != index else { return changes }
+        last = (store.cluster?.id, store.index)
+        updateNodes(store, &changes)
+        let haveNodesChanged = changes.objects[.nodes] != nil
+        var stale = Set(services.keys.lazy.filter { !store.services.contains($0) })
+        store.services.forEach { service in
+            // A canary's share depends on which nodes are up.
+            if services[service.id]?.version != service.version.index || haveNodesChanged && service.canary != nil {
+                stale.insert(service.id)
+            }
+        }
+        for id in updateTasks(store, of: stale, &changes).union(stale) {
+            let entry = store.services[id].map { self.entry(of: $0, in: store) }
+            changes.note(.services, id, from: services[id], to: entry)
+            services[id] = entry
+        }
+        return changes
+    }
+
+    private mutating func updateNodes(_ store: ObjectStore, _ changes: inout Changes) {
+        store.nodes.forEach { node in
+            guard nodes[node.id]?.version != node.version.index else { return }
+            let entry = Entry(version: node.version.index, summary: Summaries.node(node))
+            changes.note(.nodes, node.id, from: nodes.updateValue(entry, forKey: node.id), to: entry)
+        }
+        for id in nodes.keys.filter({ !store.nodes.contains($0) }) {
+            changes.note(.nodes, id, from: nodes.removeValue(forKey: id), to: nil)
+        }
+    }
+
+    /// Encodes the changed tasks, and all tasks of the stale services. Returns the services of those tasks.
+    private mutating func updateTasks(
+        _ store: ObjectStore, of stale: Set<ObjectID>, _ changes: inout Changes
+    ) -> Set<ObjectID> {
+        var (touched, count): (Set<ObjectID>, Int) = ([], 0)
+        store.tasks.forEach { task in
+            guard let serviceID = task.serviceID else { return }
+            if tasks[task.id]?.version == task.version.index, !stale.contains(serviceID) {
+                count += 1
+                return
+            }
+            store.services.visit(serviceID) { service in
+                let entry = Self.entry(of: task, service, in: store)
+                changes.note(.tasks, task.id, from: tasks.updateValue(entry, forKey: task.id), to: entry)
+                touched.insert(serviceID)
+                count += 1
+            }
+        }
+        guard tasks.count > count else { return touched }
+        for (id, entry) in tasks {
+            guard let service = entry.service, !store.tasks.contains(id) || !store.services.contains(service) else {
+                continue
+            }
+            changes.note(.tasks, id, from: tasks.removeValue(forKey: id), to: nil)
+            touched.insert(service)
+        }
+        return touched
+    }
+
+    private static func entry(of task: SwarmTask, _ service: Service, in store: ObjectStore) -> Entry {
+        let isOutdated =
+            task.jobIteration != service.jobStatus?.jobIteration
+            || !task.isUpToDate(with: service, on: store.nodes[task.nodeID ?? ""])
+        let summarize = { Summaries.task(task, error: $0, isOutdated: isOutdated) }
+        return Entry(
+            version: task.version.index, summary: summarize(task.status.err),
+            redacted: Summaries.redacted(task.status.err).map { summarize($0) }, service: service.id,
+            stack: service.stack, isOutdated: isOutdated)
+    }
+
+    private func entry(of service: Service, in store: ObjectStore) -> Entry {
+        func summarize(message: String?) -> RawJSON {
+            var service = service
+            service.updateStatus?.message = message
+            return Summaries.service(service, in: store) { tasks[$0]?.isOutdated == true }
+        }
+        let message = service.updateStatus?.message
+        return Entry(
+            version: service.version.index, summary: summarize(message: message),
+            redacted: Summaries.redacted(message).map(summarize), service: service.id, stack: service.stack)
+    }
+}

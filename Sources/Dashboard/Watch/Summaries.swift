@@ -1,0 +1,126 @@
+import DockerAPI
+import Explanations
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The short forms of objects in the watch stream. Only their messages can hold something that viewers may not see.
+enum Summaries {
+    /// Nil if viewers may see the whole message.
+    static func redacted(_ message: String?) -> String? {
+        message.map(ProbeOutput.removed).flatMap { $0 == message ? nil : $0 }
+    }
+
+    static func cluster(_ view: ManagerView) -> RawJSON {
+        var object = JSONObject()
+        object.add("ID", view.store.cluster?.id)
+        object.add("NodeID", view.nodeID)
+        object.add("LeaderID", view.leaderID)
+        return RawJSON(json: object.json)
+    }
+
+    static func node(_ node: Node) -> RawJSON {
+        var object = JSONObject()
+        object.add("ID", node.id)
+        object.add("Version", node.version.index)
+        object.add("Hostname", node.description.hostname ?? "")
+        object.add("Role", node.spec.role)
+        object.add("Availability", node.spec.availability)
+        object.add("State", node.status.state)
+        object.add("Message", unlessEmpty: node.status.message)
+        object.add("Addr", unlessEmpty: node.status.addr)
+        object.add("Reachability", node.managerStatus?.reachability)
+        object.add("NanoCPUs", node.description.resources.nanoCPUs ?? 0)
+        object.add("MemoryBytes", node.description.resources.memoryBytes ?? 0)
+        object.add("EngineVersion", unlessEmpty: node.description.engine.engineVersion)
+        object.add("Architecture", unlessEmpty: node.description.platform.architecture)
+        object.add("Labels", unlessEmpty: node.spec.labels)
+        object.add("UpdatedAt", node.updatedAt)
+        return RawJSON(json: object.json)
+    }
+
+    static func task(_ task: SwarmTask, error: String?, isOutdated: Bool) -> RawJSON {
+        var object = JSONObject()
+        object.add("ID", task.id)
+        object.add("ServiceID", task.serviceID)
+        object.add("NodeID", unlessEmpty: task.nodeID)
+        object.add("Slot", task.slot)
+        object.add("Name", task.displayName)
+        object.add("Image", task.spec.containerSpec?.image ?? "")
+        object.add("State", task.status.state.name)
+        object.add("DesiredState", task.desiredState.name)
+        object.add("Timestamp", task.status.timestamp)
+        object.add("CreatedAt", task.createdAt)
+        object.add("Err", unlessEmpty: error)
+        if task.status.state.isTerminal { object.add("ExitCode", task.status.containerStatus.map { $0.exitCode ?? 0 }) }
+        object.add("ContainerID", unlessEmpty: task.status.containerStatus?.containerID)
+        object.add("Outdated", ifTrue: isOutdated)
+        object.add("Canary", ifTrue: task.isCanary == true)
+        object.add("NotReady", ifTrue: task.status.isNotReady == true)
+        object.add("Quarantined", ifTrue: task.quarantine != nil)
+        return RawJSON(json: object.json)
+    }
+
+    static func service(_ service: Service, in store: ObjectStore, isOutdated: (ObjectID) -> Bool) -> RawJSON {
+        var object = JSONObject()
+        object.add("ID", service.id)
+        object.add("Version", service.version.index)
+        object.add("Name", service.spec.name)
+        object.add("Stack", service.stack)
+        object.add("Image", service.spec.taskTemplate.containerSpec?.image ?? "")
+        object.add("Mode", service.spec.mode.kind)
+        let status = store.status(of: service)
+        object.add("Running", status.runningTasks)
+        object.add("Desired", status.desiredTasks)
+        object.add("Completed", status.completedTasks)
+        var upToDate = 0
+        store.forEachTask(ofService: service.id) { task in
+            if task.status.state == .running, task.desiredState <= .complete, !isOutdated(task.id) { upToDate += 1 }
+        }
+        object.add("UpToDate", upToDate)
+        object.add("Ports", unlessEmpty: (service.endpoint.ports ?? service.spec.endpointSpec?.ports)?.map(port))
+        let networks: [String] = service.spec.attachments.compactMap(\.target)
+        object.add("Networks", unlessEmpty: networks.map { store.networks[$0]?.spec.name ?? $0 })
+        let limits = service.spec.taskTemplate.resources?.limits
+        if let cpus = limits?.nanoCPUs, cpus > 0 { object.add("CPULimit", Double(cpus) / 1e9) }
+        if let bytes = limits?.memoryBytes, bytes > 0 { object.add("MemoryLimit", bytes) }
+        object.add("UpdateStatus", service.updateStatus.map(update))
+        object.add("PreviousImage", service.previousSpec.map { $0.taskTemplate.containerSpec?.image ?? "" })
+        object.add("Quarantined", ifTrue: service.quarantine != nil)
+        object.add("Canary", CanaryMeasurement().report(on: service, in: store).map(canary))
+        object.add("CreatedAt", service.createdAt)
+        object.add("UpdatedAt", service.updatedAt)
+        return RawJSON(json: object.json)
+    }
+
+    private static func port(_ port: PortConfig) -> JSONObject {
+        var object = JSONObject()
+        object.add("Protocol", port.effectiveProtocol)
+        object.add("TargetPort", Int(port.targetPort ?? 0))
+        object.add("PublishedPort", Int(port.publishedPort ?? 0))
+        object.add("PublishMode", port.isHostMode ? "host" : "ingress")
+        return object
+    }
+
+    private static func update(_ status: UpdateStatus) -> JSONObject {
+        var object = JSONObject()
+        object.add("State", status.state)
+        object.add("StartedAt", status.startedAt)
+        object.add("CompletedAt", status.completedAt)
+        object.add("Message", unlessEmpty: status.message)
+        return object
+    }
+
+    private static func canary(_ report: CanaryReport) -> JSONObject {
+        var object = JSONObject()
+        object.add("State", report.state)
+        object.add("Step", report.step)
+        object.add("Steps", report.steps)
+        object.add("Share", report.share.description)
+        object.add("StepEndsAt", report.stepEndsAt)
+        object.add("CanaryTasks", report.canaryTasks)
+        object.add("StableTasks", report.stableTasks)
+        return object
+    }
+}
