@@ -17,7 +17,7 @@ package enum SwarmCommand {
                 AuditVerb.command, ExplainVerb.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 PolicyVerbs.command,
-                TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command,
+                TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command, DashboardVerb.command,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,
                 SystemVerbs.info, SystemVerbs.events, TaskVerbs.processID, ContainerVerbs.list.named("ps"),

@@ -26,7 +26,12 @@ struct RoleGrant: Encodable, Sendable {
         guard let role = invocation.flag("role") else {
             throw CommandFailure("--role is required: viewer, deployer, operator or admin")
         }
-        (name, self.role) = (invocation.arguments[0], role)
+        self.init(name: invocation.arguments[0], role: role, invocation)
+    }
+
+    /// Takes only the stacks from the command line.
+    init(name: String, role: String, _ invocation: Invocation) {
+        (self.name, self.role) = (name, role)
         // Empty names are kept for the daemon to refuse: `--stack "$UNSET"` must not mean the whole swarm.
         let named = invocation.list("stack").flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
         stacks = named.isEmpty ? nil : named.map(String.init)
