@@ -161,6 +161,11 @@ struct Flow {
     /// TCP only: both sides have finished, or one has reset it.
     var isClosed: Bool
 
+    /// Nil for other protocols, such as ICMP.
+    var transport: TransportProtocol? {
+        let number = Self.part(CTA_PROTO_NUM.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: tuple))?.first
+        return [TransportProtocol.tcp, .udp, .sctp].first { $0.number == number }
+    }
     var isRedirected: Bool { answerer != target }
     /// On the host: the inner address of a flow that is forwarded to it or masqueraded from it.
     var directAddress: IPv4Address? { isRedirected ? answerer : source != replyTarget ? source : nil }

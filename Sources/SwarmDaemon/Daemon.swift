@@ -19,7 +19,9 @@ import WireGuard
 
 /// The whole daemon: brings its parts up in order and, on SIGTERM, down again without touching containers.
 package enum Daemon {
-    package static func run(_ configuration: DaemonConfiguration, logger: Logger) async throws {
+    package static func run(
+        _ configuration: DaemonConfiguration, dashboardFiles: () -> [String: String], logger: Logger
+    ) async throws {
         clinux_limit_heap()
         DaemonProcess.raiseDescriptorLimit()
         _ = signal(SIGPIPE, SIG_IGN)
@@ -91,9 +93,12 @@ package enum Daemon {
         await node.containerImages.usePullLogins { await service.lastPullLogin(for: $0) }
         await QuarantineConfirmation.register(node, network)
         let refusals = await RefusalMonitor(node, network)
+        await TrafficObserver.register(node, network, refusals)
         await encryptor.connect(to: node)
         let events = try await node.start()
-        let server = try APIServer(api, sockets: sockets, containerSocket: containerSocket) {
+        let server = try APIServer(
+            api, sockets: sockets, containerSocket: containerSocket, dashboardFiles: dashboardFiles
+        ) {
             sockets.linkDockerSocket(logger: logger)
             await ReadinessNotifier(socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger)
                 .notify()

@@ -30,6 +30,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var insecureRegistries: [String] = []
     package var registries = RegistryOptions()
     var backups = BackupSettings()
+    var dashboard = DashboardSettings()
     var wireGuard = WireGuardSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
@@ -65,6 +66,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         _ = try addresses()
         try registries.validate()
         try backups.validate()
+        try dashboard.validate()
     }
 
     /// The API's addresses.

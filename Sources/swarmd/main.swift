@@ -25,7 +25,7 @@ do {
         arguments: arguments, environment: ProcessInfo.processInfo.environment, fileText: file)
     let logger = ProcessLog.start(configuration)
     PrometheusRegistry.bootstrap()
-    try await Daemon.run(configuration, logger: logger)
+    try await Daemon.run(configuration, dashboardFiles: dashboardFiles, logger: logger)
     DaemonProcess.exit(code: 0)
 } catch {
     print("swarmd: \(error)")

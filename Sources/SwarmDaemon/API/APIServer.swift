@@ -13,7 +13,7 @@ struct APIServer: Service {
 
     /// `onReady` runs once all addresses accept clients.
     init(
-        _ api: NodeAPI, sockets: APISockets, containerSocket: Listener.Address?,
+        _ api: NodeAPI, sockets: APISockets, containerSocket: Listener.Address?, dashboardFiles: () -> [String: String],
         onReady: @escaping @Sendable () async -> Void
     ) throws(SwarmError) {
         let logger = api.node.context.logger
@@ -27,12 +27,14 @@ struct APIServer: Service {
         let access = NodeAccess(api.node.context, api.node.driver)
         let protect = { @Sendable [router] in access.authenticator.protect(router, $0) }
         let listen = { @Sendable in Listener($0, router: protect($1), commonHeaders: headers, logger: logger) }
+        let dashboard = try api.node.dashboard.listener(files: dashboardFiles, protect, headers)
         listeners =
             try configured.make(protect, headers, logger, group: sockets.group)
-            + [containerSocket.map { listen($0, .trustsConnection) }, metrics].compactMap(\.self)
+            + [containerSocket.map { listen($0, .trustsConnection) }, metrics, dashboard].compactMap(\.self)
         let acceptsCertificates = api.node.context.configuration.tls.acceptsCertificates
         jobs = [
             { await sockets.services.serve(logger: logger) { grant, address in listen(address, .service(grant)) } },
+            { await api.node.dashboard.recordUsage() },
             { if acceptsCertificates { await access.refreshPeriodically() } },
         ]
         self.onReady = onReady
@@ -56,6 +58,7 @@ struct APIServer: Service {
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)
         AccessRoutes(api).add(to: &router)
         AuditRoute.add(to: &router, api.node)
+        api.node.dashboard.add(to: &router, api)
         router.auditor = APIAuditor(api.node)
         return router
     }

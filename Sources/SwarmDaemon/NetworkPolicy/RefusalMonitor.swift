@@ -26,7 +26,7 @@ actor RefusalMonitor {
         while await clock.sleep(for: Self.interval) { await collect() }
     }
 
-    private func refusals() async -> [Refusal] {
+    func refusals() async -> [Refusal] {
         await collect()
         return ledger.refusals
     }

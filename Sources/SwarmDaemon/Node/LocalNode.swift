@@ -26,6 +26,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let audit: Audit
     let nodeCalls: NodeCalls
     let streams: PeerStreams
+    let dashboard: DashboardServer
     let backups: Backups
     let scheduledBackups: ScheduledBackups
     let overlayKeys: OverlayKeyServer
@@ -56,6 +57,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         audit = Audit(context, driver)
         nodeCalls = NodeCalls(context, driver)
         streams = PeerStreams(nodeCalls, driver)
+        dashboard = DashboardServer(context, driver, nodeCalls)
         announcer = NodeAnnouncer(context, driver)
         let imageChecker = ImageChecker(context)
         serviceImages = ServiceImageGate(driver: driver, checker: imageChecker)

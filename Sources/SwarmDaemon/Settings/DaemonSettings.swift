@@ -97,7 +97,7 @@ enum DaemonSettings {
             if !$1.text.isEmpty { _ = try APIAddress("tcp://" + $1.text) }
             $0.metricsAddress = $1.nonEmpty
         },
-    ]
+    ] + DashboardSettings.rows
 
     private static let registries: [DaemonSetting] = [
         DaemonSetting(

@@ -1,0 +1,125 @@
+import AccessControl
+import ClusterSecurity
+import Dashboard
+import EngineHTTP
+import FoundationEssentials
+import Logging
+import NIOHTTP1
+import NIOSSL
+import SwarmCore
+import SwarmNode
+import Synchronization
+
+/// The dashboard's routes, which every API address has, and the listener of `--dashboard-addr`.
+final class DashboardServer: Sendable {
+    /// A browser opens up to six connections.
+    private static let maximumClients = 1024
+
+    private struct Site: Encodable {
+        var url: String
+        var fingerprint: String?
+
+        enum CodingKeys: String, CodingKey { case url = "URL", fingerprint = "Fingerprint" }
+    }
+
+    private let context: NodeContext
+    private let routes: DashboardRoutes
+    /// Of the self-signed certificate, if one is in use.
+    private let fingerprint = Mutex<String?>(nil)
+
+    @NodeLoop init(_ context: NodeContext, _ driver: NodeDriver, _ calls: NodeCalls) {
+        (self.context, routes) = (context, DashboardRoutes(NodeDashboardSource(context, driver, calls)))
+    }
+
+    private var settings: DashboardSettings { context.configuration.dashboard }
+
+    func recordUsage() async { if settings.address != nil { await routes.recordUsage() } }
+
+    func add(to router: inout Router, _ api: NodeAPI) {
+        routes.add(to: &router)
+        router.on(.GET, "/swarmd/dashboard", access: .viewer, stacks: .shared) { [self] _ in
+            let own = await api.localState().nodeAddress
+            guard
+                let origin = settings.origin(
+                    api: context.configuration.tls, nodeAddress: own.isEmpty ? context.facts.hostname : own)
+            else {
+                throw SwarmError(
+                    .notFound, "this daemon serves no dashboard: start it with --dashboard-addr 127.0.0.1:9000")
+            }
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+            let site = Site(url: origin.description, fingerprint: fingerprint.withLock { $0 })
+            return .json(bytes: Array(try encoder.encode(site)))
+        }
+    }
+
+    /// Nil without `--dashboard-addr`. `files` gives the page's texts by name.
+    func listener(
+        files: () -> [String: String], _ protect: (ListenerPolicy) -> Router, _ headers: [(String, String)]
+    ) throws(SwarmError) -> Listener? {
+        guard let address = settings.address else { return nil }
+        var router = protect(.needsToken)
+        router.authenticate = { [authenticate = router.authenticate] identity, head in
+            // Not even `/_ping` is open here.
+            do { return try await authenticate(identity, head) } catch let missing as MissingCredentials {
+                throw missing.refusal
+            }
+        }
+        let tls = try tlsContext()
+        var listener = Listener(
+            .tcp(host: address.host, port: address.port), tls: tls, router: router,
+            commonHeaders: headers + DashboardSite.headers, logger: context.logger)
+        listener.maximumClients = Self.maximumClients
+        listener.frontend = DashboardSite(files: files(), usesTLS: tls != nil, publicOrigin: settings.url)
+        var metadata: Logger.Metadata = [
+            "url": "\(settings.url ?? SiteOrigin(usesTLS: tls != nil, host: address.host, port: address.port))"
+        ]
+        metadata["certificate.sha256"] = fingerprint.withLock { $0 }.map { "\($0)" }
+        context.logger.info("serving the dashboard; 'swarmctl dashboard' prints a sign-in link", metadata: metadata)
+        return listener
+    }
+
+    private func tlsContext() throws(SwarmError) -> NIOSSLContext? {
+        switch settings.security(api: context.configuration.tls) {
+        case .plain: return nil
+        case .files(let certificate, let key):
+            do {
+                return try Self.tlsContext(
+                    NIOSSLCertificate.fromPEMFile(certificate), NIOSSLPrivateKey(file: key, format: .pem))
+            } catch {
+                throw SwarmError(
+                    .invalidArgument,
+                    "cannot serve the dashboard with \(certificate) and \(key): they must be readable PEM files of a "
+                        + "certificate and its key", cause: "\(error)")
+            }
+        case .selfSigned:
+            do {
+                let own = try selfSignedCertificate()
+                fingerprint.withLock { $0 = own.fingerprint }
+                return try Self.tlsContext(
+                    [NIOSSLCertificate(bytes: own.der, format: .der)], NIOSSLPrivateKey(bytes: own.key, format: .der))
+            } catch {
+                throw SwarmError(.internal, "cannot create the dashboard's certificate", cause: "\(error)")
+            }
+        }
+    }
+
+    private static func tlsContext(_ chain: [NIOSSLCertificate], _ key: NIOSSLPrivateKey) throws -> NIOSSLContext {
+        guard !chain.isEmpty else { throw SwarmError(.invalidArgument, "there is no certificate") }
+        var tls = TLSConfiguration.makeServerConfiguration(
+            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
+        (tls.minimumTLSVersion, tls.applicationProtocols) = (.tlsv12, ["http/1.1"])
+        return try NIOSSLContext(configuration: tls)
+    }
+
+    private func selfSignedCertificate() throws -> SelfSignedCertificate {
+        let (path, now) = (context.configuration.dataDirectory + "/dashboard.pem", context.clock.timestamp())
+        let hosts = [SiteOrigin("https://" + context.facts.hostname), settings.url, settings.address].compactMap(\.self)
+        let names = Set(hosts.filter { !$0.isAddress }.map(\.host) + ["localhost"]).sorted()
+        let saved = FileManager.default.contents(atPath: path)
+        if let kept = saved.flatMap({ SelfSignedCertificate(pem: Array($0), names: names, at: now) }) { return kept }
+        let made = try SelfSignedCertificate(names: names, at: now)
+        try ProtectedFile.replace(path, with: made.pem)
+        return made
+    }
+}
