@@ -13,7 +13,7 @@ struct NodeExplanation {
 
     var explanation: Explanation {
         let holders = context.nodes.holders(on: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
-        var findings = [state, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
+        var findings = [state, reachability, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
         if node.spec.availability == "drain" { findings += DrainFindings(node: node, context: context).findings }
         findings += [refusedTasks].compactMap(\.self) + services + [reservations(holders)]
         let running = holders.count { $0.status.state == .running }
@@ -42,6 +42,16 @@ struct NodeExplanation {
             let demotion = node.spec.role == "manager" ? "`swarmctl node demote \(word)` and " : ""
             finding.remedies.append("If it will not return, run \(demotion)`swarmctl node rm \(node.id)`.")
         }
+        return finding
+    }
+
+    private var reachability: Finding? {
+        guard node.managerStatus?.reachability == "unreachable" else { return nil }
+        let managers = context.store.nodes.count { $0.managerStatus != nil }
+        let reachable = context.store.nodes.count { $0.managerStatus?.reachability == "reachable" }
+        var finding = context.finding(.problem, .node, "manager-unreachable", "the leader cannot reach this manager")
+        finding.details = ["Reachable managers: \(reachable) of \(managers). Changes need \(managers / 2 + 1)."]
+        finding.remedies = ["`swarmctl doctor --cluster` checks the paths between the nodes."]
         return finding
     }
 

@@ -36,7 +36,9 @@ struct TaskExplanation {
 
     private var summary: String {
         let place = task.nodeID.map { " on \(context.nodeName($0))" } ?? ""
-        let age = Wording.duration(context.now - task.status.timestamp)
+        // The status of a waiting task is dated whenever its error changes.
+        let since = task.status.state < .assigned ? task.createdAt : task.status.timestamp
+        let age = Wording.duration(context.now - since)
         let state = "\(task.status.state.name)\(place) " + (task.hasEnded ? "\(age) ago" : "for \(age)")
         return task.isCanary == true ? "canary, \(state)" : state
     }

@@ -104,10 +104,11 @@ struct UpdateFindings {
 
     private func progress(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [String] {
         let config = update.config
+        let order = config.isStartFirst || service.canary != nil ? "start-first" : "stop-first"
         let start = status.startedAt.map { " It began \(context.ago($0))." } ?? ""
         var lines = [
             "Tasks replaced or being replaced: \(update.replacedSlots); still to do: \(update.remainingSlots).\(start)",
-            "Settings: parallelism \(config.parallelism), \(config.isStartFirst ? "start-first" : "stop-first"), "
+            "Settings: parallelism \(config.parallelism), \(order), "
                 + "delay \(Wording.duration(config.effectiveDelay)), "
                 + "monitor \(Wording.duration(config.effectiveMonitor)), on failure \(config.action).",
         ]

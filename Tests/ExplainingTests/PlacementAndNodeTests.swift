@@ -99,6 +99,14 @@ struct PlacementAndNodeTests {
         #expect(try swarm.finding("stopped", of: "web.1").message.hasSuffix("because its node was drained"))
     }
 
+    @Test func `an unreachable manager is shown with the quorum`() throws {
+        let swarm = TestSwarm(nodes: 3) {
+            $1.managerStatus = ManagerStatus(reachability: $0 == 1 ? "unreachable" : "reachable")
+        }
+        let details = try swarm.finding("manager-unreachable", of: "node1").details
+        #expect(details == ["Reachable managers: 2 of 3. Changes need 2."])
+    }
+
     @Test func `a drained task that no node can take is a problem`() throws {
         var swarm = TestSwarm(nodes: 1)
         swarm.create()
