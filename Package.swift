@@ -141,7 +141,7 @@ let modules: [Module] = [
         "DockerAPI", .adapter,
         [
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
-            "Dispatching", "EngineHTTP", "Telemetry", "Admission",
+            "Dispatching", "EngineHTTP", "Telemetry", "Admission", "Explanations",
         ],
         nio + [nioHTTP, logging, metrics]),
     Module(

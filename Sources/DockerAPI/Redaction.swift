@@ -1,4 +1,5 @@
 import EngineHTTP
+import Explanations
 import Ports
 import SwarmModel
 import SwarmNode
@@ -70,11 +71,15 @@ extension Service: Redactable {
     mutating func redact() {
         spec.taskTemplate.redact()
         previousSpec?.taskTemplate.redact()
+        if let message = updateStatus?.message { updateStatus?.message = ProbeOutput.removed(from: message) }
     }
 }
 
 extension ServiceRevision: Redactable {
-    mutating func redact() { spec.taskTemplate.redact() }
+    mutating func redact() {
+        spec.taskTemplate.redact()
+        message = message.map { ProbeOutput.removed(from: $0) }
+    }
 }
 
 extension Config: Redactable {

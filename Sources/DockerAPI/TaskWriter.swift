@@ -1,3 +1,4 @@
+import Explanations
 import SwarmCore
 import SwarmModel
 
@@ -46,13 +47,15 @@ struct TaskWriter: Sendable {
         text.write(ascii: "}")
     }
 
+    private func shown(_ text: String) -> String { redacts ? ProbeOutput.removed(from: text) : text }
+
     private func write(_ status: TaskStatus, to text: inout JSONBytes) throws {
         text.name("Status")
         text.write(ascii: "{")
         text.member("Timestamp", status.timestamp)
         text.member("State", status.state.name)
-        if let message = status.message { text.member("Message", message) }
-        if let error = status.err { text.member("Err", error) }
+        if let message = status.message { text.member("Message", shown(message)) }
+        if let error = status.err { text.member("Err", shown(error)) }
         if let container = status.containerStatus {
             text.name("ContainerStatus")
             text.write(ascii: "{")

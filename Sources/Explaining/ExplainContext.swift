@@ -57,7 +57,7 @@ final class ExplainContext {
     }
 
     /// A task's error or an update's message, which can quote a health check or a probe.
-    func shown(_ text: String) -> String { audience.seesOutput ? text : StatusText.withoutProbeOutput(text) }
+    func shown(_ text: String) -> String { audience.seesOutput ? text : ProbeOutput.removed(from: text) }
 
     func finding(
         _ severity: Finding.Severity, _ topic: Topic, _ reason: String, _ message: String, tasks: [SwarmTask] = []

@@ -1,3 +1,4 @@
+import Explanations
 import SwarmModel
 
 /// Classifies the errors and messages that agents and the reconciler store. The store has only their text, and the
@@ -7,13 +8,9 @@ enum StatusText {
         case exit, outOfMemory, unhealthy, image, mount, port, command, other
     }
 
-    private static let exitPrefix = "task: non-zero exit ("
-    private static let unhealthySuffix = "dockerexec: unhealthy container"
-    private static let probePrefix = "not ready: exit code "
-
     static func failure(_ text: String) -> Failure {
-        if text.hasPrefix(exitPrefix) {
-            if text.hasSuffix(unhealthySuffix) { return .unhealthy }
+        if text.hasPrefix(ProbeOutput.exitPrefix) {
+            if text.hasSuffix(ProbeOutput.unhealthySuffix) { return .unhealthy }
             return text.hasSuffix(": out of memory") ? .outOfMemory : .exit
         }
         let causes: [(Failure, [String])] = [
@@ -28,7 +25,7 @@ enum StatusText {
     /// The start of the health check's output, as the error of an unhealthy task quotes it.
     static func healthOutput(in text: String) -> String? {
         guard failure(text) == .unhealthy else { return nil }
-        let quoted = text.drop { $0 != ")" }.dropFirst(3).dropLast(unhealthySuffix.count + 2)
+        let quoted = text.drop { $0 != ")" }.dropFirst(3).dropLast(ProbeOutput.unhealthySuffix.count + 2)
         return quoted.isEmpty ? nil : String(quoted)
     }
 
@@ -36,23 +33,5 @@ enum StatusText {
 
     static func awaitsAddress(_ status: UpdateStatus) -> Bool {
         status.message?.contains("is waiting for a free IP address") == true
-    }
-
-    /// Cuts the text where it begins to quote a health check or a readiness command.
-    ///
-    /// It compares bytes, because a combining mark in the output would join the character before it.
-    static func withoutProbeOutput(_ text: String) -> String {
-        var bytes = Array(text.utf8)
-        if bytes.contains(unhealthySuffix.utf8), let start = bytes.firstRange(of: exitPrefix.utf8) {
-            bytes = bytes[..<endOfNumber(in: bytes, from: start.upperBound)] + Array("): \(unhealthySuffix)".utf8)
-        }
-        if let start = bytes.firstRange(of: probePrefix.utf8) {
-            bytes = Array(bytes[..<endOfNumber(in: bytes, from: start.upperBound)])
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
-    private static func endOfNumber(in bytes: [UInt8], from start: Int) -> Int {
-        bytes[start...].firstIndex { !"-0123456789".utf8.contains($0) } ?? bytes.count
     }
 }

@@ -43,6 +43,20 @@ import Testing
         #expect(await hasPassword(TwoStacks.api(.deployer).call(.GET, "/configs/ours_revision").body))
     }
 
+    @Test(arguments: [
+        "task: non-zero exit (137): hunter2: dockerexec: unhealthy container", "not ready: exit code 1: hunter2",
+    ])
+    func `a viewer's tasks and updates do not quote a health check or a probe`(error: String) throws {
+        let task = SwarmTask(id: "task", status: TaskStatus(message: error, err: error))
+        for redacts in [true, false] {
+            var (text, writer) = (JSONBytes(), TaskWriter(redacts: redacts))
+            try writer.write(task, to: &text)
+            #expect(String(decoding: text.bytes, as: UTF8.self).contains("hunter2") != redacts)
+        }
+        let service = Service(id: "web", updateStatus: UpdateStatus(message: "update paused: \(error)"))
+        #expect(service.redacted.updateStatus?.message == "update paused: " + error.replacing(": hunter2", with: ""))
+    }
+
     @Test func `only the part after the first equals sign is hidden`() {
         let entries = ["A=b=c", "EMPTY=", "UNSET", "MARK=\u{301}x"]
         #expect(Redaction.environment(entries) == ["A=<redacted>", "EMPTY=<redacted>", "UNSET", "MARK=<redacted>"])
