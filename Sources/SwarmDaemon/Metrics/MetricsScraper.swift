@@ -7,7 +7,7 @@ import Ports
 import SwarmNode
 import Telemetry
 
-/// What `--metrics-addr` serves. One collection runs at a time, and scrapes that arrive meanwhile share its result.
+/// What `--metrics-addr` serves. One collection runs at a time, and scrapes that arrive meanwhile share the next.
 actor MetricsScraper {
     /// Each client holds at most one collection and one piece of its text.
     static let maximumClients = 64
@@ -17,7 +17,9 @@ actor MetricsScraper {
 
     private let context: NodeContext
     private let driver: NodeDriver
-    private var collection: Task<MetricsPage, Never>?
+    /// The newest collection, until it ends.
+    private var newest: Task<MetricsPage, Never>?
+    private var hasNewestBegun = false
 
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
@@ -32,12 +34,17 @@ actor MetricsScraper {
         return router
     }
 
+    /// Nothing in the page is older than the call.
     func page() async -> MetricsPage {
-        if let collection { return await collection.value }
-        let started = Task.detached { [context, driver] in await Self.collect(context, driver) }
-        collection = started
-        defer { collection = nil }
-        return await started.value
+        if let newest, !hasNewestBegun { return await newest.value }
+        let collection = Task { [earlier = newest] in
+            _ = await earlier?.value
+            hasNewestBegun = true
+            return await Self.collect(context, driver)
+        }
+        (newest, hasNewestBegun) = (collection, false)
+        defer { if newest == collection { newest = nil } }
+        return await collection.value
     }
 
     private static func collect(_ context: NodeContext, _ driver: NodeDriver) async -> MetricsPage {
