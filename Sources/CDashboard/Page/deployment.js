@@ -46,7 +46,7 @@ function canarySteps({ State, Step, Steps, StepEndsAt }) {
     ?? `For ${wait.replace(/(?<=[hm])(0m)?0s$/, "")}`);
   return h("ol.steps", { "aria-label": "Canary steps" }, steps.map(([share, wait = "manual"], index) => {
     const isWaiting = index === current && State === "waiting for promotion";
-    const props = { class: index < current && "done", "aria-current": index === current && "step" };
+    const props = { key: index, class: index < current && "done", "aria-current": index === current ? "step" : null };
     return h("li", props,
       h("span.step-mark", index < current ? icon("check") : isWaiting ? icon("pause") : index + 1),
       h("span.step-text", h("strong", share), index === current ? activity : plan(wait)));

@@ -108,7 +108,7 @@ const everKept = new WeakSet();
 /** Nodes with the same identity can be updated into each other. @param {Node} node @returns {string} */
 function identity(node) {
   const props = propsOf.get(node);
-  return `${node.nodeName} ${props?.key ?? "." + (props?.class?.split(" ", 1)[0] ?? "")}`;
+  return `${node.nodeName} ${props?.key ?? "." + (props?.class || "").split(" ", 1)[0]}`;
 }
 
 /** @param {Node} parent @param {Node[]} wanted */

@@ -30,7 +30,7 @@ function menu(section) {
   const open = store.connection === "live" ? findings() : [];
   const tone = worstTone(open);
   return h("nav.menu", { "aria-label": "Main" }, routes.filter((route) => !route.section).map(({ path, name, title }) =>
-    h("a", { href: `#${path}`, "aria-current": name === section && "page" }, icon(name), title,
+    h("a", { href: `#${path}`, "aria-current": name === section ? "page" : null }, icon(name), title,
       name === "overview" && open.length > 0 && h("span.menu-count", { class: tone === "ok" ? "info" : tone },
         open.length, h("span.visually-hidden", " need attention")))));
 }

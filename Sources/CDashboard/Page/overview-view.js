@@ -34,7 +34,7 @@ function verdict(open) {
   }
   const nodes = problems.filter(({ id }) => store.nodes.has(id)).length;
   const parts = [nodes && count(nodes, "node"), problems.length > nodes && count(problems.length - nodes, "service")];
-  const headline = `${count(problems.length, "problem")} ${problems.length === 1 ? "needs" : "need"} attention`;
+  const headline = `${count(problems.length, "problem")} right now`;
   return [tone, headline, `${parts.filter(Boolean).join(" and ")} ${problems.length === 1 ? "is" : "are"} affected.`];
 }
 
@@ -52,7 +52,7 @@ function healthCard(open) {
       h("span.verdict-icon", icon(tone)), h("div", h("h2", headline), h("p", sentence))),
     h("div.figures",
       figure("Nodes", "#/nodes", nodes.filter((node) => node.State === "ready").length, nodes.length, "ready"),
-      figure("Managers", "#/nodes", reachable, total, spare > 0 ? `${spare} may fail` : "none may fail"),
+      figure("Managers", "#/nodes", reachable, total, spare > 0 ? `can lose ${spare}` : "cannot lose any"),
       figure("Services", "#/services", services.length - troubled, services.length, "healthy"),
       figure("Tasks", "#/services", running, lasting.reduce((sum, service) => sum + service.Desired, 0), "running")));
 }
@@ -126,7 +126,7 @@ export function mount(root, view) {
             open.length ? h("ul.rows", attention.shown(open).map(findingRow)) : calm, attention.footer(open)),
           updating.length > 0 && card({ title: "Deploying now", name: "deployments", flush: true },
             h("ul.rows", updates.shown(updating).map(deploymentRow)), updates.footer(updating)),
-          card({ title: "Earlier failures", note: "These are over", name: "history", flush: true },
+          card({ title: "Earlier failures", note: "No longer a problem", name: "history", flush: true },
             failures.length ? h("ul.rows", earlier.shown(failures).map(failureRow))
               : h("p.card-footer", "The task history has no earlier failure."),
             earlier.footer(failures))),

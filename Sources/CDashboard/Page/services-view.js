@@ -2,6 +2,7 @@
 import { button, card, emptyState, pageHeader, searchField, segmented, status, table } from "./components.js";
 import { h, keep } from "./dom.js";
 import { compareNames, count, image } from "./format.js";
+import { findings } from "./health.js";
 import * as model from "./model.js";
 import { Pager } from "./paging.js";
 import { store } from "./store.js";
@@ -9,9 +10,6 @@ import { cpuText, followUsage, memoryText, usageCharts, usageColumns } from "./u
 
 /** @typedef {import("./store.js").Service} Service */
 /** @typedef {import("./usage.js").Usage} Usage */
-
-/** @param {Service} service @returns {boolean} */
-const needsAttention = (service) => ["bad", "warn", "info"].includes(model.serviceState(service).tone);
 
 /** @param {Usage} usage @returns {{label: string, class?: string, cell: (service: Service) => any}[]} */
 function columns(usage) {
@@ -58,7 +56,8 @@ export function mount(root, view) {
   const refresh = view.live(() => {
     const [filter, show] = [view.query.get("q") ?? "", view.query.get("show") ?? ""];
     const all = [...store.services.values()].filter((service) => !stack || service.Stack === stack);
-    const troubled = all.filter(needsAttention);
+    const open = new Set(findings().map((finding) => finding.id));
+    const troubled = all.filter((service) => open.has(service.ID));
     const services = (show ? troubled : all)
       .filter((service) => `${service.Name}\n${image(service.Image)}`.toLowerCase().includes(filter.toLowerCase()))
       .sort((a, b) => Number(!a.Stack) - Number(!b.Stack) || compareNames(model.stackOf(a), model.stackOf(b))
@@ -74,7 +73,7 @@ export function mount(root, view) {
       const title = stack ? "This stack has no services" : "No services yet";
       return [header, card({}, emptyState({ icon: "services", title, text }))];
     }
-    const choices = [["", `All ${all.length}`], ["attention", `Need attention ${troubled.length}`]];
+    const choices = [["", `All (${all.length})`], ["attention", `Need attention (${troubled.length})`]];
     const action = button("Show all services", { onclick: () => set({ q: "", show: "" }) });
     return [
       header,

@@ -104,7 +104,7 @@ export function taskTable(view, { showsNode, usage }, refresh) {
     const hasError = (/** @type {Task} */ task) => Number(Boolean(task.Err || task.NotReady));
     const rows = showsEnded ? tasks.filter((task) => !model.isCurrent(task) && matches(task)).sort(model.newestFirst)
       : current.filter(matches).sort((a, b) => hasError(b) - hasError(a) || model.byTaskName(a, b));
-    const choices = [["", `Current ${current.length}`], ["ended", `Ended ${tasks.length - current.length}`]];
+    const choices = [["", `Current (${current.length})`], ["ended", `Ended (${tasks.length - current.length})`]];
     const actions = [
       (tasks.length > 10 || filter || document.activeElement?.matches("input[type=search]"))
         && searchField("Filter tasks", filter, (q) => set({ q })),
