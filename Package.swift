@@ -35,6 +35,8 @@ let nioTLS = product("NIOTLS", "swift-nio")
 let nioSSL = product("NIOSSL", "swift-nio-ssl")
 let httpClient = product("AsyncHTTPClient", "async-http-client")
 let metrics = product("CoreMetrics", "swift-metrics")
+let tracing = product("Tracing", "swift-distributed-tracing")
+let protobuf = product("SwiftProtobuf", "swift-protobuf")
 let lifecycle = [
     product("ServiceLifecycle", "swift-service-lifecycle"), product("UnixSignals", "swift-service-lifecycle"),
 ]
@@ -151,6 +153,14 @@ let modules: [Module] = [
             "Explanations",
         ],
         [product("NIOCore", "swift-nio"), nioHTTP]),
+    Module("OTLPMessages", .adapter, [], [protobuf]),
+    Module(
+        "TraceExport", .adapter, ["SwarmCore", "OTLPMessages", "Telemetry"],
+        nio + [nioHTTP, nioSSL, httpClient, logging, metrics, tracing, protobuf]),
+    Module(
+        "DeploymentTracing", .adapter,
+        ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "SwarmNode", "AuditLog", "TraceExport"],
+        [tracing]),
     Module(
         "SwarmWire", .adapter,
         [
@@ -176,8 +186,9 @@ let modules: [Module] = [
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
             "NodeUsage",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
+            "TraceExport", "DeploymentTracing",
         ],
-        nio + lifecycle + [nioHTTP, nioSSL, httpClient, logging, metrics]),
+        nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
     Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
     Module(
         "SwarmCLI", .adapter,
@@ -226,6 +237,18 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "DashboardTests",
             ["Dashboard", "CDashboard", "EngineHTTP", "SwarmCore", "SwarmModel", "Store", "Overlay", "LibCrypto"],
             [product("NIOCore", "swift-nio"), nioHTTP]
+        ),
+        (
+            "TraceExportTests", ["TraceExport", "OTLPMessages", "Telemetry", "SwarmCore"],
+            [logging, tracing, protobuf]
+        ),
+        (
+            "DeploymentTracingTests",
+            [
+                "DeploymentTracing", "TraceExport", "SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay",
+                "SwarmNode",
+            ],
+            [tracing]
         ),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
         (
@@ -346,7 +369,7 @@ let sourceTargets: [Target] = selected.map { module in
     let dependencies = module.targets.map { Target.Dependency(stringLiteral: $0) } + module.products
     let settings =
         switch module.name {
-        case "ContainerdAPI": generated
+        case "ContainerdAPI", "OTLPMessages": generated
         // Beside the whole of Foundation, which gRPC brings, the compiler takes C's `stat` for now Glibc's and now
         // CoreFoundation's, by the order in which it happens to read the files.
         case "ContainerdRuntime": lenient + strict
@@ -382,6 +405,7 @@ let adapterPackages: [Package.Dependency] = [
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+    .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
     .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
     .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
     .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),

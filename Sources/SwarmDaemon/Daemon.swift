@@ -47,6 +47,7 @@ package enum Daemon {
                 containerdSocket: configuration.containerdSocket)
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
+        let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
         formats.stamp(logger: logger)
         try StateDirectory.make(configuration.runDirectory)
@@ -85,7 +86,8 @@ package enum Daemon {
             encryptor: encryptor)
         let node = await LocalNode(
             NodeContext(
-                configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger))
+                configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger,
+                tracer: tracing?.tracer))
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
         await NodeInspector.register(api, network)
         await PathProber.register(node, network)
@@ -106,6 +108,7 @@ package enum Daemon {
         }
         // They stop from last to first, each after the one below it has ended.
         let services: [any ServiceLifecycle.Service] = [
+            StopAction { await tracing?.finish() },
             // The driver runs until the process exits, and what it learns until here is saved.
             StopAction { await node.context.files.finish() },
             StopAction { await node.audit.writer.finish() },

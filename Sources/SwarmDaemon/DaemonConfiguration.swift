@@ -4,6 +4,7 @@ import FoundationEssentials
 package import Logging
 package import SwarmCore
 package import SwarmModel
+import TraceExport
 
 /// Everything that an operator decides about one daemon.
 ///
@@ -32,6 +33,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     var backups = BackupSettings()
     var dashboard = DashboardSettings()
     var wireGuard = WireGuardSettings()
+    var traces = TraceSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.
@@ -58,6 +60,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         arguments: [String], environment: [String: String], fileText: String?
     ) throws(SwarmError) {
         registries = RegistryOptions(environment: environment)
+        traces = TraceSettings(environment: environment)
         var parser = SettingsParser(self)
         try parser.read(file: fileText ?? "", named: Self.file)
         try parser.read(environment: environment)

@@ -59,7 +59,8 @@ struct APIServer: Service {
         AccessRoutes(api).add(to: &router)
         AuditRoute.add(to: &router, api.node)
         api.node.dashboard.add(to: &router, api)
-        router.auditor = APIAuditor(api.node)
+        let auditor = APIAuditor(api.node)
+        router.auditor = api.node.context.tracer.map { RequestTracer(tracer: $0, auditor: auditor) } ?? auditor
         return router
     }
 

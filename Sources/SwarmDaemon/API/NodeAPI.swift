@@ -31,6 +31,7 @@ struct NodeAPI: ControlPlane {
 
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
         await node.audit.willSubmit(request, as: principal)
+        let principal = node.context.tracer == nil ? principal : RequestTracer.addingSpan(to: principal)
         switch request {
         case .initializeSwarm(let asked):
             let response = try await node.lifecycle.initialize(asked)

@@ -50,8 +50,10 @@ final class NetworkUpdater {
         let (forTasks, forStandalone) = (taskVersion, standaloneVersion)
         (taskVersion, standaloneVersion, isApplying) = (nil, nil, true)
         let (networking, names) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
+        let endSpans = driver.tracer?.willApply(tasks.networking)
         Task { [generation = driver.generation] in
             let (failures, ports) = await context.ports.network.apply(networking, names)
+            endSpans?(ports)
             isApplying = false
             if let forTasks {
                 driver.step(

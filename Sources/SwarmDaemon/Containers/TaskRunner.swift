@@ -4,6 +4,8 @@ import Ports
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import TraceExport
+import Tracing
 
 /// Performs the agent's effects on task containers, and reports the results to it.
 @NodeLoop
@@ -75,6 +77,8 @@ final class TaskRunner {
 
     /// Retries until it succeeds, because nothing else would stop the container.
     private func stop(_ task: ObjectID, _ id: String, _ grace: Duration, of generation: Int) async {
+        let span = driver.tracer?.span(for: .stopContainer, of: task)?.start()
+        defer { span?.end() }
         var grace = grace
         while generation == driver.generation {
             do throws(SwarmError) {
@@ -96,9 +100,12 @@ final class TaskRunner {
         _ task: ObjectID, _ operation: TaskOperation, in queue: ContainerWork?,
         _ body: @escaping @Sendable () async throws(SwarmError) -> TaskEvent
     ) {
+        let span = driver.tracer?.span(for: operation, of: task)
         let job: ContainerOperations.Operation = { [driver, generation = driver.generation] in
             let result: TaskEvent
-            do throws(SwarmError) { result = try await body() } catch { result = .failed(operation, error.description) }
+            do throws(SwarmError) {
+                if let span { result = try await span.run(body) } else { result = try await body() }
+            } catch { result = .failed(operation, error.description) }
             await driver.step(.agent(.task(task, result)), of: generation)
         }
         guard let queue else { return _ = Task { await job() } }

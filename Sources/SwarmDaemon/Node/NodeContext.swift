@@ -1,6 +1,7 @@
 import Logging
 import NodeUsage
 import SwarmNode
+import TraceExport
 
 /// What all parts of a node share, and none of them changes.
 final class NodeContext: Sendable {
@@ -8,12 +9,18 @@ final class NodeContext: Sendable {
     let facts: NodeFacts
     let ports: NodePorts
     let logger: Logger
+    /// Nil if tracing is off.
+    let tracer: OTLPTracer?
     let paths: StatePaths
     let usage: UsageSampler
     let events = EventHub()
     let files = StateFiles()
 
-    init(configuration: DaemonConfiguration, facts: NodeFacts, ports: NodePorts, logger: Logger) {
+    init(
+        configuration: DaemonConfiguration, facts: NodeFacts, ports: NodePorts, logger: Logger,
+        tracer: OTLPTracer? = nil
+    ) {
+        self.tracer = tracer
         (self.configuration, self.facts, self.ports, self.logger) = (configuration, facts, ports, logger)
         paths = StatePaths(directory: configuration.dataDirectory + "/swarm")
         usage = UsageSampler(startedAt: ports.clock.timestamp()) { (try? await ports.runtime.containers()) ?? [] }

@@ -48,6 +48,9 @@ final class NodeDriver {
     /// Why the log cannot be written at present.
     private(set) var diskError: SwarmError?
 
+    /// Nil if tracing is off.
+    private(set) var tracer: NodeTracer?
+
     private let context: NodeContext
     private let clock: any NodeClock
     /// Writes on their way from the API's threads to the loop.
@@ -63,7 +66,10 @@ final class NodeDriver {
     private var metrics = ConsensusMetrics()
     private let plannerMetrics = PlannerMetrics()
 
-    init(_ context: NodeContext) { (self.context, clock) = (context, context.clock) }
+    init(_ context: NodeContext) {
+        (self.context, clock) = (context, context.clock)
+        tracer = NodeTracer(context, self)
+    }
 
     // MARK: Sessions
 
@@ -98,6 +104,7 @@ final class NodeDriver {
 
     private func accept(_ event: NodeEvent, of generation: Int) {
         guard generation == self.generation else { return }
+        tracer?.receive(event)
         if case .gossip(let gossip) = event { observeGossip?(gossip) }
         if case .peer(.raft, _) = event, let session {
             // With a damaged log, the node may have forgotten its votes. Its answers could undo committed entries.
@@ -135,6 +142,7 @@ final class NodeDriver {
         // In place, because the machine is large.
         guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
         (isManager, leaderTerm) = (step.isManager, step.leaderTerm)
+        tracer?.willPerform(step.effects)
         for effect in step.effects { perform(effect) }
         metrics.record(step, at: now)
         if let assignment = step.assignment { session?.agentState.save(assignment) }
@@ -207,7 +215,7 @@ final class NodeDriver {
         case .send(let message, let route):
             // Peers would count a manager's message under a worker's certificate as a violation.
             guard let session, !message.needsManager || session.hasManagerCertificate else { return }
-            session.links.send(message, to: session.complete(route))
+            session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
         case .gossip(let effect): gossip(effect)
         case .askHost(let id, let address):
             Task { [peers = context.ports.peers] in
@@ -328,7 +336,10 @@ final class NodeDriver {
             if needsManager || session == nil { try requireManager() }
             if let diskError { throw Self.unwritable(diskError) }
         } catch { return writer.resume(returning: .failure(error)) }
-        stepSoon(event(requests.add(writer: writer)))
+        let ticket = requests.add(writer: writer)
+        var request = event(ticket)
+        if let span = tracer?.span(forWrite: &request) { requests.trace(ticket, with: span) }
+        stepSoon(request)
     }
 
     /// All objects at a moment not before this call.

@@ -9,6 +9,7 @@ struct PendingRequests {
 
     private var writers: [UInt64: Writer] = [:]
     private var readers: [UInt64: Reader] = [:]
+    private var spans: [UInt64: WriteSpan] = [:]
     private var lastTicket: UInt64 = 0
     private var timeouts = WritePatience()
 
@@ -24,7 +25,11 @@ struct PendingRequests {
         return lastTicket
     }
 
+    /// The span ends when the write is answered.
+    mutating func trace(_ ticket: UInt64, with span: WriteSpan) { spans[ticket] = span }
+
     mutating func answerWrite(_ ticket: UInt64, _ result: Result<ControlResponse, SwarmError>) {
+        spans.removeValue(forKey: ticket)?.end(result)
         writers.removeValue(forKey: ticket)?.resume(returning: result)
     }
 
@@ -43,6 +48,7 @@ struct PendingRequests {
     }
 
     mutating func failWrites(_ error: SwarmError) {
+        for span in exchange(&spans, with: [:]).values { span.end(.failure(error)) }
         for writer in exchange(&writers, with: [:]).values { writer.resume(returning: .failure(error)) }
     }
 

@@ -8,7 +8,8 @@ import SwarmModel
 
 /// Every setting of `swarmd`. Parsing, the variables' names, `--help` and the reference page come from this table.
 enum DaemonSettings {
-    static let all: [DaemonSetting] = node + WireGuardSettings.rows + api + registries + backups + commands
+    static let all: [DaemonSetting] =
+        node + WireGuardSettings.rows + api + registries + backups + TraceSettingRows.rows + commands
 
     private static let standard = DaemonConfiguration()
 
