@@ -143,6 +143,9 @@ END
 BEGIN("sign-in.js")
 #embed "Page/sign-in.js"
 END
+BEGIN("spec-update.js")
+#embed "Page/spec-update.js"
+END
 BEGIN("store.js")
 #embed "Page/store.js"
 END

@@ -1,17 +1,17 @@
 // The changes that a user can make. Each asks for a confirmation first.
-import { getExact, post } from "./api.js";
+import { post } from "./api.js";
 import { button, notice } from "./components.js";
 import { confirmAction, inform, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, image } from "./format.js";
 import { isCurrent, isJob, isUpdating, nodeName } from "./model.js";
 import { whyNot } from "./session.js";
+import { updateSpec } from "./spec-update.js";
 import { store } from "./store.js";
 
 /** @typedef {import("./store.js").Service} Service */
 /** @typedef {import("./store.js").ClusterNode} ClusterNode */
 
-const attemptsMax = 4;
 const replicasMax = 100000;
 
 /**
@@ -29,30 +29,6 @@ export function actionButton(label, right, { obstacle, run, ...options }) {
   const onclick = () => inform(`${label} is not available`, h("p", reason));
   const disabled = { href: null, kind: undefined, "aria-disabled": true, title: reason, onclick };
   return button(label, { ...options, ...disabled, icon: refusal ? "lock" : options.icon });
-}
-
-/**
- * Reads an object, edits its specification and sends all of it back, so that fields unknown here are kept.
- * A new status changes the version too. The update is then sent again, unless somebody changed the specification.
- * @param {string} path
- * @param {(spec: any, object: any) => void} edit
- * @param {Record<string, string>} [query]
- * @returns {Promise<any>}
- */
-async function updateSpec(path, edit, query = {}) {
-  let object = await getExact(path);
-  const original = JSON.stringify(object.Spec);
-  for (let attempt = 1; ; attempt++) {
-    const version = object.Version.Index;
-    edit(object.Spec, object);
-    try {
-      return await post(`${path}/update`, object.Spec, { query: { ...query, version } });
-    } catch (error) {
-      if (attempt === attemptsMax || [0, 401, 403, 503].includes(error.status)) throw error;
-      object = await getExact(path);
-      if (object.Version.Index === version || JSON.stringify(object.Spec) !== original) throw error;
-    }
-  }
 }
 
 /** @param {string} text @param {{Warnings?: string[]} | null} answer */
@@ -80,7 +56,7 @@ function scale(service) {
     title: `Scale ${service.Name}`,
     label: "Scale",
     body: [
-      h("p", `The service has ${count(service.Desired, "replica")}. With 0, all its tasks stop.`),
+      h("p", `The service has ${count(service.Desired, "replica")} now.`),
       h("label.field", "Replicas", h("input", field)),
       service.Stack && h("p.muted", "The next deployment of the stack sets the number from its file again."),
     ],

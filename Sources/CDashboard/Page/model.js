@@ -8,8 +8,8 @@ import { store } from "./store.js";
 /** @typedef {{tone: import("./components.js").Tone, label: string}} State */
 
 const endStates = new Set(["complete", "shutdown", "failed", "rejected", "remove", "orphaned"]);
-/** A service whose tasks fail this often within this time is restarting, even while all of them run. */
-export const restartLoop = { failures: 3, milliseconds: 120000 };
+/** A service whose tasks end this often within this time is restarting, even while all of them run. */
+const restartLoop = { failures: 3, milliseconds: 120000 };
 
 /** @param {Record<string, string | undefined>} values @returns {string} */
 function queryOf(values) {
@@ -117,10 +117,19 @@ export function nodeState(node) {
   return isDraining ? { tone: "busy", label: "Draining" } : { tone: "idle", label: "Drained" };
 }
 
-/** The failed tasks of the service's current version that count as now, newest first. @param {Service} service */
-export function recentFailures(service) {
-  const since = now() - restartLoop.milliseconds;
-  const isRecent = (/** @type {Task} */ task) => !task.Outdated && Date.parse(task.Timestamp) > since;
+/** Whether a task has the current version, and changed so lately that it counts as now. @param {Task} task */
+const isRecent = (task) => !task.Outdated && Date.parse(task.Timestamp) > now() - restartLoop.milliseconds;
+
+/** Whether all tasks have exited with 0 and are not replaced, as a one-time service's are. @param {Service} service */
+export function hasFinished(service) {
+  const tasks = store.tasksOfService(service.ID);
+  if (!tasks.length || tasks.some(isCurrent)) return false;
+  const slots = Map.groupBy(tasks.toSorted(newestFirst), (task) => task.Slot ?? task.NodeID);
+  return [...slots.values()].every(([last]) => last.State === "complete");
+}
+
+/** @param {Service} service @returns {Task[]} Newest first. */
+function recentFailures(service) {
   return store.tasksOfService(service.ID).filter((task) => hasFailed(task) && isRecent(task)).sort(newestFirst);
 }
 
@@ -144,7 +153,10 @@ export function serviceState(service) {
   const current = store.tasksOfService(service.ID).filter((task) => isCurrent(task) && !isUnwanted(task));
   const tones = current.map((task) => taskState(task).tone);
   const failures = recentFailures(service).length;
+  const exits = store.tasksOfService(service.ID).filter((task) => task.State === "complete" && isRecent(task)).length;
+  const isLooping = failures + exits >= restartLoop.failures;
   const isShort = service.Running < service.Desired;
+  if (isShort && hasFinished(service)) return { tone: "idle", label: "Finished" };
   // Tasks that are on their way, with no error in sight, are no reason for alarm.
   const isStarting = tones.includes("busy") && !tones.includes("warn") && failures === 0;
   if (isShort && service.Running === 0 && !isStarting && (failures || !isUpdating(service))) {
@@ -157,7 +169,7 @@ export function serviceState(service) {
   if (awaitsPromotion(service) && !isShort) return { tone: "info", label: "Awaiting promotion" };
   if (service.UpdateStatus?.State === "rollback_started") return { tone: "busy", label: "Rolling back" };
   if (isUpdating(service) && !awaitsPromotion(service)) return { tone: "busy", label: "Updating" };
-  if (failures >= restartLoop.failures) return { tone: "warn", label: "Restarting" };
+  if (isLooping) return { tone: "warn", label: "Restarting" };
   if (isShort && isStarting) return { tone: "busy", label: "Starting" };
   if (isShort || tones.includes("warn") || tones.includes("bad")) return { tone: "warn", label: "Degraded" };
   return service.Desired === 0 ? { tone: "idle", label: "No replicas" } : { tone: "ok", label: "Healthy" };

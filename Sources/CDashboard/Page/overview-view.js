@@ -30,7 +30,7 @@ function verdict(open) {
   const problems = open.filter((finding) => finding.tone !== "info");
   if (tone === "ok") {
     const subject = session.caller?.Stacks ? "Your stacks are" : "The cluster is";
-    return [tone, `${subject} healthy`, "No node or service has a problem right now."];
+    return [tone, `${subject} healthy`, "No node or service has a problem."];
   }
   const nodes = problems.filter(({ id }) => store.nodes.has(id)).length;
   const parts = [nodes && count(nodes, "node"), problems.length > nodes && count(problems.length - nodes, "service")];
@@ -43,7 +43,7 @@ function healthCard(open) {
   const [tone, headline, sentence] = verdict(open);
   const nodes = [...store.nodes.values()];
   const services = [...store.services.values()];
-  const lasting = services.filter((service) => !model.isJob(service));
+  const lasting = services.filter((service) => !model.isJob(service) && !model.hasFinished(service));
   const troubled = open.filter((finding) => finding.tone !== "info" && store.services.has(finding.id)).length;
   const running = lasting.reduce((sum, service) => sum + Math.min(service.Running, service.Desired), 0);
   const { total, reachable, spare } = quorum();

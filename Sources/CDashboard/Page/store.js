@@ -66,6 +66,15 @@ import { setServerTime } from "./format.js";
 /** The server sends a heartbeat every 5 s. */
 const silenceMilliseconds = 15000;
 const retryMilliseconds = { first: 250, longest: 4000 };
+/** A browser opens only six connections to one address, so a tab gives its stream up when it is hidden this long. */
+const hiddenMilliseconds = 10000;
+
+/** @param {AbortSignal} signal @returns {Promise<void>} Never resolves once `signal` has aborted. */
+function visibilityChange(signal) {
+  return new Promise((resolve) => {
+    document.addEventListener("visibilitychange", () => resolve(), { once: true, signal });
+  });
+}
 
 class Store {
   /** @type {Map<string, ClusterNode>} */
@@ -125,26 +134,33 @@ class Store {
       const startedAt = performance.now();
       const problem = await this.#readStream(signal);
       if (signal.aborted) return;
-      Object.assign(this, { connection: "lost", problem });
+      Object.assign(this, { connection: problem ? "lost" : "loading", problem });
       this.#notify();
+      if (!problem) {
+        while (document.hidden) await visibilityChange(signal);
+        continue;
+      }
       if (performance.now() - startedAt > silenceMilliseconds) delay = retryMilliseconds.first;
       await sleep(delay * (0.75 + Math.random() / 2), signal);
       delay = Math.min(delay * 2, retryMilliseconds.longest);
     }
   }
 
-  /** @param {AbortSignal} signal @returns {Promise<string>} Why the stream ended. */
+  /** @param {AbortSignal} signal @returns {Promise<string>} Why the stream ended; empty if the tab is hidden. */
   async #readStream(signal) {
     const silence = new AbortController();
     let timer = setTimeout(() => silence.abort(), silenceMilliseconds);
+    let visibleAt = performance.now();
     try {
       const response = await request("GET", "/swarmd/watch", { signal: AbortSignal.any([signal, silence.signal]) });
       for await (const messages of jsonLines(response)) {
         if (signal.aborted) break;
         clearTimeout(timer);
         timer = setTimeout(() => silence.abort(), silenceMilliseconds);
-        for (const message of messages) this.#apply(message);
+        for (const message of messages) this.apply(message);
         if (messages.some((message) => message.Type !== "heartbeat")) this.#notify();
+        if (!document.hidden) visibleAt = performance.now();
+        else if (performance.now() - visibleAt > hiddenMilliseconds) return "";
       }
       return "The manager closed the connection.";
     } catch (error) {
@@ -155,8 +171,8 @@ class Store {
     }
   }
 
-  /** @param {any} message */
-  #apply(message) {
+  /** @param {any} message One line of the stream. */
+  apply(message) {
     setServerTime(message.Time);
     this.updatedAt = message.Time;
     if (message.Type === "heartbeat") return;

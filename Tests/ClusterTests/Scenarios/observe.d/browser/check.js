@@ -11,7 +11,7 @@ export async function runAll(path) {
   const results = { passed: 0, failures: [] };
   for (const [name, test] of Object.entries((await import(path)).default)) {
     try {
-      test();
+      await test();
       results.passed++;
     } catch (error) {
       results.failures.push(`${name}: ${error.stack}`);
