@@ -190,7 +190,7 @@ import Testing
     @Test func `extends in circles, of nothing, and of the outside are refused`() {
         #expect(
             errors("services: {a: {extends: b}, b: {extends: c}, c: {extends: a}}").contains {
-                $0.hasSuffix("extends: service a extends itself, over 3 services")
+                $0.hasSuffix("extends: service a extends itself, through 3 services")
             })
         #expect(
             errors("services: {a: {extends: zz}}") == [
@@ -237,7 +237,7 @@ import Testing
         #expect(
             errors("include: [a.yml]", files: ["/p/a.yml": "include: [b.yml]", "/p/b.yml": "include: [stack.yml]"])
                 == [
-                    "b.yml:1:11: include.0: /p/stack.yml includes itself, over 3 files"
+                    "b.yml:1:11: include.0: /p/stack.yml includes itself, through 3 files"
                 ])
         #expect(
             errors("include: [a.yml]\nservices: {s: {image: x}}", files: ["/p/a.yml": "services: {s: {image: y}}"])

@@ -117,7 +117,7 @@ import Transport
         let server = try await TestNode(cluster.identity(manager("a"))).start()
         let client = try await TestNode(other.identity(worker("b"), trusting: cluster.authority)).start()
         try await expectRefusal(
-            from: client, to: server, "was not issued by a CA that this cluster (\(clusterID)) believes",
+            from: client, to: server, "was not issued by a CA that this cluster (\(clusterID)) trusts",
             judgedByServer: true)
     }
 

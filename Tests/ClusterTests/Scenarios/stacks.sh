@@ -189,7 +189,7 @@ said 'never_after was not started: it waits for never to be healthy'
 status 130 "a deployment that is interrupted" timeout --preserve-status -s INT 3 \
   "$root/Scripts/cluster" ctl 1 stack deploy -c "$CLUSTER_DIR/never.yml" --resolve-image never --wait never
 said 'interrupted'
-said 'never_after was not begun'
+said 'never_after was not started'
 cat >"$CLUSTER_DIR/fails.yml" <<'YML'
 services:
   fails: {image: "busybox:latest", command: "false", deploy: {restart_policy: {condition: none}}}
