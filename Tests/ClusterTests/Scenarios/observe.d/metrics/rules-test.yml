@@ -1,0 +1,199 @@
+# For `promtool test rules`: each alert fires for its cause, and not for the healthy series beside it.
+rule_files: [../../../../../Compose/monitoring/rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: a node is down, one is drained, and one serves no metrics
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_raft_has_leader{instance="cut"}', values: 0x30}
+      - {series: 'swarmd_node_ready{instance="a",node_name="lost",availability="active"}', values: 1 0x30}
+      - {series: 'swarmd_node_ready{instance="cut",node_name="lost",availability="active"}', values: 1x30}
+      - {series: 'swarmd_node_ready{instance="a",node_name="drained",availability="drain"}', values: 0x30}
+      - {series: 'up{job="swarm",node="lost"}', values: 0x30}
+      - {series: 'up{job="swarm",node="mute"}', values: 0x30}
+      - {series: 'up{job="swarm",node="fine"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: NodeDown}
+      - eval_time: 1m
+        alertname: NodeDown
+        exp_alerts:
+          - exp_labels: {severity: page, node_name: lost}
+            exp_annotations: {summary: "Node lost is down."}
+      - eval_time: 5m
+        alertname: NodeMetricsMissing
+        exp_alerts:
+          - exp_labels: {severity: warn, node: mute}
+            exp_annotations: {summary: "Node mute serves no metrics. Check --metrics-addr and the firewall."}
+      - {eval_time: 5m, alertname: NoNodesFound}
+      - {eval_time: 5m, alertname: NoLeader}
+  - name: nodes run short of disk, memory and DNS
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{node="a",mountpoint="/"}', values: 5x30}
+      - {series: 'node_filesystem_size_bytes{node="a",mountpoint="/"}', values: 100x30}
+      - {series: 'node_filesystem_avail_bytes{node="b",mountpoint="/"}', values: 50x30}
+      - {series: 'node_filesystem_size_bytes{node="b",mountpoint="/"}', values: 100x30}
+      - {series: 'node_memory_MemAvailable_bytes{node="a"}', values: 50x10 1x20}
+      - {series: 'node_memory_MemTotal_bytes{node="a"}', values: 100x30}
+      - {series: 'swarmd_dns_queries_total{node="a",result="servfail"}', values: 0+10x30}
+      - {series: 'swarmd_dns_queries_total{node="a",result="noerror"}', values: 0+10x30}
+      - {series: 'swarmd_dns_queries_total{node="b",result="nxdomain"}', values: 0+10x30}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: DiskAlmostFull
+        exp_alerts:
+          - exp_labels: {severity: warn, node: a, mountpoint: /}
+            exp_annotations: {summary: "Less than 10% of / is free on node a."}
+      - {eval_time: 15m, alertname: NodeMemoryLow}
+      - eval_time: 25m
+        alertname: NodeMemoryLow
+        exp_alerts:
+          - exp_labels: {severity: warn, node: a}
+            exp_annotations: {summary: "Less than 5% of the memory is available on node a."}
+      - eval_time: 15m
+        alertname: DNSFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, node: a}
+            exp_annotations: {summary: "More than 10% of the DNS queries fail on node a."}
+      - eval_time: 5m
+        alertname: NoNodesFound
+        exp_alerts:
+          - exp_labels: {severity: page, job: swarm}
+            exp_annotations: {summary: "Prometheus cannot list the nodes. It must run on a manager of a swarm with a quorum."}
+  - name: five managers are lost one by one
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_voters', values: 5x30}
+      - {series: 'swarmd_raft_quorum_size', values: 3x30}
+      - {series: 'swarmd_raft_reachable_voters', values: 4x9 3x9 2x10}
+      - {series: 'swarmd_raft_has_leader', values: 1x19 0x10}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QuorumAtRisk}
+      - eval_time: 19m
+        alertname: QuorumAtRisk
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "Managers are missing, and the swarm cannot lose another one."}
+      - {eval_time: 19m, alertname: NoLeader}
+      - eval_time: 22m
+        alertname: NoLeader
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "The swarm has no leader. Tasks keep running, but none is replaced."}
+  - name: a single manager is not at risk
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_voters', values: 1x30}
+      - {series: 'swarmd_raft_quorum_size', values: 1x30}
+      - {series: 'swarmd_raft_reachable_voters', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: QuorumAtRisk}
+  - name: managers struggle
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_log_writable{node="a"}', values: 0x30}
+      - {series: 'swarmd_raft_log_writable{node="b"}', values: 1x30}
+      - {series: 'swarmd_leader_changes_total', values: 1x10 2+1x10}
+      - {series: 'swarmd_raft_follower_lag_entries{node_name="a"}', values: 5000x30}
+      - {series: 'swarmd_raft_follower_lag_entries{node_name="b"}', values: 3x30}
+      - {series: 'swarmd_raft_commit_duration_seconds_bucket{le="0.25"}', values: 0+10x11 110x20}
+      - {series: 'swarmd_raft_commit_duration_seconds_bucket{le="1"}', values: 0+10x31}
+      - {series: 'swarmd_raft_commit_duration_seconds_bucket{le="+Inf"}', values: 0+10x31}
+      - {series: 'swarmd_backup_failures_total{node="a"}', values: 0x10 1x10}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: ManagerCannotWrite
+        exp_alerts:
+          - exp_labels: {severity: page, node: a}
+            exp_annotations: {summary: "Manager a cannot write its log. Free space on its disk."}
+      - {eval_time: 11m, alertname: FrequentLeaderChanges}
+      - eval_time: 20m
+        alertname: FrequentLeaderChanges
+        exp_alerts:
+          - exp_labels: {severity: warn}
+            exp_annotations: {summary: "The leader changed more than three times in an hour."}
+      - eval_time: 10m
+        alertname: ManagerBehind
+        exp_alerts:
+          - exp_labels: {severity: warn, node_name: a}
+            exp_annotations: {summary: "Manager a is more than 1,000 entries behind the leader."}
+      - {eval_time: 11m, alertname: SlowCommits}
+      - eval_time: 30m
+        alertname: SlowCommits
+        exp_alerts:
+          - exp_labels: {severity: warn}
+            exp_annotations: {summary: "Commits take more than 250 ms. Check the managers' disks and network."}
+      - {eval_time: 5m, alertname: BackupFailing}
+      - eval_time: 15m
+        alertname: BackupFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, node: a}
+            exp_annotations: {summary: "A scheduled backup failed on manager a."}
+  - name: services lack tasks
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_raft_has_leader{instance="cut"}', values: 0x30}
+      - {series: 'swarmd_service_desired_replicas{instance="a",service="down",mode="replicated"}', values: 2x30}
+      - {series: 'swarmd_service_running_replicas{instance="a",service="down",mode="replicated"}', values: 0x30}
+      - {series: 'swarmd_service_desired_replicas{instance="a",service="short",mode="global"}', values: 3x30}
+      - {series: 'swarmd_service_running_replicas{instance="a",service="short",mode="global"}', values: 2x30}
+      - {series: 'swarmd_service_desired_replicas{instance="a",service="fine",mode="replicated"}', values: 2x30}
+      - {series: 'swarmd_service_running_replicas{instance="a",service="fine",mode="replicated"}', values: 2x30}
+      - {series: 'swarmd_service_desired_replicas{instance="a",service="off",mode="replicated"}', values: 0x30}
+      - {series: 'swarmd_service_running_replicas{instance="a",service="off",mode="replicated"}', values: 0x30}
+      - {series: 'swarmd_service_desired_replicas{instance="a",service="done",mode="job"}', values: 1x30}
+      - {series: 'swarmd_service_running_replicas{instance="a",service="done",mode="job"}', values: 0x30}
+      - {series: 'swarmd_service_running_replicas{instance="cut",service="down",mode="replicated"}', values: 2x30}
+      - {series: 'swarmd_service_update_state{instance="a",service="short",state="paused"}', values: 1x30}
+      - {series: 'swarmd_service_update_state{instance="a",service="fine",state="completed"}', values: 1x30}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ServiceDown
+        exp_alerts:
+          - exp_labels: {severity: page, service: down}
+            exp_annotations: {summary: "Service down has no running task."}
+      - eval_time: 15m
+        alertname: ServiceDegraded
+        exp_alerts:
+          - exp_labels: {severity: warn, service: short}
+            exp_annotations: {summary: "Service short runs fewer tasks than it should."}
+      - eval_time: 15m
+        alertname: UpdatePaused
+        exp_alerts:
+          - exp_labels: {severity: warn, service: short}
+            exp_annotations: {summary: "The update of service short is paused."}
+  - name: tasks fail and run out of memory
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_task_failures_total{stack="shop",service="loop"}', values: 0+1x30}
+      - {series: 'swarmd_task_failures_total{service="once"}', values: 0 1x30}
+      - {series: 'swarmd_task_oom_kills_total{service="early"}', values: 1x30}
+      - {series: 'swarmd_task_oom_kills_total{service="late"}', values: 0x14 1x15}
+      - {series: 'container_memory_working_set_bytes{id="/docker/1",node="a",name="full"}', values: 95x30}
+      - {series: 'container_spec_memory_limit_bytes{id="/docker/1",node="a",name="full"}', values: 100x30}
+      - {series: 'container_memory_working_set_bytes{id="/docker/2",node="a",name="free"}', values: 95x30}
+      - {series: 'container_spec_memory_limit_bytes{id="/docker/2",node="a",name="free"}', values: 0x30}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: TasksFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, stack: shop, service: loop}
+            exp_annotations: {summary: "Tasks of service loop keep failing."}
+      - eval_time: 2m
+        alertname: TaskOutOfMemory
+        exp_alerts:
+          - exp_labels: {severity: warn, service: early}
+            exp_annotations: {summary: "A task of service early ran out of memory."}
+      - eval_time: 16m
+        alertname: TaskOutOfMemory
+        exp_alerts:
+          - exp_labels: {severity: warn, service: late}
+            exp_annotations: {summary: "A task of service late ran out of memory."}
+      - {eval_time: 30m, alertname: TaskOutOfMemory}
+      - eval_time: 15m
+        alertname: ContainerMemoryNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warn, node: a, name: full}
+            exp_annotations: {summary: "Container full uses more than 90% of its memory limit."}
