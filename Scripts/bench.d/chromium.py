@@ -142,11 +142,17 @@ class Chromium:
         actions = [{"type": kind, "value": key} for kind, key in steps]
         self.command("/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
 
+    def insert(self, text: str) -> None:
+        """Enters text as an input method does, which is much faster than its keys. A final ENTER is pressed."""
+        self.devtools("Input.insertText", text=text.removesuffix(ENTER))
+        if text.endswith(ENTER):
+            self.type(ENTER)
+
     def fill(self, selector: str, text: str) -> None:
         """Replaces the text of a field."""
         self.click(selector)
         self.type("a", holding=CONTROL)
-        self.type(text)
+        self.insert(text)
 
     def console(self) -> list[dict[str, Any]]:
         """The console's messages since the last call."""

@@ -10,7 +10,7 @@ async function attempt(site, token, command) {
   /** @param {RequestInit} options */
   const createVolume = (options) => fetch(`${site}/volumes/create`, {
     method: "POST", body: JSON.stringify({ Name: "cross-site" }), credentials: "include", ...options,
-  }).then((response) => response.status || response.type, () => "blocked");
+  }).then((response) => response.status, () => "blocked");
   const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
   return {
     withoutToken: await createVolume({ mode: "no-cors" }),

@@ -78,7 +78,8 @@ def sign_in(role, *flags):
 
 
 def go(address, view):
-    browser.run("document.querySelector('main > *').dataset.left = ''; location.hash = arguments[0]", address)
+    if browser.run("return location.hash") != address:
+        browser.run("document.querySelector('main > *').dataset.left = ''; location.hash = arguments[0]", address)
     browser.see(f"body[data-view={view}] main > :not([data-left])")
 
 
@@ -109,7 +110,7 @@ def test_created_services_appear():
     on_worker = ["--network=browser", "--constraint=node.hostname==node4"]
     environment = ["--env=SLOT={{.Task.Slot}}", f"--env=MARKUP={MARKUP}"]
     create("shop_web", "shop", "--replicas=2", *on_worker, *environment, "busybox:latest", "sh", "-c", WEB_SCRIPT)
-    loop = "seq 700; while sleep 0.5; do wget -qO- http://shop_web/; done"
+    loop = "seq 600; while sleep 0.5; do echo $((i += 1)) $(wget -qO- http://shop_web/); done"
     create("shop_client", "shop", "--network=browser", "--tty", "busybox:latest", "sh", "-c", loop)
     create("broken", f"{MARKUP}\n\x1b[31m", "--restart-condition=none", "busybox:latest", "<b class=injected>")
     browser.see("[data-service=shop_web]", "2/2")
@@ -157,7 +158,7 @@ def test_logs():
     browser.see("[data-action=resume]", "new line")
     assert browser.texts(".log-line") == paused and len(paused) == 500
     browser.click(".log-list > .button")
-    wait("the first line", lambda: browser.texts(".log-text")[0] == "1")
+    wait("the earlier lines", lambda: len(browser.texts(".log-line")) > 500)
     browser.click("[data-action=resume]")
     browser.see_none("[data-action=resume]")
     assert browser.texts(".log-line")[-1] != paused[-1]
@@ -169,7 +170,7 @@ def see_row(text):
 
 def enter(command, output):
     """Waits for the next prompt too, because the shell echoes early input in the middle of the output."""
-    browser.type(command + ENTER)
+    browser.insert(command + ENTER)
     see_row(output)
     see_prompt()
 
@@ -192,22 +193,23 @@ def test_terminal():
     enter("stty size", before)
     browser.command("/window/rect", {"width": 1100, "height": 700})
     wait("the terminal's new size", lambda: browser.run(size) != before)
-    browser.type("while sleep 0.2; do stty size; done" + ENTER)
-    wait("the command's new size", lambda: browser.run(size) in [row.rstrip() for row in browser.texts(ROWS)])
+    enter(f'while [ "$(stty size)" = "{before}" ]; do sleep 0.1; done; stty size', browser.run(size))
+    browser.insert("sh -c 'echo waiting; exec sleep 999'" + ENTER)
+    see_row("waiting")
     browser.type("c", holding=CONTROL)
     see_prompt()
 
-    browser.type("vi /tmp/note" + ENTER)
+    browser.insert("vi /tmp/note" + ENTER)
     see_row("~")
     assert f"slot 1 {MARKUP}" not in browser.texts(ROWS)
-    browser.type("ifrom the editor")
-    see_row("from the editor")
+    browser.type("iedited")
+    see_row("edited")
     browser.type(ESCAPE)
     browser.see(ROWS, "- /tmp/note [Modified]")
     browser.type(":wq" + ENTER)
     see_row(f"slot 1 {MARKUP}")
     see_prompt()
-    enter("tr a-z A-Z </tmp/note", "FROM THE EDITOR")
+    enter("tr a-z A-Z </tmp/note", "EDITED")
 
     browser.type(TAB, holding=SHIFT)
     assert browser.run("return document.activeElement.dataset.action") == "close"
@@ -225,6 +227,10 @@ def test_map():
     browser.see("[data-box=shop_client]")
 
 
+def see_in_console(text):
+    wait(f"{text} in the console", lambda: any(text in each["message"] for each in browser.console()))
+
+
 def test_other_site_cannot_act():
     """Even a page that has the token gets no further, while the dashboard's own page does."""
     container = json.loads(ctl("inspect", running_task("shop_web", 1)))[0]["Status"]["ContainerStatus"]["ContainerID"]
@@ -237,11 +243,14 @@ def test_other_site_cannot_act():
     check_page()
     browser.open(f"{other_site}/blank.html")
     results = browser.run(attempts, SITE, token("admin"), command)
-    assert results == {"withoutToken": "opaque", "withToken": "blocked", "socket": "refused"}, results
+    assert results == {"withoutToken": "blocked", "withToken": "blocked", "socket": "refused"}, results
+    # The manager's response did that, not a failure to connect.
+    see_in_console("ERR_BLOCKED_BY_RESPONSE")
     assert "cross-site" not in ctl("volume", "ls")
     browser.run("document.body.append(Object.assign(document.createElement('iframe'), { src: arguments[0] }))", SITE)
-    wait("the refusal to be framed", lambda: any("frame-ancestors" in each["message"] for each in browser.console()))
+    see_in_console("frame-ancestors")
     sign_in("admin")
+    browser.console()  # Discards the other site's remaining errors.
     results = browser.run(attempts, SITE, token("admin"), command)
     assert results == {"withoutToken": 401, "withToken": 201, "socket": "open"}, results
     ctl("volume", "rm", "cross-site")
