@@ -9,7 +9,7 @@ expect_line 1 'msg=listening address=unix:///'
 create log-exit "${once[@]}" busybox:latest sh -c 'exit 7'
 create log-oom "${once[@]}" --limit-memory 16m busybox:latest dd if=/dev/zero of=/dev/null bs=512M count=1
 create log-sick "${once[@]}" --env PASSWORD=hunter22 --health-interval 200ms --health-retries 1 \
-  --health-cmd "printf '\"a\"\\nlevel=x \\033[2J \\377 '; printenv PASSWORD; false" busybox:latest sleep 600
+  --health-cmd "printf '\"a\"\\nlevel=x \\033[2J \\377 '; echo \$PASSWORD; false" busybox:latest sleep 600
 create log-pending --replicas 30 --constraint node.hostname==nowhere busybox:latest sleep 600
 create log-update --update-failure-action rollback --update-monitor 60s --rollback-monitor 1ms busybox:latest sleep 600
 eventually 60 "the first version" runs log-update 1
