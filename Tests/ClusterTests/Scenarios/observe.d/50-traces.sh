@@ -19,8 +19,12 @@ secret=very-secret-value began=$(date +%s) via=$(follower)
 
 # traced NUMBER ARGS...: runs swarmctl on a follower, as a step of the trace with that number.
 traced() { TRACEPARENT=$(printf '00-%032d-00000000000000ca-01' "$1") cluster ctl "$via" "${@:2}" >/dev/null; }
-# spans NUMBER FILTER: applies the jq filter to the list of the trace's spans.
-spans() { jq -sr --arg trace "$(printf %032d "$1")" "map(select(.trace == \$trace)) | $2" "$traces/spans.json"; }
+# spans NUMBER FILTER: applies the jq filter to the list of the trace's spans. A failed `schedule` is left out: after
+# the restarts, a task may have to wait for its node to reach the leader.
+spans() {
+  jq -sr --arg trace "$(printf %032d "$1")" \
+    "map(select(.trace == \$trace and (.name != \"schedule\" or .error == null))) | $2" "$traces/spans.json"
+}
 # tree NUMBER: how often each span occurs under each parent, without the client's reads. Any manager may lead.
 tree() {
   # shellcheck disable=SC2016
