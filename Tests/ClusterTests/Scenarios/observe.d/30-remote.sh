@@ -6,6 +6,8 @@ far() { cluster ctl "$via" "$@"; }
 stock() { cluster docker "$via" "$@"; }
 files=$(mktemp -d "$CLUSTER_DIR/remote-XXXXXX")
 socket=$CLUSTER_DIR/n$via/swarmd.sock
+# shellcheck disable=SC2016 # The task's shell expands it.
+slot=(sh -c 'echo $SLOT')
 
 create far --replicas 2 --constraint node.hostname==node4 --label com.docker.stack.namespace=shop \
   --env 'SLOT={{.Task.Slot}}' busybox:latest sh -c \
@@ -17,7 +19,7 @@ eventually 60 "the task with a mount runs" runs mounted 1
 read -r id name < <(cluster ctl 4 ps --no-trunc --filter name=far.2 --format '{{.ID}} {{.Names}}')
 
 # swarmctl service exec
-is "the task of a slot" 2 "$(far service exec far.2 printenv SLOT)"
+is "the task of a slot" 2 "$(far service exec far.2 "${slot[@]}")"
 is "the end of the input" 3 "$(printf abc | far service exec -i far wc -c)"
 is "standard error and the exit code" "oops 7" \
   "$({ far service exec far sh -c 'echo oops >&2; exit 7' 2>&1 >/dev/null || echo $?; } | xargs)"
@@ -25,7 +27,7 @@ refused 'no running task with the slot' far service exec far.3 true
 
 # The stock client
 for container in "$id" "${id:0:12}" "$name"; do
-  is "docker exec $container" 2 "$(stock exec "$container" printenv SLOT)"
+  is "docker exec $container" 2 "$(stock exec "$container" "${slot[@]}")"
 done
 is "docker exec's exit code" 5 "$(stock exec "$id" sh -c 'exit 5' || echo $?)"
 is "docker logs" started "$(stock logs "$name")"
@@ -55,7 +57,7 @@ is "what a viewer sees" 'SLOT=<redacted>' \
   "$(as "$viewer" stock inspect --format '{{join .Config.Env "\n"}}' "$id" | grep ^SLOT)"
 operator=$(ctl token create --quiet --role operator remote-operator)
 refused 'mounts a path of the node' as "$operator" far service exec mounted true
-is "an exec with a stack limit" 2 "$(as "$token" stock exec "$id" printenv SLOT)"
+is "an exec with a stack limit" 2 "$(as "$token" stock exec "$id" "${slot[@]}")"
 
 # records ACTOR RESULT: the actor's records, with the node that wrote each.
 records() { far audit --actor "$1" --result "$2" --format json | jq -r '"\(.Node) \(.Action)"' | xargs; }

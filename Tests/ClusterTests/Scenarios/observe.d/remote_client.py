@@ -138,7 +138,7 @@ def check_port_forward():
 
         run("quarantine", "far.2")
         assert fetch(web[1]) == data
-        assert run("service", "exec", "far.2", "printenv", "SLOT") == "2\n"
+        assert run("service", "exec", "far.2", "sh", "-c", "echo $SLOT") == "2\n"
         run("quarantine", "--release", "far.2")
 
         with socket.create_connection(digest) as connection:
