@@ -116,6 +116,9 @@ END
 BEGIN("overview-view.js")
 #embed "Page/overview-view.js"
 END
+BEGIN("pacing.js")
+#embed "Page/pacing.js"
+END
 BEGIN("paging.js")
 #embed "Page/paging.js"
 END

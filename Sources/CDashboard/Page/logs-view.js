@@ -9,6 +9,7 @@ import { LogDecoder } from "./log-decoder.js";
 import { LogList } from "./log-list.js";
 import { searchPattern } from "./log-text.js";
 import { byTaskName, isCurrent, links, nodeName, taskName, taskState } from "./model.js";
+import { paced } from "./pacing.js";
 import { store } from "./store.js";
 
 /** @typedef {import("./store.js").Service} Service */
@@ -48,7 +49,7 @@ class LogsPage {
   /** @type {import("./log-buffer.js").LogLine[]} The buffer's lines that pass the filters. */
   #selected = [];
   #wraps = true;
-  #timer = 0;
+  #updateSoon = paced(() => this.#update(), DRAW_MILLISECONDS);
   #view;
   #service;
   #follower;
@@ -103,12 +104,7 @@ class LogsPage {
     }
   }
 
-  #updateSoon() {
-    this.#timer ||= setTimeout(() => requestAnimationFrame(() => this.#update()), DRAW_MILLISECONDS);
-  }
-
   #update() {
-    this.#timer = 0;
     const pattern = searchPattern(this.#filter("q"));
     this.#selected = this.#buffer.select({ pattern, node: this.#filter("node"), errorsOnly: !!this.#filter("stderr") });
     this.#list.show(this.#selected, pattern);

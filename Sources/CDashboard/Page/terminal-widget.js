@@ -1,5 +1,6 @@
 // A terminal on the page: it fits the screen to its element, draws it, and takes keys and pasted text.
 import { h } from "./dom.js";
+import { paced } from "./pacing.js";
 import { Emulator } from "./terminal-emulator.js";
 import { encodeKey, encodePaste } from "./terminal-keys.js";
 import { TerminalRenderer } from "./terminal-renderer.js";
@@ -25,7 +26,11 @@ export class TerminalWidget {
   /** @type {HTMLElement} */
   element = h("div.terminal", this.#input, this.#scroller, this.#sample);
   #renderer = new TerminalRenderer(this.#rows);
-  #isDrawScheduled = false;
+  #drawSoon = paced(() => {
+    const { scrollHeight, scrollTop, clientHeight } = this.#scroller;
+    this.#renderer.draw(this.#emulator);
+    if (scrollHeight - scrollTop - clientHeight < this.#sample.offsetHeight) this.#scrollToEnd();
+  });
   #emulator;
   #onInput;
 
@@ -76,14 +81,7 @@ export class TerminalWidget {
   /** @param {Uint8Array} bytes */
   write(bytes) {
     this.#emulator.write(bytes);
-    if (this.#isDrawScheduled) return;
-    this.#isDrawScheduled = true;
-    requestAnimationFrame(() => {
-      this.#isDrawScheduled = false;
-      const { scrollHeight, scrollTop, clientHeight } = this.#scroller;
-      this.#renderer.draw(this.#emulator);
-      if (scrollHeight - scrollTop - clientHeight < this.#sample.offsetHeight) this.#scrollToEnd();
-    });
+    this.#drawSoon();
   }
 
   /** @param {import("./terminal-keys.js").Key} key @returns {boolean} Whether the terminal takes this key. */
