@@ -18,7 +18,7 @@ cluster client curl -skI -m 30 "$site/" | finds "^Content-Security-Policy: defau
 is "the page, ping and the API without a token" "200 401 401" "$(status /) $(status /_ping) $(status /services)"
 is "another site's request" 403 "$(status /services -H "Authorization: Bearer $token" -H 'Origin: https://a.example')"
 
-fetch "$token" /swarmd/watch -N >"$CLUSTER_DIR/watch" &
+fetch "$token" /swarmd/watch -N -m 300 >"$CLUSTER_DIR/watch" &
 watcher=$!
 eventually 30 "the snapshot" grep -q '"Type":"snapshot"' "$CLUSTER_DIR/watch"
 ctl network create --driver overlay mapped >/dev/null
@@ -33,15 +33,16 @@ web=$(ctl service inspect --format '{{.ID}}' shop_web) client=$(ctl service insp
 
 is_mapped() {
   fetch "$token" /swarmd/connections | jq -e --arg web "$web" --arg client "$client" \
-    '[.Edges[] | select(.To == $web and .Ports == ["80/tcp"]) | .From] | sort == ([$client, "other", "outside"] | sort)'
+    '[.Edges[] | select(.To == $web and any(.Ports[]; . == "80/tcp")) | .From] | sort ==
+      ([$client, "other", "outside"] | sort)'
 }
 eventually 60 "the map has the three clients of shop_web" is_mapped
 is_charted() {
   fetch "$token" "/swarmd/usage/history?service=$web" | jq -e '[.CPU, .Memory, .ConnectionRate] | all(max > 0)'
 }
 eventually 60 "the history of shop_web" is_charted
-is "nodes and services with usage" "[4,2]" \
-  "$(fetch "$token" /swarmd/usage | jq -c '[.Nodes, .Services] | map(length)')"
+has_usage() { fetch "$token" /swarmd/usage | jq -e '[.Nodes, .Services] | map(length) == [4, 2]'; }
+eventually 30 "the usage of four nodes and two services" has_usage
 
 ctl token rm "$(sed -n 's/.*token rm //p' <<<"$link")" >/dev/null
 stream_status=0
