@@ -13,7 +13,7 @@ package enum SwarmText {
     package static let notMember = "This node is not part of a swarm"
     package static let interrupted =
         "This node failed to restore its swarm state and keeps retrying: see swarmd's log. To discard the state, run "
-            + "\"docker swarm leave --force\"."
+        + "\"docker swarm leave --force\"."
     package static let changing = "this node is already joining or leaving a swarm; try again"
     package static let removed =
         "this node was removed from its swarm by a manager; use \"swarm join\" to join one again"
@@ -22,10 +22,10 @@ package enum SwarmText {
         + "unlock it."
     package static let damaged =
         "This manager no longer takes part in Raft. If there are other managers, run \"docker node demote\" on one of "
-            + "them, wait until \"docker info\" on this node stops showing this error, and run \"docker node "
-            + "promote\": the node then gets a new copy of the state. If it is the only manager, stop swarmd, restore "
-            + "its whole data directory from a backup, start swarmd, and run \"docker swarm init --force-new-cluster\" "
-            + "so that the other nodes accept the older state"
+        + "them, wait until \"docker info\" on this node stops showing this error, and run \"docker node "
+        + "promote\": the node then gets a new copy of the state. If it is the only manager, stop swarmd, restore "
+        + "its whole data directory from a backup, start swarmd, and run \"docker swarm init --force-new-cluster\" "
+        + "so that the other nodes accept the older state"
     package static let lockedLeave =
         "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message."
     package static let joinTimeout =
