@@ -38,6 +38,9 @@ struct DrainFindings {
             guard task.jobIteration == nil || !task.isWanted || node.isDown else {
                 return "\(context.label(task)) belongs to a job, and runs to completion"
             }
+            if task.isCanary == true, task.isUp, task.quarantine == nil {
+                return "\(context.label(task)) serves until another canary task does"
+            }
             return WaitFindings(context: context).line(SlottedTask(task: task, slot: [task]))
         }
         if let task = quarantined {
@@ -61,14 +64,15 @@ struct DrainFindings {
         return finding
     }
 
-    /// The current task of each slot whose last task before it to run was on this node.
+    /// The current task of each slot whose last task before it to run was on this node, and did not end by itself.
     private func replacements(for own: [SwarmTask]) -> [SlottedTask] {
         let services = Set(own.compactMap(\.serviceID)).compactMap { context.store.services[$0] }
         return services.filter { !$0.spec.isGlobal && !$0.spec.isJob }.sorted { $0.spec.name < $1.spec.name }
             .flatMap { ServiceSurvey(of: $0, in: context.store, at: context.now).slots }
             .compactMap { slot in
                 guard let task = slot.tasks.last(where: \.isWanted), task.nodeID != node.id,
-                    slot.tasks.last(where: { $0.id != task.id && $0.runningSince != nil })?.nodeID == node.id
+                    let previous = slot.tasks.last(where: { $0.id != task.id && $0.runningSince != nil }),
+                    previous.nodeID == node.id, TaskEnding(ownEndOf: previous) == nil
                 else { return nil }
                 return SlottedTask(task: task, slot: slot.tasks)
             }

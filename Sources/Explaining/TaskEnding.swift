@@ -10,6 +10,8 @@ enum TaskEnding: Hashable {
     /// The manager stopped the task. The text follows "was stopped".
     case stopped(String)
 
+    /// Begins the detail that repeats the health check's output from the task's error.
+    static let healthQuote = "The check's output: "
     static let healthRemedy =
         "Fix the application or its health check. If it only starts slowly, raise --health-start-period."
 
@@ -101,7 +103,7 @@ enum TaskEnding: Hashable {
             if code == 127 { return ["Shells use code 127 for a command that was not found."] }
             return exit?.signal.map { ["That code usually means that the signal \($0) ended the process."] } ?? []
         case .outOfMemory: return [Self.memoryLimit(of: task)]
-        case .unhealthy: return StatusText.healthOutput(in: text).map { ["The check's output: \($0)"] } ?? []
+        case .unhealthy: return StatusText.healthOutput(in: text).map { [Self.healthQuote + $0] } ?? []
         case .image, .mount, .port, .command, .other: return ["Error: \(text)"]
         }
     }

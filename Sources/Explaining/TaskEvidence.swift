@@ -58,6 +58,7 @@ extension Explanation {
                 (output.health, output.logs) = (evidence.health, evidence.logs)
                 output.note = evidence.logError.map { "No log lines: \($0)." }
                 if output.logs.isEmpty, output.note == nil { output.note = "The task has written no log lines." }
+                if !output.health.isEmpty { findings[index].details.removeAll { $0.hasPrefix(TaskEnding.healthQuote) } }
                 // The store lacks this for a container that ended while its daemon was not running.
                 if evidence.isOutOfMemory, findings[index].exit?.isOutOfMemory == false {
                     findings[index].exit?.isOutOfMemory = true

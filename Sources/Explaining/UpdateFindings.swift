@@ -138,7 +138,8 @@ struct UpdateFindings {
                 finding = make("canary-holding", "holds \(place) for \(context.left(until: since + hold)) more")
                 finding.until = since + hold
             } else {
-                finding = make("canary-awaits-promotion", "awaits promotion \(place), since \(context.ago(since))")
+                let time = Wording.duration(context.now - since)
+                finding = make("canary-awaits-promotion", "has been waiting for promotion \(place) for \(time)")
             }
             finding.details = waitLines(tasks)
             finding.remedies = ["Go to the next step with \(promote), or abort with \(rollBack)."]

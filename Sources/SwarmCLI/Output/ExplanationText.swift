@@ -60,10 +60,13 @@ package struct ExplanationText {
     private func lines(of output: Explanation.Output) -> [String] {
         var lines: [String] = []
         if !output.health.isEmpty { lines.append("Last health checks of \(output.task) on \(output.node):") }
+        var previous = ""
         for result in output.health {
             let outcome = result.exitCode < 0 ? "did not finish" : "exit code \(result.exitCode)"
-            lines.append("  \(result.time.description.prefix(19))Z \(outcome)")
-            lines += result.output.split(whereSeparator: \.isNewline).map { quoted(String($0)) }
+            let isRepeated = !previous.isEmpty && result.output == previous
+            lines.append("  \(result.time.description.prefix(19))Z \(outcome)" + (isRepeated ? ", same output" : ""))
+            if !isRepeated { lines += result.output.split(whereSeparator: \.isNewline).map { quoted(String($0)) } }
+            previous = result.output
         }
         if !output.logs.isEmpty { lines.append("Last log lines of \(output.task) on \(output.node):") }
         return lines + output.logs.map { quoted($0.text) } + [output.note].compactMap(\.self)
