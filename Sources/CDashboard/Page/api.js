@@ -46,7 +46,9 @@ export async function request(method, path, { query, body, signal } = {}) {
       : "The manager cannot be reached.");
   }
   if (response.ok) return response;
-  const message = (await response.json().catch(() => null))?.message ?? `The manager returned ${response.status}.`;
+  // Messages copied from Docker start with a gRPC status, which tells a reader nothing.
+  const message = (await response.json().catch(() => null))?.message?.replace(/rpc error: code = \w+ desc = /, "")
+    ?? `The manager returned ${response.status}.`;
   if ((response.status === 401 || response.status === 429) && token && token === session.token) session.end(message);
   throw new ApiError(response.status, message);
 }

@@ -40,7 +40,8 @@ export class Chart {
   #options;
   /** @type {Series | undefined} */
   #series;
-  #placeholder = "Loading…";
+  /** Why the last attempt to load samples failed. */
+  #failure = "";
   /** @type {number | undefined} The index of the picked sample. */
   #picked;
 
@@ -51,10 +52,16 @@ export class Chart {
     this.#render();
   }
 
-  /** @param {Series | undefined} series @param {string} placeholder Shown if there is no sample. */
-  show(series, placeholder) {
+  /** @param {Series} series */
+  show(series) {
     this.#series = series;
-    this.#placeholder = placeholder;
+    this.#failure = "";
+    this.#render();
+  }
+
+  /** Keeps the last samples, and marks them as old. @param {string} reason */
+  showFailure(reason) {
+    this.#failure = reason;
     this.#render();
   }
 
@@ -72,11 +79,15 @@ export class Chart {
     // The newest sample may still be on its way.
     const latest = values.slice(-3).findLast((value) => value != null);
     const peak = Math.max(...samples);
+    const failure = this.#failure;
+    const placeholder = failure ? "Cannot load the samples" : this.#series ? "No samples" : "Loading…";
     patch(this.element,
       h("figcaption", h("span.chart-title", title, unit && h("span", unit)),
         h("strong", latest == null ? "–" : format(latest)),
-        samples.length > 0 && h("span.chart-peak", `Peak ${format(peak)}`)),
-      this.#series && samples.length ? this.#plot(this.#series, peak) : h("p.chart-empty", this.#placeholder));
+        samples.length > 0
+          && h("span.chart-peak", { title: failure }, failure ? "Out of date" : `Peak ${format(peak)}`)),
+      this.#series && samples.length ? this.#plot(this.#series, peak)
+        : h("p.chart-empty", { title: failure }, placeholder));
   }
 
   /** @param {Series} series @param {number} peak @returns {HTMLElement} */
@@ -87,7 +98,7 @@ export class Chart {
     const runs = runsOf(values, top);
     const line = runs.map((run) => `M${run.join("L")}h0`).join("");
     const area = runs.map((run) => `M${run[0][0]},${size}L${run.join("L")}V${size}z`).join("");
-    const interval = tickSeconds.find((seconds) => (last * step) / seconds <= 4) ?? 900;
+    const interval = tickSeconds.find((seconds) => (last * step) / seconds <= 5) ?? 900;
     const ticks = [];
     for (let time = Math.ceil(start / interval) * interval; time <= start + last * step; time += interval) {
       const place = (time - start) / (last * step);

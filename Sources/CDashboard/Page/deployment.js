@@ -123,7 +123,7 @@ export function deploymentCard(service, measured) {
         isRollback ? " tasks are restored" : " tasks are updated")),
       updateProgress(service)),
     !isOver && h("div.lanes",
-      lane(isRollback ? "Restored version" : "New version", service.Image, fresh, "No tasks yet"),
+      lane(isRollback ? "Restored version" : "New version", service.Image, fresh, "No tasks"),
       lane(hasShare ? "Stable version" : "Old version", old[0]?.Image ?? service.PreviousImage, old, "No tasks left")),
     failing && failureNotice(failing, isOver));
 }

@@ -15,6 +15,11 @@ function withCommands(text) {
   return text.split("`").map((part, index) => (index % 2 ? h("code", part) : part));
 }
 
+/** Capitalizes a message, unless it may start with an object's name. @param {string} text @returns {string} */
+function sentence(text) {
+  return /^(an?|the|its?|no|task|node|update|rollback|canary) /.test(text) ? capitalize(text) : text;
+}
+
 /** @param {any} group Nodes that a task does not fit on for the same reason. @returns {HTMLElement} */
 function nodeGroup({ Title, Count, Nodes }) {
   const reasons = (/** @type {any[]} */ checks) =>
@@ -44,7 +49,7 @@ function findingItem({ Severity, Reason, Message, Details, Remedies, Tasks, Node
   const others = Tasks.filter((/** @type {any} */ task) => task.ID !== subject);
   return h("li.finding", { key: Reason, class: tone }, icon(tone),
     h("div.finding-text",
-      h("strong", Message),
+      h("strong", sentence(Message)),
       Details.map((/** @type {string} */ line) => h("p.muted", withCommands(line))),
       others.length > 0 && h("p.chips",
         others.map((/** @type {any} */ task) => h("a.chip", { key: task.ID, href: links.task(task.ID) }, task.Name))),
@@ -88,7 +93,11 @@ export function followExplanation(view, type, id, onChange) {
       return card({ title, name: "explanation" },
         failure ? errorState("Cannot load the explanation", failure, reload) : loading());
     }
+    // A service's page has a table that shows where its tasks run.
+    const isRedundant = (/** @type {any} */ { Topic, Severity }) =>
+      type === "service" && Topic === "placement" && Severity === "info";
+    const findings = report.Findings.filter((/** @type {any} */ finding) => !isRedundant(finding));
     return card({ title, note: report.Summary, name: "explanation", flush: true },
-      h("ul.findings", report.Findings.map((/** @type {any} */ finding) => findingItem(finding, id))));
+      h("ul.findings", findings.map((/** @type {any} */ finding) => findingItem(finding, id))));
   };
 }

@@ -52,10 +52,11 @@ function serviceFindings(service) {
     if (!model.isUpdating(service) || !task || !model.taskProblem(task)) return [];
     return [{ ...base, tone: "warn", title: `${service.Name} has problems in its update`, detail: cause ?? "", task }];
   }
-  const running = `${service.Running} of ${count(service.Desired, "task")} running`;
+  const replicas = service.Running - model.extraCanaries(service);
+  const running = `${replicas} of ${count(service.Desired, "task")} running`;
   const summary = model.isPaused(service) && tone !== "bad" ? `has a paused ${label.split(" ")[0].toLowerCase()}`
     : model.isJob(service) && tone === "bad" ? "has failed"
-    : `is ${label.toLowerCase()}${service.Running < service.Desired && !model.isJob(service) ? `: ${running}` : ""}`;
+    : `is ${label.toLowerCase()}${replicas < service.Desired && !model.isJob(service) ? `: ${running}` : ""}`;
   const detail = cause ?? (model.isPaused(service) ? service.UpdateStatus?.Message : "") ?? "";
   return [{ ...base, tone, title: `${service.Name} ${summary}`, detail, task }];
 }

@@ -66,9 +66,16 @@ export function isCurrent(task) {
 /** @param {ClusterNode} node @returns {string} */
 export const nodeRole = (node) => (node.ID === store.cluster.LeaderID ? "leader" : node.Role);
 
+/** How many canary tasks run beside the service's replicas. @param {Service} service @returns {number} */
+export function extraCanaries(service) {
+  if (!service.Canary || service.Canary.State === "promoted") return 0;
+  return store.tasksOfService(service.ID).filter((t) => t.Canary && t.State === "running" && !isUnwanted(t)).length;
+}
+
 /** @param {Service} service @returns {string} */
 export function replicaText(service) {
-  return isJob(service) ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
+  if (isJob(service)) return `${service.Completed} done`;
+  return `${service.Running - extraCanaries(service)}/${service.Desired}`;
 }
 
 /** @param {Service} service @returns {string[]} */
@@ -85,6 +92,14 @@ export function crumbsOf({ Stack }) {
 /** @returns {ClusterNode[]} Managers first. */
 export function sortedNodes() {
   return [...store.nodes.values()].sort((a, b) => compareNames(a.Role + nodeName(a), b.Role + nodeName(b)));
+}
+
+/** @param {Task} task @returns {string} Empty for an ordinary task of the current version. */
+export function taskVersion(task) {
+  if (task.Canary) return "canary";
+  if (!task.Outdated) return "";
+  const canary = store.services.get(task.ServiceID)?.Canary;
+  return canary && canary.State !== "promoted" && isCurrent(task) ? "stable" : "old";
 }
 
 /** Why a task failed or waits; empty if it does neither. @param {Task} task @returns {string} */
@@ -155,7 +170,7 @@ export function serviceState(service) {
   const failures = recentFailures(service).length;
   const exits = store.tasksOfService(service.ID).filter((task) => task.State === "complete" && isRecent(task)).length;
   const isLooping = failures + exits >= restartLoop.failures;
-  const isShort = service.Running < service.Desired;
+  const isShort = service.Running - extraCanaries(service) < service.Desired;
   if (isShort && hasFinished(service)) return { tone: "idle", label: "Finished" };
   // Tasks that are on their way, with no error in sight, are no reason for alarm.
   const isStarting = tones.includes("busy") && !tones.includes("warn") && failures === 0;
@@ -179,6 +194,7 @@ export function serviceState(service) {
 export function troubledTask(service) {
   const tasks = store.tasksOfService(service.ID);
   const stuck = tasks.find((task) => isCurrent(task) && !isUnwanted(task) && (task.Err || task.NotReady));
-  const isUnresolved = isPaused(service) || service.Running < service.Desired || isJob(service);
-  return stuck ?? (isUnresolved ? tasks.filter(hasFailed).sort(newestFirst) : recentFailures(service))[0];
+  // An older failure is the cause only if nothing has been tried since.
+  const isStopped = isPaused(service) || !tasks.some(isCurrent);
+  return stuck ?? (isStopped ? tasks.filter(hasFailed).sort(newestFirst) : recentFailures(service))[0];
 }

@@ -126,9 +126,9 @@ export function mount(root, view) {
             open.length ? h("ul.rows", attention.shown(open).map(findingRow)) : calm, attention.footer(open)),
           updating.length > 0 && card({ title: "Deploying now", name: "deployments", flush: true },
             h("ul.rows", updates.shown(updating).map(deploymentRow)), updates.footer(updating)),
-          card({ title: "Earlier failures", note: "No longer a problem", name: "history", flush: true },
+          card({ title: "Earlier failures", note: failures.length > 0 && "Resolved", name: "history", flush: true },
             failures.length ? h("ul.rows", earlier.shown(failures).map(failureRow))
-              : h("p.card-footer", "The task history has no earlier failure."),
+              : h("p.card-footer", "None in the task history."),
             earlier.footer(failures))),
         nodesCard(usage)),
       h("h2.section-title", "Usage of all services"),

@@ -5,7 +5,7 @@ import { badge, card, errorState, facts, loading, pageHeader, tag, timeAgo } fro
 import { deploymentCard } from "./deployment.js";
 import { h, keep } from "./dom.js";
 import { followExplanation } from "./explanation.js";
-import { bytes, capitalize, image, number } from "./format.js";
+import { bytes, capitalize, count, image, number } from "./format.js";
 import { missingPage, whenFound } from "./missing.js";
 import * as model from "./model.js";
 import { Pager } from "./paging.js";
@@ -19,14 +19,15 @@ import { followUsage, usageCharts } from "./usage.js";
 /** @param {Service} service @returns {HTMLElement} */
 function header(service) {
   const { tone, label } = model.serviceState(service);
+  const canaries = model.extraCanaries(service);
   const logs = actionButton("Logs", "logs", { key: "logs", icon: "logs", href: model.links.logs(service.ID) });
   return pageHeader({
     title: service.Name,
     crumbs: model.crumbsOf(service),
     status: badge(tone, label),
     subtitle: [
-      h("span", { "data-replicas": true }, model.replicaText(service)), model.isJob(service) ? " · " : " tasks · ",
-      h("span.mono", image(service.Image)),
+      h("span", { "data-replicas": true }, model.replicaText(service)), !model.isJob(service) && " tasks",
+      canaries > 0 && ` and ${count(canaries, "canary task")}`, " · ", h("span.mono", image(service.Image)),
     ],
     actions: [logs, serviceButtons(service)],
   });
@@ -70,13 +71,18 @@ function revisionRow(service, revision) {
 function followRevisions(view, id, refresh) {
   const pager = new Pager(3, refresh);
   let version = store.services.get(id)?.Version;
+  /** @type {number | undefined} */
+  let loadedVersion;
   /** @type {any[] | undefined} */
   let revisions;
   /** @type {Error | undefined} */
   let failure;
-  const reload = view.poll(60000, async () => {
+  const reload = view.poll(5000, async () => {
+    const wanted = version;
+    if (wanted === loadedVersion) return;
     try {
       revisions = (await get(`/swarmd/services/${id}/history`, { signal: view.signal })).reverse();
+      loadedVersion = wanted;
     } catch (error) {
       failure = error;
     }

@@ -20,7 +20,7 @@ function header(task) {
     title: model.taskName(task),
     crumbs: service ? [...model.crumbsOf(service), [service.Name, model.links.service(service.ID)]]
       : [["Services", "#/services"]],
-    status: [badge(tone, label), task.Canary ? tag("canary") : task.Outdated && tag("old version")],
+    status: [badge(tone, label), model.taskVersion(task) && tag(`${model.taskVersion(task)} version`)],
     actions: store.tasks.has(task.ID) && [
       actionButton("Logs", "logs", {
         key: "logs", icon: "logs", href: model.links.logs(task.ServiceID, task.ID),

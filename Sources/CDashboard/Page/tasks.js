@@ -59,8 +59,8 @@ function columns(showsNode, usage) {
     label: "Task",
     class: "lead",
     cell: (task) => [
-      h("a.name", { href: model.links.task(task.ID) }, model.taskName(task)),
-      model.isCurrent(task) && (task.Canary ? [" ", tag("canary")] : task.Outdated && [" ", tag("old")]),
+      h("a.name", { href: model.links.task(task.ID) }, model.taskName(task)), " ",
+      model.isCurrent(task) && model.taskVersion(task) && tag(model.taskVersion(task)),
     ],
   }, {
     label: "State",

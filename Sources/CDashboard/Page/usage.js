@@ -9,8 +9,8 @@ import { bytes, count, number, percent } from "./format.js";
 /** @typedef {{CPU?: number, Memory?: number, Connections?: number, ConnectionRate?: number}} Sample */
 /** @typedef {{Nodes: Record<string, Sample>, Services: Record<string, Sample>, Tasks: Record<string, Sample>}} Usage */
 
-/** While the manager has less than an hour of samples, the charts show the shortest of these that has them all. */
-const windowMinutes = [5, 15, 30, 60];
+/** The charts begin at the first sample of the last hour, but cover at least this time. */
+const shortestSeconds = 300;
 
 /** CPU as `docker stats` shows it: 100% is one core. @param {number | undefined} cores @returns {string} */
 export const cpuText = (cores) => (cores == null ? "–" : percent(cores));
@@ -71,22 +71,19 @@ export function usageCharts(view, query) {
     Memory: new Chart({ title: "Memory", format: bytes, least: 2 ** 20, binary: true }),
     Connections: new Chart({ title: "Open connections", format: number, least: 4 }),
   };
-  const showText = (/** @type {string} */ text) => Object.values(charts).forEach((c) => c.show(undefined, text));
   view.poll(10000, async () => {
     let history;
     try {
       history = await get("/swarmd/usage/history", { query, signal: view.signal });
     } catch (error) {
-      // The banner reports a lost connection, and the last samples stay.
-      if (error.status && error.status !== 503) showText(`Cannot load the samples: ${error.message}`);
+      for (const chart of Object.values(charts)) chart.showFailure(error.message);
       return;
     }
     const { Start, Step, Memory } = history;
-    const recorded = Memory.length - Memory.findIndex((/** @type {number | null} */ value) => value != null);
-    const length = windowMinutes.map((minutes) => (minutes * 60) / Step).find((n) => n >= recorded) ?? Infinity;
-    const skipped = Math.max(0, Memory.length - length);
+    const first = Memory.findIndex((/** @type {number | null} */ value) => value != null);
+    const skipped = Math.max(0, Math.min(first, Memory.length - Math.ceil(shortestSeconds / Step)));
     for (const [name, chart] of Object.entries(charts)) {
-      chart.show({ start: Start + skipped * Step, step: Step, values: history[name].slice(skipped) }, "No samples yet");
+      chart.show({ start: Start + skipped * Step, step: Step, values: history[name].slice(skipped) });
     }
   });
   return h("section.charts", { "aria-label": "Usage in the last hour" },

@@ -50,6 +50,15 @@ export default {
     equal(judge({ Desired: 2 }, [{}, pending])[0], "Degraded");
     equal(findings()[0].detail, "web.1: no suitable node");
   },
+  "an update is blamed only for its own failures"() {
+    const updating = { Desired: 2, UpdateStatus: { State: "updating" } };
+    equal(judge(updating, [{}, { State: "starting" }, failed(900)]), ["Updating"]);
+    equal(judge(updating, [{}, { State: "starting" }, failed(9)])[1], "warn: web has problems in its update");
+  },
+  "a canary task does not make up for a missing replica"() {
+    const canary = { UpdateStatus: { State: "updating" }, Canary: { State: "waiting for promotion", Share: "5%" } };
+    equal(judge({ ...canary, Running: 2, Desired: 2 }, [{ Outdated: true }, { Canary: true }])[0], "Degraded");
+  },
   "a one-time service is down only if it failed"() {
     equal(judge({ Running: 0 }, [exited(500), failed(600)]), ["Finished"]);
     equal(judge({ Running: 0 }, [failed(500), exited(600)])[0], "Down");
