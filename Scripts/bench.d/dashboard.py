@@ -1,9 +1,10 @@
 """dashboard.py SOCKET DASHBOARDS TASKS ROUNDS: the time of a commit beside open dashboards and a scraper, and without.
 
-One client changes a service as fast as it can, in a swarm that also has TASKS pending tasks. Each dashboard follows the
-watch stream, which carries those changes, and asks for usage and a history as often as the page does. Metrics are
-scraped every second. Prints lines of METRIC VALUE for each round: `without` and `with` (the mean in microseconds),
-`ratio`, and in milliseconds `snapshot` and `change`.
+One client creates and removes services as fast as it can. Each dashboard follows the watch stream, which carries those
+changes, and asks for usage and a history as often as the page does. Metrics are scraped every second. It is measured
+twice: in the swarm as it is (`small`), and with TASKS more tasks (`large`). Those stay pending, which keeps the planner
+busy and makes each commit slower. Prints lines of METRIC VALUE for each round: SIZE-without and SIZE-with (the mean in
+microseconds), SIZE-ratio, and in milliseconds `snapshot` and `change`.
 """
 
 import json
@@ -18,7 +19,7 @@ from authorization import Client, request
 
 DASHBOARD = ("127.0.0.1", 9000)
 METRICS = ("127.0.0.1", 9323)
-SECONDS = 4
+SECONDS = 3
 
 
 def service(name: str, replicas: int) -> dict[str, object]:
@@ -98,29 +99,39 @@ def measure_stream(client: Client, token: str, delay: float) -> None:
     client.exchange(request("DELETE", "/services/noticed"))
 
 
+def compare(client: Client, token: str, dashboards: int, size: str) -> None:
+    without = commit_time(client)
+    ready, done = multiprocessing.Event(), multiprocessing.Event()
+    observers = multiprocessing.Process(target=observe, args=(token, dashboards, ready, done), daemon=True)
+    observers.start()
+    if not ready.wait(60):
+        raise SystemExit("the dashboards did not open within 60 s")
+    observed = commit_time(client)
+    done.set()
+    observers.join()
+    if observers.exitcode != 0:
+        raise SystemExit("a dashboard or the scraper failed")
+    print(f"{size}-without {without:.1f}\n{size}-with {observed:.1f}")
+    print(f"{size}-ratio {observed / without:.3f}", flush=True)
+
+
 def main() -> None:
     client = Client(sys.argv[1])
     dashboards, tasks, rounds = (int(word) for word in sys.argv[2:5])
     created = client.exchange(request("POST", "/swarmd/tokens", {"Name": "dashboards", "Role": "viewer"}))
     token = json.loads(created)["Token"]
     names = [f"pending{index}" for index in range(tasks // 20)]
-    for name in names:
-        client.exchange(request("POST", "/services/create", service(name, 20)))
-    commit_time(client)
-    for number in range(rounds):
-        without = commit_time(client)
-        measure_stream(client, token, 0.15 * number / rounds)
-        ready, done = multiprocessing.Event(), multiprocessing.Event()
-        observers = multiprocessing.Process(target=observe, args=(token, dashboards, ready, done), daemon=True)
-        observers.start()
-        if not ready.wait(60):
-            raise SystemExit("the dashboards did not open within 60 s")
-        observed = commit_time(client)
-        done.set()
-        observers.join()
-        if observers.exitcode != 0:
-            raise SystemExit("a dashboard or the scraper failed")
-        print(f"without {without:.1f}\nwith {observed:.1f}\nratio {observed / without:.3f}", flush=True)
+    for size, added in (("small", []), ("large", names)):
+        for name in added:
+            client.exchange(request("POST", "/services/create", service(name, 20)))
+        # Warms up, and lets the planner create the tasks.
+        commit_time(client)
+        for _ in range(rounds):
+            compare(client, token, dashboards, size)
+    for number in range(10):
+        # Long enough for the daemon to drop what it has encoded. The delays spread over the stream's interval.
+        time.sleep(0.4)
+        measure_stream(client, token, 0.015 * number)
     for path in ["/swarmd/tokens/dashboards", *(f"/services/{name}" for name in names)]:
         client.exchange(request("DELETE", path))
 
