@@ -92,8 +92,9 @@ extension ContainerVerbs {
     static func followSize(
         _ path: String, _ client: EngineClient, _ console: Console
     ) -> Task<Void, any Error> {
-        Task {
-            var known = console.size()
+        let first = console.size()
+        return Task {
+            var known = first
             while !Task.isCancelled {
                 try await Task.sleep(for: .milliseconds(sizePollMilliseconds))
                 guard let size = console.size(), size != known else { continue }

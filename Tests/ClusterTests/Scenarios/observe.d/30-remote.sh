@@ -31,7 +31,9 @@ for container in "$id" "${id:0:12}" "$name"; do
 done
 is "docker exec's exit code" 5 "$(stock exec "$id" sh -c 'exit 5' || echo $?)"
 is "docker logs" started "$(stock logs "$name")"
-is "docker stats" "$name" "$(stock stats --no-stream --format '{{.Name}}' "${id:0:12}")"
+# The client waits only 2 s for a reading, and the daemon takes one of them.
+has_stats() { [ "$(stock stats --no-stream --format '{{.Name}}' "${id:0:12}")" = "$name" ]; }
+eventually 30 "docker stats shows the task" has_stats
 stock top "$id" | finds httpd || fail "docker top does not show the task's process"
 is "docker ps" "" "$(stock ps --quiet --filter name=far)"
 refused 'no running container' far task-pid far.2

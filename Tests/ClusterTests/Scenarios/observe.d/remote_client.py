@@ -107,7 +107,7 @@ def check_websocket():
     assert b"ready" in output and message == b'\x03{"ExitCode":4}', (output, message)
 
     abandoned = WebExec(["sleep", "4321"])
-    assert "sleep 4321" in run("top", CONTAINER)
+    wait_until("the command runs", lambda: "sleep 4321" in run("top", CONTAINER))
     abandoned.close()
     wait_until("closing the WebSocket ends the command", lambda: "sleep 4321" not in run("top", CONTAINER))
 
