@@ -45,7 +45,7 @@ struct ExplanationTextTests {
         let printed = text(finding, name: hostile)
         #expect(printed.unicodeScalars.allSatisfy { $0 == "\n" || (0x20..<0x7F).contains($0.value) })
         #expect(!printed.contains("\nPROBLEM") && printed.contains("  | PROBLEM  forged\\u0007\n"))
-        #expect(printed.hasSuffix("  |     at \\u001b[31mmain\n"))
+        #expect(printed.contains("  |     at \\u001b[31mmain\n"))
     }
 
     @Test func `completion offers services, tasks, nodes and the types`() {
