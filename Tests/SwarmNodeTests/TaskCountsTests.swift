@@ -26,7 +26,9 @@ import Testing
     @Test mutating func `a rejected task is a failure, which a new daemon does not count again`() throws {
         node.missingImages["nothing"] = "not found"
         let service = try node.createService(NodeHarness.spec("web", image: "nothing"))
-        #expect(node.machine.agent.counts.services[service]?.failures == 1)
+        // A replacement gets its image before its restart delay, and so is rejected at once too.
+        let rejected = node.tasks(service).count { $0.status.state == .rejected }
+        #expect(rejected > 0 && node.machine.agent.counts.services[service]?.failures == rejected)
         #expect(node.machine.agent.counts.services[service]?.starts == 0)
         node.missingImages = [:]
         node.advance(.seconds(10))
