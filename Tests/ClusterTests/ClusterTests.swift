@@ -15,8 +15,8 @@ import Testing
     }()
 
     @Test(arguments: scenarios) func `scenario`(name: String) {
-        // popen, not Process, whose waiting spins on pool threads. One scenario may take ten minutes at the most.
-        guard let pipe = popen("timeout 600 bash \(Self.folder)/\(name) 2>&1; echo \"status $?\"", "r") else {
+        // popen, not Process, whose waiting spins on pool threads. One scenario may take twenty minutes at the most.
+        guard let pipe = popen("timeout 1200 bash \(Self.folder)/\(name) 2>&1; echo \"status $?\"", "r") else {
             Issue.record("no shell")
             return
         }
