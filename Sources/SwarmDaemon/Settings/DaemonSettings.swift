@@ -9,7 +9,8 @@ import SwarmModel
 /// Every setting of `swarmd`. Parsing, the variables' names, `--help` and the reference page come from this table.
 enum DaemonSettings {
     static let all: [DaemonSetting] =
-        node + WireGuardSettings.rows + api + registries + backups + TraceSettingRows.rows + commands
+        node + WireGuardSettings.rows + api + DashboardSettings.rows + registries + backups + TraceSettingRows.rows
+        + commands
 
     private static let standard = DaemonConfiguration()
 
@@ -98,7 +99,7 @@ enum DaemonSettings {
             if !$1.text.isEmpty { _ = try APIAddress("tcp://" + $1.text) }
             $0.metricsAddress = $1.nonEmpty
         },
-    ] + DashboardSettings.rows
+    ]
 
     private static let registries: [DaemonSetting] = [
         DaemonSetting(
