@@ -264,7 +264,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "RegistryClientTests", ["RegistryClient", "RegistryLogins", "SwarmCore", "SwarmModel", "LibCrypto"],
             nio + [nioHTTP, httpClient, logging]
         ),
-        ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose", "Explanations"], []),
+        ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose", "Explanations", "Tar"], []),
         (
             "PersistenceTests",
             ["Persistence", "SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "Threading"], []

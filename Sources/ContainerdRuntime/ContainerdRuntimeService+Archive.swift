@@ -349,7 +349,8 @@ struct ContainerTree: Sendable {
                     ? "cannot overwrite directory \"\(path)\" with non-directory"
                     : "cannot overwrite non-directory \"\(path)\" with directory")
         }
-        if isThere, !(isFolder && entry.kind == .folder) {
+        // A file replaces anything but a directory by its rename.
+        if isThere, isFolder ? entry.kind != .folder : entry.kind != .file {
             guard unsafe unlinkat(folder, name, isFolder ? AT_REMOVEDIR : 0) == 0 else {
                 throw Self.failure("replace", path)
             }
@@ -360,12 +361,7 @@ struct ContainerTree: Sendable {
             guard unsafe mkdirat(folder, name, 0o700) == 0 || errno == EEXIST else {
                 throw Self.failure("make", path)
             }
-        case .file:
-            let file = unsafe openat(
-                folder, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-            guard file >= 0 else { throw Self.failure("make", path) }
-            defer { close(file) }
-            try await reader.read { bytes in try Self.fill(file, bytes, path) }
+        case .file: return try await putFile(entry, named: name, in: folder, at: path, reader)
         case .symbolicLink:
             guard unsafe symlinkat(target, folder, name) == 0 else { throw Self.failure("make", path) }
         case .hardLink:
@@ -388,6 +384,34 @@ struct ContainerTree: Sendable {
         }
         let time = timespec(tv_sec: Int(entry.modified), tv_nsec: 0)
         _ = unsafe utimensat(folder, name, [time, time], AT_SYMLINK_NOFOLLOW)
+    }
+
+    /// The file gets its name only when it is complete, so an interrupted copy keeps the file that was there.
+    private func putFile(
+        _ entry: TarEntry, named name: String, in folder: Int32, at path: String, _ reader: TarReader
+    ) async throws {
+        let temporary = ".swarmd-cp-" + String(UInt64.random(in: 0 ... .max), radix: 16)
+        let file = unsafe openat(folder, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
+        guard file >= 0 else { throw Self.failure("make", path) }
+        do {
+            // Closed before the rename, because a program that is open for writing cannot be run.
+            defer { close(file) }
+            try await reader.read { bytes in try Self.fill(file, bytes, path) }
+            guard fchown(file, uid_t(truncatingIfNeeded: entry.uid), gid_t(truncatingIfNeeded: entry.gid)) == 0 else {
+                throw Self.failure("give an owner to", path)
+            }
+            guard fchmod(file, entry.mode & 0o7777) == 0 else { throw Self.failure("set the mode of", path) }
+            let time = timespec(tv_sec: Int(entry.modified), tv_nsec: 0)
+            _ = unsafe futimens(file, [time, time])
+        } catch {
+            _ = unsafe unlinkat(folder, temporary, 0)
+            throw error
+        }
+        guard unsafe renameat(folder, temporary, folder, name) == 0 else {
+            let error = Self.failure("replace", path)
+            _ = unsafe unlinkat(folder, temporary, 0)
+            throw error
+        }
     }
 
     /// Makes what is missing on the way.

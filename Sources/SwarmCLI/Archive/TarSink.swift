@@ -8,12 +8,14 @@ import Tar
 /// Puts a tar archive's files onto this machine.
 ///
 /// No entry leaves the place it is copied to: names that climb are refused, and what a link of the archive points to is
-/// never written through.
+/// never written through. A file gets its name only when it is complete.
 struct TarSink {
     /// What the archive's first name, its root, is called here; nil keeps it.
     let root: (folder: String, name: String?)
     let keepsOwners: Bool
-    private var open: (descriptor: CInt, path: String, entry: TarEntry)?
+    private var open: (descriptor: CInt, path: String, temporary: String, entry: TarEntry)?
+    /// The bytes of the open file that have not arrived.
+    private var missingBytes: Int64 = 0
     /// Folders get their modes last: one that forbids writing would keep its own files out.
     private var folders: [(path: String, entry: TarEntry)] = []
     private(set) var skipped: [String] = []
@@ -30,14 +32,19 @@ struct TarSink {
             guard let file = open else { return }
             try LocalFile.write(bytes, to: file.descriptor, file.path)
             sizeBytes += Int64(bytes.count)
-        case .entry(let entry):
-            finishFile()
-            try make(entry)
+            missingBytes -= Int64(bytes.count)
+        case .entry(let entry): try make(entry)
         }
+        if missingBytes == 0 { try finishFile() }
     }
 
+    /// Also to be called after a failure: it removes a file that is incomplete.
     mutating func finish() {
-        finishFile()
+        if let file = open {
+            close(file.descriptor)
+            unsafe unlink(file.temporary)
+            open = nil
+        }
         for folder in folders.reversed() { dress(folder.path, folder.entry, nil) }
     }
 
@@ -70,14 +77,16 @@ struct TarSink {
             return folders.append((path, entry))
         }
         guard !isFolder else { throw SwarmError(.conflict, "cannot copy a file over a folder: \(path)") }
-        if isThere { unsafe unlink(path) }
+        if isThere, entry.kind != .file { unsafe unlink(path) }
         switch entry.kind {
         case .folder: break
         case .file:
             let flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW
-            let descriptor = unsafe Glibc.open(path, flags, 0o600)
+            let temporary = CopyPlace.parent(path) + "/.swarmctl-cp-" + String(UInt64.random(in: 0 ... .max), radix: 16)
+            let descriptor = unsafe Glibc.open(temporary, flags, 0o600)
             guard descriptor >= 0 else { throw failure("open", path) }
-            open = (descriptor, path, entry)
+            open = (descriptor, path, temporary, entry)
+            missingBytes = entry.sizeBytes
         case .symbolicLink:
             guard unsafe symlink(entry.target, path) == 0 else { throw failure("symlink", path) }
         case .hardLink:
@@ -99,11 +108,15 @@ struct TarSink {
         }
     }
 
-    private mutating func finishFile() {
+    private mutating func finishFile() throws(SwarmError) {
         guard let file = open else { return }
-        dress(file.path, file.entry, file.descriptor)
-        close(file.descriptor)
         open = nil
+        dress(file.temporary, file.entry, file.descriptor)
+        guard close(file.descriptor) == 0, unsafe rename(file.temporary, file.path) == 0 else {
+            let error = failure("write", file.path)
+            unsafe unlink(file.temporary)
+            throw error
+        }
     }
 
     /// Owner, mode and time. A file that cannot have its owner is still a copy.

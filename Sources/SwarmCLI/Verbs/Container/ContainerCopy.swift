@@ -45,8 +45,7 @@ extension ContainerVerbs {
         }
         let (status, archive) = try await client.archive(.get, of: container, path)
         guard target != "-" else {
-            for try await part in archive { invocation.console.write(bytes: part) }
-            return
+            return try await receive(archive, of: path) { invocation.console.write(bytes: $0) }
         }
         let isFolder = CopyPlace.isFolder(status)
         var (folder, name): (String, String?)
@@ -59,7 +58,7 @@ extension ContainerVerbs {
             (folder, name) = (CopyPlace.parent(target), CopyPlace.name(target))
         case nil:
             guard isFolder || !target.hasSuffix("/") else {
-                throw CommandFailure("no such directory")
+                throw CommandFailure("no such directory: \(target)")
             }
             (folder, name) = (CopyPlace.parent(target), CopyPlace.name(target))
             guard LocalFile.isFolder(folder) == true else {
@@ -68,13 +67,35 @@ extension ContainerVerbs {
             }
         }
         var (decoder, sink) = (TarDecoder(), TarSink(into: folder, as: name, keepsOwners: invocation.isOn("archive")))
-        for try await part in archive {
-            for event in try decoder.receive(part) { try sink.receive(event) }
+        do {
+            defer { sink.finish() }
+            try await receive(archive, of: path) { part in
+                for event in try decoder.receive(part) { try sink.receive(event) }
+            }
+            guard decoder.isWhole else { throw CommandFailure("unexpected EOF: the archive of \(path) is incomplete") }
+        } catch {
+            if isFolder { invocation.console.complain("the copy of the directory to \(target) is incomplete") }
+            throw error
         }
-        sink.finish()
-        guard decoder.isWhole else { throw CommandFailure("unexpected EOF: the archive of \(path) is incomplete") }
         for name in sink.skipped { invocation.console.complain("skipped, not a regular file: \(name)") }
         tell(sink.sizeBytes, CopyPlace.absolute(target), invocation)
+    }
+
+    /// The daemon can only close the connection when it fails after the response has begun, so the cause is unknown.
+    private static func receive(
+        _ archive: EngineStream, of path: String, _ deliver: ([UInt8]) throws -> Void
+    ) async throws {
+        var parts = archive.makeAsyncIterator()
+        while true {
+            let part: [UInt8]?
+            do { part = try await parts.next() } catch {
+                throw CommandFailure(
+                    "the download of \(path) was interrupted: the daemon or the container's node stopped, lost its "
+                        + "connection or could not read a file. Check the node and copy again")
+            }
+            guard let part else { return }
+            try deliver(part)
+        }
     }
 
     private static func copy(
@@ -110,15 +131,22 @@ extension ContainerVerbs {
         case false?, nil:
             guard isFolder == nil || !isSourceFolder else { throw CommandFailure("cannot copy directory") }
             guard isFolder != nil || isSourceFolder || !target.hasSuffix("/") else {
-                throw CommandFailure("no such directory")
+                throw CommandFailure("no such directory: \(target) in container \(container)")
             }
             (folder, name) = (CopyPlace.parent(place), CopyPlace.name(place))
         }
         let tar = try TarSource(source, named: name, keepsOwners: invocation.isOn("archive"))
         var query: Query = ["path": folder, "noOverwriteDirNonDir": "true"]
         if invocation.isOn("archive") { query.append("copyUIDGID", "true") }
-        _ = try await client.upload(
-            "/containers/\(container)/archive", query, method: .put, contentType: "application/x-tar", from: tar)
+        do throws(SwarmError) {
+            _ = try await client.upload(
+                "/containers/\(container)/archive", query, method: .put, contentType: "application/x-tar", from: tar)
+        } catch {
+            if isSourceFolder, error.code != .permissionDenied, error.code != .unauthenticated {
+                invocation.console.complain("the copy of the directory to \(target) may be incomplete")
+            }
+            throw error
+        }
         tell(tar.sizeBytes, "\(container):\(target)", invocation)
     }
 
