@@ -91,7 +91,11 @@ struct NodeExplanation {
         }
         var (lines, tasks): ([String], [SwarmTask]) = ([], [])
         for (need, waiting) in pending {
-            let text = failures(need.requirements, of: need.service).text
+            var text = failures(need.requirements, of: need.service).text
+            // These tasks wait only for the node to be ready and active.
+            if text.isEmpty, let fit = context.nodes.fits([.availability], of: need.service, on: node.id).first {
+                text = FilterReport(requirements: [.availability], context: context).failures(fit)
+            }
             guard !text.isEmpty else { continue }
             lines.append("\(context.serviceName(of: waiting[0])) (\(waiting.count) pending): \(text)")
             tasks += waiting

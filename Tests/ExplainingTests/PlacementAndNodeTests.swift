@@ -52,6 +52,12 @@ struct PlacementAndNodeTests {
         #expect(excluded == ["db: needs node.role==manager, node.role is \"worker\""])
     }
 
+    @Test func `a node that is down lists the pending tasks that wait only for it`() throws {
+        var swarm = TestSwarm(nodes: 2) { number, node in if number == 2 { node.status.state = "down" } }
+        swarm.create { $0.constrain("node.hostname==node2") }
+        #expect(try swarm.finding("refuses-pending-tasks", of: "node2").details == ["web (1 pending): status is down"])
+    }
+
     @Test func `repeated failures make a node the last choice`() throws {
         var swarm = TestSwarm(nodes: 1)
         swarm.create()
