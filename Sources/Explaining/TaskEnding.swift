@@ -140,7 +140,9 @@ enum TaskEnding: Hashable {
             ]
         case .failed(.port, _): return ["Run `swarmctl doctor` on node \(node) to see which process holds the port."]
         case .failed(.command, _): return ["Check that the command exists in the image and is executable."]
-        case .failed(.exit, _): return ["Read the task's whole log with `swarmctl service logs \(task.id)`."]
+        case .failed(.exit, _):
+            guard context.audience.seesOutput else { return ["Ask someone who may read logs for the task's log."] }
+            return ["Read the task's whole log with `swarmctl service logs \(task.id)`."]
         case .failed(.other, _): return ["The swarmd log on node \(node) may have more."]
         }
     }

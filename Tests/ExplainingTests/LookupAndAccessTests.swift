@@ -92,6 +92,18 @@ struct LookupAndAccessTests {
         #expect(try swarm.finding("update-paused").message.contains("hunter2"))
     }
 
+    @Test func `a viewer is not told to read logs`() throws {
+        var swarm = TestSwarm(nodes: 1)
+        swarm.create()
+        swarm.startTasks()
+        let id = try swarm.task().id
+        try swarm.fail()
+        var viewer = Explainer.Audience()
+        viewer.seesOutput = false
+        #expect(try swarm.explain(id).mentions("swarmctl service logs"))
+        #expect(try !swarm.explain(id, for: viewer).mentions("swarmctl service logs"))
+    }
+
     @Test func `numbers and names are formatted without overflow or shell syntax`() {
         let seconds: [Int64] = [-5, 0, 59, 61, 7200, 90_000]
         #expect(seconds.map { Wording.duration(.seconds($0)) } == ["0s", "0s", "59s", "1m1s", "2h", "1d1h"])
