@@ -22,6 +22,7 @@ enum DashboardVerb {
         let site = try await site(invocation.client)
         let name = namePrefix + String(UInt32.random(in: 1 << 28...UInt32.max), radix: 16)
         let lifetime = invocation.flag("expires") ?? defaultLifetime
+        try check(lifetime: lifetime)
         var grant = RoleGrant(name: name, role: invocation.flag("role") ?? defaultRole, invocation)
         grant.expires = lifetime
         let created = try JSONValue(parsing: try await grant.post(to: tokens, invocation.client))
@@ -42,6 +43,15 @@ enum DashboardVerb {
             }
         }
         await removeExpiredLinks(invocation.client)
+    }
+
+    /// The daemon checks this too, but its advice is for `token create`, where the default is no expiry.
+    private static func check(lifetime: String) throws {
+        let seconds = ((try? GoDuration.parse(lifetime)) ?? 0) / 1_000_000_000
+        guard seconds < 1 || seconds > 87_600 * 3600 else { return }
+        throw CommandFailure(
+            "invalid expiry \(String(lifetime.prefix(40)).debugDescription): give a duration from 1s to 87600h, "
+                + "such as 24h, or leave it out for \(defaultLifetime)")
     }
 
     private static func site(_ client: EngineClient) async throws -> JSONValue {
