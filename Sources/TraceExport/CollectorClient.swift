@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import Glibc
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -57,8 +58,15 @@ final class CollectorClient: Sendable {
             return .answered(
                 status: response.status.code, retryAfter: retryAfter, body: answer.map { Array(buffer: $0) } ?? [])
         } catch let error as NIOConnectionError {
-            return .unreachable(error.connectionErrors.first.map { "\($0.error)" } ?? "cannot resolve \(error.host)")
-        } catch { return .unreachable("\(error)") }
+            let cause = error.connectionErrors.first.map { Self.describe($0.error) }
+            return .unreachable(cause ?? "cannot resolve \(error.host)")
+        } catch { return .unreachable(Self.describe(error)) }
+    }
+
+    /// Only the system's text, such as "connection refused": NIO's description adds its own internals.
+    private static func describe(_ error: any Error) -> String {
+        guard let error = error as? IOError else { return "\(error)" }
+        return unsafe String(cString: strerror(error.errnoCode)).lowercased()
     }
 
     private static func tls(_ settings: TraceSettings) throws(SwarmError) -> TLSConfiguration {
