@@ -8,6 +8,12 @@ import SwarmModel
 
 /// Lets a manager serve requests for the containers of other nodes, and lets this node serve those of managers.
 enum RemoteTaskRoutes {
+    /// Routes that need the container's own node. Their 404 says which node that is.
+    private static let localRoutes: Set<String> = [
+        "POST /containers/{id}/stop", "POST /containers/{id}/kill", "POST /containers/{id}/restart",
+        "POST /containers/{id}/attach", "DELETE /containers/{id}",
+    ]
+
     /// Call this after Docker's routes have been added.
     static func add(to router: inout Router, _ api: NodeAPI) {
         TerminalRoute(api) { await (api.runtime as? ContainerdRuntimeService)?.hangUpExec($0) }.add(to: &router)
@@ -21,6 +27,21 @@ enum RemoteTaskRoutes {
                 return try await forward(request, to: container, client)
             }
         }
+        router.wrap(where: isLocalOnly) { local in
+            { request in
+                do { return try await local(request) } catch let error as SwarmError where error.code == .notFound {
+                    guard let container = await lookup.find(request) else { throw error }
+                    throw APIError(
+                        .notFound,
+                        "\(error) (it is a task's container on node \(container.hostname): run the command on that "
+                            + "node, or change the task's service)")
+                }
+            }
+        }
+    }
+
+    private static func isLocalOnly(_ route: Router.Declaration) -> Bool {
+        localRoutes.contains(route.method.rawValue + " " + route.pattern)
     }
 
     private static func forward(
