@@ -208,7 +208,7 @@ import Testing
         }
         let leaving = StandaloneEvent.disconnect(containerID: "left", network: "app", force: false, ticket: 2)
         let left = answer("left", 1, leaving)
-        #expect(left?.hasSuffix("disconnected from network app meanwhile") == true)
+        #expect(left?.hasSuffix("disconnected from network app during the request") == true)
         let gone = answer("gone", 3, .removed(containerID: "gone"))
         #expect(gone == "No such container: gone")
         let ended = answer("ended", 4, .exited(containerID: "ended", code: 0, at: Timestamp(nanoseconds: 5)))
