@@ -93,7 +93,7 @@ is "a new container's resolv.conf after the host's changed" "nameserver 127.0.0.
 
 # swarmd and containerd die together: the containers do not notice.
 before=$(pids); [ "$(wc -l <<<"$before")" = 4 ] || fail "four containers expected: $before"
-daemons="$(cat "$node/swarmd.pid") $(cluster logs 1 | sed -n 's/.*process.id=\([0-9]*\) .*containerd \(started\|adopted\).*/\1/p' | tail -1)"
+daemons="$(cat "$node/swarmd.pid") $(cluster logs 1 | sed -n 's/.*\(containerd started\|running containerd\)".* process.id=\([0-9]*\).*/\2/p' | tail -1)"
 [ "$(wc -w <<<"$daemons")" = 2 ] || fail "no containerd beside swarmd: $daemons"
 kill -9 $daemons
 dead() { ! kill -0 $daemons; }
