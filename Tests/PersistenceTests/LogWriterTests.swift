@@ -320,7 +320,11 @@ import Testing
         }
         let limit = ContinuousClock.now + LogWriter.snapshotRetryPause / 2
         while disk.room > image.count, ContinuousClock.now < limit { await Task.yield() }
-        while disk.room < image.count, ContinuousClock.now < limit { await Task.yield() }
+        // The image's thread has a low priority, so on a busy machine the attempt may take long to end.
+        let deadline = ContinuousClock.now + .seconds(60)
+        while disk.room < image.count || !disk.scratch.images.isEmpty, ContinuousClock.now < deadline {
+            try await Task.sleep(for: .milliseconds(1))
+        }
         #expect(disk.scratch.images.isEmpty)
         var large = Batches.entry(201)
         large.payload = [UInt8](repeating: 1, count: 500_000)

@@ -38,8 +38,8 @@ enum DashboardVerb {
                     + "To revoke it: swarmctl token rm \(name)")
             if let fingerprint = site["Fingerprint"]?.text {
                 invocation.console.print(
-                    "The certificate is self-signed, so the browser will warn. Its SHA-256 fingerprint is\n\(fingerprint)"
-                )
+                    "The certificate is self-signed, so the browser will warn. "
+                        + "Its SHA-256 fingerprint is\n\(fingerprint)")
             }
         }
         await removeExpiredLinks(invocation.client)
