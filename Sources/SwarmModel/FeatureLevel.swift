@@ -12,8 +12,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let balancing = FeatureLevel(rawValue: 3)
     /// Tokens, admission policies, network policy, quarantine and encrypted overlays.
     package static let security = FeatureLevel(rawValue: 4)
+    /// Scheduled jobs, autoscaling, rebalancing, placement options, image builds and peers.
+    package static let automation = FeatureLevel(rawValue: 5)
     /// The level of this build.
-    package static let newest = security
+    package static let newest = automation
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 
