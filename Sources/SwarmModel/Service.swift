@@ -289,6 +289,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
     package var revisionLog: PackedValue?
     package var quarantine: Quarantine?
+    package var placementState: PlacementState?
     /// Set by admission at each update, and copied into new tasks.
     package var volumeRule: VolumeRule?
     /// True if admission has found the level `restricted` in force. New tasks then run with `no_new_privs`.
@@ -323,7 +324,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog", quarantine = "Quarantine",
+            revisionLog = "RevisionLog", quarantine = "Quarantine", placementState = "PlacementState",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 

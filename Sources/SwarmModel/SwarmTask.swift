@@ -164,6 +164,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     /// When the leader learned that the running task is not ready; nil while it is ready.
     package var notReadySince: Timestamp?
     package var quarantine: Quarantine?
+    package var move: TaskMove?
     /// The service's rule when the task was created.
     package var volumeRule: VolumeRule?
     /// As ``Service/isRestricted`` when the task was created.
@@ -212,7 +213,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
-            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
+            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine", move = "Move",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 

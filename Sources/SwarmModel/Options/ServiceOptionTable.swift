@@ -98,6 +98,26 @@ package struct ServiceOptionTable: Sendable {
         "api.stacks", .stackNames, default: [], since: .security, replacesTasks: true,
         help: "Limit the role on a mounted API socket to these stacks")
 
+    package let placementStrategy = ServiceOption<PlacementStrategy>(
+        "placement.strategy", .choice(), default: .spread, since: .automation,
+        help: "Spread the tasks over the nodes, or fill one node after another: spread or binpack")
+
+    package let placementWith = ServiceOption<[PlacementTarget]>(
+        "placement.with", .placementTargets, default: [], since: .automation,
+        help: "Place tasks only on nodes that have a task of each of these services")
+
+    package let placementAvoid = ServiceOption<[PlacementTarget]>(
+        "placement.avoid", .placementTargets, default: [], since: .automation,
+        help: "Never place tasks on one node with tasks of these services")
+
+    package let placementSticky = ServiceOption(
+        "placement.sticky", .bool, default: false, since: .automation,
+        help: "Keep each slot on the node that holds its local volumes, and wait if that node is unavailable")
+
+    package let rebalance = ServiceOption(
+        "rebalance", .bool, default: false, since: .automation,
+        help: "Move running tasks to nodes that join or return")
+
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
         help: "Double the restart delay after each short run, up to this limit")
