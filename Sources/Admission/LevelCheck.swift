@@ -17,7 +17,7 @@ package enum LevelCheck {
     /// The routing mesh takes a port on every node, also from a server that starts later.
     private static let nodePorts: [UInt32: String] = [
         22: "SSH", 2375: "the API", 2376: "the API", 2377: "the swarm", 4789: "overlay traffic", 7946: "the swarm",
-        7947: "encrypted traffic", 7948: "encrypted traffic",
+        7947: "encrypted traffic", 7948: "encrypted traffic", 2378: "cluster peering",
     ]
     private static let maximumLockedBytes: Int64 = 64 << 20
 

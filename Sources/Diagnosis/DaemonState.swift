@@ -32,6 +32,8 @@ package struct DaemonState: Sendable {
     package var dataPathPort: UInt16 = 4789
     /// WireGuard's ports, while the node has encrypted networks.
     package var encryptionPorts: [HostPort] = []
+    /// The gateway's port, while the swarm has peers.
+    package var peeringPorts: [HostPort] = []
     /// The name of the service that publishes each port.
     package var publishedPorts: [HostPort: String] = [:]
     package var networks: [Network] = []

@@ -40,7 +40,7 @@ struct NetworkChecks {
         guard !isLoopbackOnly else { return nil }
         let sources: [IPv4Address?] = daemon.peers.isEmpty ? [nil] : daemon.peers
         var chain: String?
-        let blocked = (daemon.swarmPorts + daemon.encryptionPorts).filter { port in
+        let blocked = (daemon.swarmPorts + daemon.encryptionPorts + daemon.peeringPorts).filter { port in
             let packets = sources.map { Packet(port: port, source: $0, input: uplink) }
             let dropping = packets.lazy.compactMap { firewall.chainThatDrops($0, at: .input) }.first
             chain = chain ?? dropping
@@ -48,7 +48,9 @@ struct NetworkChecks {
         }
         guard let chain else { return nil }
         let message = "\(firewall.name) blocks \(Self.list(blocked))"
-        let remedy = "run `\(firewall.commandToOpen(blocked, in: chain))`. Allow only the other nodes if you can"
+        let peers = blocked.contains(where: daemon.peeringPorts.contains) ? " and those of peered swarms" : ""
+        let remedy =
+            "run `\(firewall.commandToOpen(blocked, in: chain))`. Allow only the other nodes\(peers) if you can"
         return daemon.isInSwarm
             ? .problem(.firewall, message + ", which other nodes need to reach this one", remedy: remedy)
             : .note(.firewall, message + ", which a swarm of several nodes needs", remedy: remedy)

@@ -1,6 +1,6 @@
-import Store
+package import Store
 import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// What nodes are told of services, derived once for all nodes and kept until it changes.
 ///
@@ -158,7 +158,7 @@ extension ServiceEndpoints {
         }
     }
 
-    init(_ service: Service, in store: ObjectStore) {
+    package init(_ service: Service, in store: ObjectStore) {
         let mode = service.spec.endpointSpec?.mode ?? "vip"
         self.init(id: service.id, name: service.spec.name, isRoundRobin: mode == "dnsrr")
         for address in service.endpoint.virtualIPs ?? [] {

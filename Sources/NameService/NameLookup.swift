@@ -33,7 +33,9 @@ struct NameLookup {
     let scope: ResolverScope
 
     /// Takes a lower-case name. A link hides a record of the same name while its target exists.
-    func find(_ name: Name) -> Match? { scope.links[name].flatMap(findRecord) ?? findRecord(name) }
+    func find(_ name: Name) -> Match? {
+        scope.links[name].flatMap(findRecord) ?? findRecord(name) ?? findImport(name)
+    }
 
     /// The target of the PTR record for a lower-case name under `in-addr.arpa` or `ip6.arpa`.
     func pointer(for name: Name) -> Name? {
@@ -68,6 +70,13 @@ struct NameLookup {
             if let match { return match }
         }
         return nil
+    }
+
+    /// `SERVICE.PEER`, for containers with egress. A service's alias counts only within its stack.
+    private func findImport(_ name: Name) -> Match? {
+        guard scope.forwardsUpstream, let zone = directory.networks[ServiceDirectory.importsZone] else { return nil }
+        return best(of: name, in: zone) { !$0.listsTasks && $0.stack != nil && $0.stack == scope.stack }
+            ?? best(of: name, in: zone) { !$0.listsTasks && $0.rank == .serviceName }
     }
 
     private func best(of name: Name, in zone: ZoneIndex, where isEligible: (ZoneIndex.Entry) -> Bool) -> Match? {

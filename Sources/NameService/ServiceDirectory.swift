@@ -2,6 +2,9 @@ package import SwarmCore
 
 /// Every name of every network this node has part in; swapped whole.
 package struct ServiceDirectory: Sendable, Equatable {
+    /// The key of the zone with the services of peered swarms. It belongs to no network.
+    package static let importsZone = "imports"
+
     /// By network id.
     package var networks: [String: NetworkZone]
     package init(networks: [String: NetworkZone] = [:]) { self.networks = networks }

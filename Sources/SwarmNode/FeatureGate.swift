@@ -14,6 +14,7 @@ extension ControlRequest {
                 .requiredFeatures(replacing: store.services[id]?.spec) ?? []
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
+        case .resource(let request) where request.kind == "peer": [Feature("cluster peering", level: .automation)]
         case .resource(let request): [Feature(request.subject, level: request.featureLevel)]
         default: []
         }
@@ -35,7 +36,10 @@ extension ServiceSpec {
     /// Labels that the stored service has already do not count, so it can be updated during an upgrade.
     package func requiredFeatures(replacing old: ServiceSpec?) -> [Feature] {
         (labels ?? [:]).filter { old?.labels?[$0.key] != $0.value }.keys.sorted().compactMap { key in
-            ServiceOptionTable.row(label: key).map { Feature("the label \(key)", level: $0.level) }
+            if key == AllowRule.label, labels?[key]?.contains("@") == true {
+                return Feature("a peer in the label \(key)", level: .automation)
+            }
+            return ServiceOptionTable.row(label: key).map { Feature("the label \(key)", level: $0.level) }
         }
     }
 }

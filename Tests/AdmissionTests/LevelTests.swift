@@ -169,6 +169,7 @@ import Testing
         #expect(values.map { Mirror(reflecting: $0).children.count } == [8, 9, 28, 5, 9, 10])
         let harmless: Set<Substring> = [
             "allow", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
+            "export", "failover",
             "placement", "rebalance",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }

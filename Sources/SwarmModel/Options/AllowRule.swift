@@ -1,6 +1,6 @@
 package import SwarmCore
 
-/// One item of `allow.from`: `SOURCE[:PORT[-PORT][/PROTOCOL]]`.
+/// One item of `allow.from`: `SOURCE[@PEER][:PORT[-PORT][/PROTOCOL]]`.
 package struct AllowRule: Sendable, Hashable, CustomStringConvertible {
     package enum Stack: Sendable, Hashable {
         /// The stack of the service that has the rule. For a service outside stacks, it is `unstacked`.
@@ -33,13 +33,18 @@ package struct AllowRule: Sendable, Hashable, CustomStringConvertible {
     static let nobody = "none"
 
     package let source: Source
+    /// The peered swarm in which the source runs; nil is this swarm.
+    package let peer: String?
     /// Nil allows every port and every protocol.
     package let ports: Ports?
 
     package init(_ text: String) throws(SwarmError) {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         let shown = String(text.prefix(100)).debugDescription
-        guard let source = Self.source(parts[0]) else {
+        let names = parts[0].split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
+        peer = names.count > 1 ? String(names[1]) : nil
+        if let peer { try PeerName.check(peer) }
+        guard let source = Self.source(names[0]) else {
             throw SwarmError(.invalidArgument, "the source of \(shown) is not SERVICE, STACK/SERVICE, STACK/* or *")
         }
         self.source = source
@@ -51,13 +56,14 @@ package struct AllowRule: Sendable, Hashable, CustomStringConvertible {
     }
 
     package var description: String {
-        let name: String =
+        var name: String =
             switch source {
             case .anybody: "*"
             case .stack(let stack): Self.prefix(stack) + "*"
             case .service(let name, .own) where name != Self.nobody: name
             case .service(let name, let stack): Self.prefix(stack) + name
             }
+        if let peer { name += "@" + peer }
         guard let ports else { return name }
         let last = ports.range.count > 1 ? "-\(ports.range.upperBound)" : ""
         return "\(name):\(ports.range.lowerBound)\(last)" + (ports.transport == "tcp" ? "" : "/\(ports.transport)")

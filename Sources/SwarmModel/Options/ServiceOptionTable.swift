@@ -90,6 +90,14 @@ package struct ServiceOptionTable: Sendable {
         "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing,
         help: "Run no tasks, and use these addresses outside the swarm as the endpoints")
 
+    package let export = ServiceOption<[String]>(
+        "export", .peerNames(maximum: 64, allowsAll: true), default: [], since: .automation,
+        help: "Peered swarms that may reach the service, or * for all of them")
+
+    package let failover = ServiceOption<[String]>(
+        "failover", .peerNames(maximum: 4, allowsAll: false), default: [], since: .automation,
+        help: "Without a ready task, send connections to the service of the same name in these peers, in order")
+
     package let apiRole = ServiceOption<Role?>(
         "api.role", .optional(.choice()), default: nil, since: .security, replacesTasks: true,
         help: "Role of the tasks on a mounted API socket: viewer, deployer, operator or admin (default admin)")

@@ -53,6 +53,8 @@ extension AllowList {
             }
         }
         let grants = ((try? AllowRule.list(text)) ?? []).flatMap { (rule: AllowRule) -> [Grant] in
+            // Gateways apply the rules for callers in other swarms.
+            guard rule.peer == nil else { return [] }
             let ports = rule.ports.map { Ports(TransportProtocol(rawValue: $0.transport) ?? .tcp, $0.range) }
             let sources: [PolicyIdentity] =
                 switch rule.source {

@@ -26,6 +26,7 @@ struct NetworkPolicyCheck {
     }
 
     private func check(_ service: Service) throws(SwarmError) {
+        if service.spec != store.services[service.id]?.spec { try PeeringCheck(store: store).check(service.spec) }
         let hasList = service.spec.labels?[AllowRule.label] != nil
         guard hasList || service.quarantine != nil, service.spec != store.services[service.id]?.spec,
             let obstacle = obstacle(in: service.spec)
