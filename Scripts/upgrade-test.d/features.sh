@@ -13,7 +13,7 @@ has_levels() {
 check_feature_level() {
   local message
   if [ -z "$2" ]; then
-    eventually 30 "the feature level to rise" has_levels "$1" 4 ""
+    eventually 30 "the feature level to rise" has_levels "$1" 5 ""
     SWARM_BIN=$new cluster ctl "$1" swarm features
     return
   fi
