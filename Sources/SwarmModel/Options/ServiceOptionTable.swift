@@ -130,6 +130,10 @@ package struct ServiceOptionTable: Sendable {
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
         help: "Double the restart delay after each short run, up to this limit")
 
+    package let persistFile = ServiceOption<String?>(
+        "persist.file", .optional(.filePath), default: nil, since: .automation, replacesTasks: true,
+        help: "Keep this small file of the task in the swarm, and restore it for the next task on any node")
+
     package let containerPrivileged = ServiceOption(
         "container.privileged", .bool, default: false, since: .extensions, replacesTasks: true,
         help: "Give the containers all capabilities and all devices of their node")

@@ -40,6 +40,7 @@ struct ChangeAuthorPacker: Sendable {
         _ principal: Principal, of request: ControlRequest, on node: ObjectID, _ epoch: UInt64, in store: ObjectStore
     ) -> PackedValue? {
         if case .attachment = request { return nil }
+        if case .resource(.update(_, _, let spec)) = request, spec.kind == PersistOption.kind { return nil }
         if case .joinSwarm(let join) = request, store.nodes.contains(join.nodeID) { return nil }
         var hostname = ""
         store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
