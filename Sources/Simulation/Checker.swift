@@ -224,7 +224,9 @@ extension World {
         if machine.epoch == checker.epoch, machine.store.index != (checker.indexes[node] ?? 0),
             machine.store.index > 0
         {
+            let before = checker.truth
             for down in try checker.advance(machine.store, by: node) { try checkDown(down) }
+            try showWorkloads(before)
             clients.agreedIndex = checker.truth.index
             if let ahead = machine.ahead, ahead.writes == 0, StoreImage(ahead.store) != StoreImage(machine.store) {
                 throw Violation(text: "\(machine.nodeID) goes on from another store than what is agreed on")

@@ -168,7 +168,9 @@ extension World {
     }
 
     private mutating func clientActs(through node: Int) throws(Violation) {
-        let services = checker.truth.services.sorted.filter { !clients.removalAsked.contains($0.id) }
+        let services = checker.truth.services.sorted.filter { service in
+            !clients.removalAsked.contains(service.id) && !workloads.contains { $0.owns(service) }
+        }
         switch below(10) {
         case 0, 1, 2:
             guard services.count < 5 else { fallthrough }

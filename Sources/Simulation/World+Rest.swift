@@ -51,6 +51,7 @@ extension World {
             }
         }
         return unsettledServices(store) ?? unsettledContainers(store)
+            ?? workloads.compactMap { $0.unsettled(store) }.first
     }
 
     /// Somebody who is sought where it is no more.
@@ -65,7 +66,7 @@ extension World {
     }
 
     private func unsettledServices(_ store: ObjectStore) -> String? {
-        for service in store.services.sorted {
+        for service in store.services.sorted where !workloads.contains(where: { $0.replacesRestCheck(of: service) }) {
             let tasks = store.tasks(ofService: service.id)
             let eligible = eligibleNodes(for: service, store)
             // The only nodes that might run it may have left for good: its tasks wait.

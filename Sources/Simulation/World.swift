@@ -23,6 +23,8 @@ package struct WorldPlan: Sendable {
     /// Machines take what arrived in the last moments in one step, as a busy driver's do.
     package var sharesSteps = false
     package var levels = LevelPlan.uniform
+    /// Some of ``Workloads/names``.
+    package var workloads: [String] = []
     package var nodeMutations: NodeMutations = []
     package var raftMutations: RaftMutations = []
     package var gossipMutations: MembershipMutations = []
@@ -77,6 +79,7 @@ package struct World {
         case heal(String)
         case deafen
         case client
+        case workload
         case upgrade
         case join(node: Int)
         case finish(node: Int, container: String)
@@ -105,6 +108,10 @@ package struct World {
     var network = Network()
     var clients = Clients()
     var checker = Checker()
+    var workloads: [any Workload] = []
+    var isInWorkload = false
+    /// Changes of the agreed state that the workloads have yet to see.
+    var unobserved: [(before: ObjectStore, after: ObjectStore)] = []
     var isCalm = false
     var runtimeFailures = 0
     /// Milliseconds that a plan may take.
@@ -125,6 +132,7 @@ package struct World {
         generator = SeededGenerator(seed: seed)
         for index in 0..<(plan.managers + plan.workers) { nodes.append(SimulatedNode(index: index)) }
         if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .base } }
+        workloads = plan.workloads.compactMap { Workloads.all[$0] }
         network.draw(using: &generator, hasFaults: plan.hasFaults)
     }
 
@@ -160,6 +168,7 @@ package struct World {
         begin()
         if plan.hasFaults { schedule(.fault, after: milliseconds(4000...6000)) }
         if plan.hasClients { schedule(.client, after: milliseconds(2000...3000)) }
+        if !workloads.isEmpty { schedule(.workload, after: milliseconds(2000...3000)) }
         if plan.levels != .uniform { schedule(.upgrade, after: milliseconds(3000...4000)) }
         try advance(to: plan.faultSeconds * 1_000_000_000)
         calm()
@@ -193,6 +202,7 @@ package struct World {
             var reason = unsettled()
             while reason != nil, now < end {
                 try wakeDrainedNodes()
+                try windDownWorkloads()
                 try advance(to: now + 500_000_000)
                 reason = unsettled()
             }
@@ -272,6 +282,7 @@ package struct World {
             network.cut(links, as: name)
         case .deafen: deafenLeader()
         case .client: try clientActs()
+        case .workload: try runWorkloads()
         case .upgrade: try continueUpgrade()
         case .join(let node): join(node)
         case .finish(let node, let container): endContainer(container, on: node, code: 0)

@@ -9,8 +9,10 @@ import SwarmNode
 /// `--varied` plays more kinds of faults, `--shared` lets events share a step, `--faults N` and `--settle N` change
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
 /// `--upgrade` starts the nodes at the lowest feature level and upgrades them during the run;
+/// `--workload NAME`, which can be repeated, adds the clients and checks of one feature;
 /// `bench` and `scale` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
+let workloads = zip(words, words.dropFirst()).filter { $0.0 == "--workload" }.map(\.1)
 
 func number(after word: String) -> UInt64? {
     guard let index = words.firstIndex(of: word), words.indices.contains(index + 1) else { return nil }
@@ -22,6 +24,7 @@ func run(_ seed: UInt64, _ mutant: Mutant?) -> Bool {
     plan.isVaried = words.contains("--varied")
     plan.sharesSteps = words.contains("--shared")
     if words.contains("--upgrade") { plan.levels = .rollingUpgrade }
+    plan.workloads = workloads
     if let seconds = number(after: "--faults") { plan.faultSeconds = Int64(clamping: seconds) }
     if let seconds = number(after: "--settle") { plan.settleSeconds = Int64(clamping: seconds) }
     mutant?.plant(in: &plan)
@@ -43,6 +46,9 @@ let mutant = words.firstIndex(of: "--mutant").flatMap { index in
 }
 if mutant != nil && !Mutants.areCompiledIn {
     print("this build contains no mutants: run Scripts/simulate, which builds them in for --mutant")
+    exit(2)
+} else if let unknown = workloads.first(where: { !Workloads.names.contains($0) }) {
+    print("unknown workload \(unknown): use one of \(Workloads.names)")
     exit(2)
 } else if words.first == "bench" {
     exit(bench(requests: Int(number(after: "--requests") ?? 20_000)) ? 0 : 1)
@@ -76,6 +82,7 @@ if mutant != nil && !Mutants.areCompiledIn {
     exit(failures.isEmpty ? 0 : 1)
 } else if let word = words.first, UInt64(word) == nil, !word.hasPrefix("--") || word == "--help" {
     print("usage: simulate [SEED] [--verbose] | --count N [--from SEED]; --varied --upgrade --faults N --settle N")
+    print("       --workload \(Workloads.names)")
     print("       --all --mutant \(Mutant.allCases.map(\.rawValue))")
     exit(word == "--help" ? 0 : 2)
 } else {
