@@ -39,7 +39,7 @@ package struct Allocator {
             allocator.allocate(network)
         }
         // What this pass alone has found to need no tasks may still need an address.
-        for id in draft.base.serviceIDsToCheck where draft.base.settledUntil(id, at: now) == nil {
+        for id in draft.base.serviceIDsToCheck(at: now) where draft.base.settledUntil(id, at: now) == nil {
             guard allocator.draft.accepts(.service, id), let service = allocator.draft.store.services[id]
             else {
                 break

@@ -22,7 +22,7 @@ package enum Reconciler {
         var work = Workspace(draft: draft, now: now, generator: generator)
         work.giveUpLostTasks()
         work.findWhatNoLongerFits()
-        for id in work.store.serviceIDsToCheck {
+        for id in work.store.serviceIDsToCheck(at: now) {
             guard !work.draft.isFull else {
                 work.revisit(at: now)
                 break
@@ -33,6 +33,7 @@ package enum Reconciler {
                 work.consider(service)
             }
         }
+        if let next = work.store.nextRevisit { work.revisit(at: next) }
         if !work.draft.isFull { work.draft.settleNodes() }
         work.reap()
         (draft, generator) = (work.draft, work.generator)

@@ -107,6 +107,7 @@ extension ObjectStore {
             for network in old.subtracting(new) { servicesByNetwork.remove(service.id, under: network) }
             for network in new.subtracting(old) { servicesByNetwork.insert(service.id, under: network) }
             relinkVirtualIPs(before, after)
+            if service.spec.isJob { relinkJob(service, before, after) }
             noteChange(of: service.id, at: after == nil ? nil : index)
             noteRemoval(of: service.id, isRemoved: after == nil)
             if case .service(let former)? = before, after != nil, former.spec == service.spec,
@@ -186,6 +187,16 @@ extension ObjectStore {
         } else if !removedServices.isEmpty {
             removedServices.remove(service)
         }
+    }
+
+    /// A job waits for its parents' runs, so a change of a parent is a change for its children too.
+    private mutating func relinkJob(_ job: Service, _ before: StoreObject?, _ after: StoreObject?) {
+        if case .service(let old)? = before {
+            for name in old.spec.parentJobNames { jobsByParent.remove(job.id, under: name.lowercased()) }
+        }
+        for child in jobsByParent.unordered(job.spec.name.lowercased()) { noteChange(of: child, at: index) }
+        guard after != nil else { return }
+        for name in job.spec.parentJobNames { jobsByParent.insert(job.id, under: name.lowercased()) }
     }
 
     private mutating func relinkVirtualIPs(_ before: StoreObject?, _ after: StoreObject?) {

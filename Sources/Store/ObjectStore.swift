@@ -39,6 +39,8 @@ package struct ObjectStore: Sendable {
     /// Removed services that still have tasks.
     var removedServices: TreeSet<ObjectID> = []
     var resourcesByKind = MultiIndex()
+    /// Jobs by the lower-cased names in their `cron.after`.
+    var jobsByParent = MultiIndex()
     package internal(set) var usage = SwarmUsage()
 
     package init() {}
@@ -84,6 +86,8 @@ package struct ObjectStore: Sendable {
     }
     /// The virtual IPs that services hold on a network, in no order.
     package func virtualIPs(onNetwork id: ObjectID) -> [IPv4Address] { virtualIPsByNetwork[id]?.map(\.address) ?? [] }
+    /// The jobs that name this service in `cron.after`, by identifier.
+    package func childJobIDs(of name: String) -> [ObjectID] { jobsByParent[name.lowercased()] }
     /// The custom resources of one kind, by identifier.
     package func resources(ofKind kind: String) -> [CustomResource] {
         resourcesByKind[kind].compactMap { resources[$0] }

@@ -14,8 +14,10 @@ package struct SettledServices: Sendable {
         var revisitAt: Timestamp?
     }
     private var findings: TreeDictionary<ObjectID, Finding> = [:]
-    /// Services that need another look although nothing changes: they are not settled, or only until some time.
+    /// Services that need another look although nothing changes, because they are not settled.
     fileprivate var pending: TreeSet<ObjectID> = []
+    /// Services that are settled only until some time.
+    fileprivate var timed = DueIndex()
     /// The changes that the last complete pass has seen.
     fileprivate var seenChanges: TreeSet<ServiceChange> = []
     /// Of the store in which every node had what its tasks need.
@@ -24,12 +26,18 @@ package struct SettledServices: Sendable {
     package init() {}
 
     mutating func add(_ service: ObjectID, index: UInt64, revisitAt: Timestamp?) {
-        findings[service] = Finding(index: index, revisitAt: revisitAt)
-        if revisitAt == nil { pending.remove(service) } else { pending.insert(service) }
+        let former = findings.updateValue(Finding(index: index, revisitAt: revisitAt), forKey: service)?.revisitAt
+        pending.remove(service)
+        guard former != revisitAt else { return }
+        if let former { timed.remove(service, at: former) }
+        if let revisitAt { timed.insert(service, at: revisitAt) }
     }
     mutating func remove(_ service: ObjectID) {
-        findings[service] = nil
+        forget(service)
         pending.insert(service)
+    }
+    fileprivate mutating func forget(_ service: ObjectID) {
+        if let time = findings.removeValue(forKey: service)?.revisitAt { timed.remove(service, at: time) }
     }
     /// - Returns: nil when the service must be looked at.
     fileprivate func finding(_ service: ObjectID, since changedAt: UInt64, at now: Timestamp) -> Timestamp?? {
@@ -46,14 +54,18 @@ struct ServiceChange: Sendable, Hashable {
 }
 
 extension ObjectStore {
-    /// The services that a planning pass must check, in order. All others are settled without a time limit.
+    /// The services that a planning pass must check, in order. All others are settled beyond `now`.
     ///
     /// Subtracting two versions of a tree set skips the nodes that they share, so this does not read every service.
-    package var serviceIDsToCheck: [ObjectID] {
+    package func serviceIDsToCheck(at now: Timestamp) -> [ObjectID] {
         guard areNodesSettled else { return services.ids }
         let changed = serviceChanges.subtracting(settled.seenChanges).map(\.service)
-        return Set(changed).union(settled.pending.lazy.filter(services.contains)).sorted()
+        let waiting = Array(settled.pending) + settled.timed.due(at: now)
+        return Set(changed).union(waiting.lazy.filter(services.contains)).sorted()
     }
+
+    /// The earliest time until which a service is settled.
+    package var nextRevisit: Timestamp? { settled.timed.next(where: services.contains) }
 
     /// Whether no node can have lost anything that its tasks need since they were last looked at.
     package var areNodesSettled: Bool { settled.nodesIndex.map { $0 >= surroundingsChangedAt } ?? false }
@@ -75,6 +87,9 @@ extension StoreDraft {
         store.settled.nodesIndex = base.index
         store.settled.seenChanges = base.serviceChanges
         store.settled.pending = store.settled.pending.filter(store.services.contains)
+        // Only removed services are due before the next revisit.
+        let end = store.nextRevisit.map { $0 + .nanoseconds(-1) } ?? Timestamp(nanoseconds: .max)
+        for removed in store.settled.timed.due(at: end) { store.settled.forget(removed) }
     }
     package mutating func unsettle(_ service: ObjectID) { store.settled.remove(service) }
 }

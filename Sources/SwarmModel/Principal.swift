@@ -1,3 +1,5 @@
+package import SwarmCore
+
 /// A set of rights. Each role includes the rights of the roles before it.
 package enum Role: String, Sendable, Codable, CaseIterable, Comparable {
     /// Lists and inspects objects.
@@ -52,6 +54,8 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
     package var stacks: [String]?
     /// The image that the receiving manager verified for this request. Only the daemon sets it.
     package var imageApproval: ImageApproval?
+    /// The `ZoneRules` of a job's `cron.timezone`, as the receiving manager read them. Only the daemon sets it.
+    package var timeZone: PackedValue?
     /// The W3C `traceparent` of the span that waits for this request, if it is traced. Only the daemon sets it.
     package var traceParent: String?
 

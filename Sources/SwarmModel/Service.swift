@@ -288,6 +288,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var canary: CanaryProgress?
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
     package var revisionLog: PackedValue?
+    /// The `RunLog` of a scheduled job, which also stays packed.
+    package var runLog: PackedValue?
     package var quarantine: Quarantine?
     package var placementState: PlacementState?
     /// Set by admission at each update, and copied into new tasks.
@@ -324,7 +326,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog", quarantine = "Quarantine", placementState = "PlacementState",
+            revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog", placementState = "PlacementState",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 

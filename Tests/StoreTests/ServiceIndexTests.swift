@@ -41,21 +41,23 @@ import Testing
         }
     }
 
-    @Test mutating func `a pass checks exactly the services that are not settled without a time limit`() {
-        for _ in 0..<300 {
+    @Test mutating func `a pass checks exactly the services that have changed, are unsettled or are due`() {
+        for time in Int64(0)..<300 {
+            let now = Timestamp(nanoseconds: time)
             for _ in 0..<pick(4) { changeSomething() }
-            let unsettled = store.services.ids.filter { store.settledUntil($0, at: now) != .some(nil) }
-            #expect(store.serviceIDsToCheck == unsettled)
+            let unsettled = store.services.ids.filter { store.settledUntil($0, at: now) == nil }
+            #expect(store.serviceIDsToCheck(at: now) == unsettled)
             var draft = StoreDraft(store, maximumActions: 1)
             for id in unsettled {
                 switch pick(8) {
                 case 0: draft.unsettle(id)
-                case 1: draft.settle(id, until: Timestamp(nanoseconds: 9))
+                case 1...4: draft.settle(id, until: now + .nanoseconds(1 + pick(9)))
                 default: draft.settle(id, until: nil)
                 }
             }
             draft.settleNodes()
             store.settled = draft.store.settled
+            #expect(store.nextRevisit == store.services.ids.compactMap { store.settledUntil($0, at: now) ?? nil }.min())
         }
     }
 }

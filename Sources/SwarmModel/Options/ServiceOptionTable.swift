@@ -51,7 +51,7 @@ package struct ServiceOptionTable: Sendable {
 
     package let action = ServiceOption<ServiceAction?>(
         "do", .optional(.choice()), default: nil, since: .balancing,
-        help: "Advance the canary by one step, or through all steps. This label is not stored")
+        help: "Advance a canary by one step or all steps, or retry a job's failed run. This label is not stored")
 
     package let lbPolicy = ServiceOption<BalancingAlgorithm>(
         "lb.policy", .choice(), default: .roundRobin, since: .balancing,
@@ -125,6 +125,37 @@ package struct ServiceOptionTable: Sendable {
     package let rebalance = ServiceOption(
         "rebalance", .bool, default: false, since: .automation,
         help: "Move running tasks to nodes that join or return")
+
+    package let cronSchedule = ServiceOption<String?>(
+        "cron.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 5m", maximumBytes: 512)),
+        default: nil, since: .automation, help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
+
+    package let cronTimezone = ServiceOption<String>(
+        "cron.timezone", .line("zone", "a time zone such as Europe/Berlin", maximumBytes: 64), default: "UTC",
+        since: .automation, help: "Time zone of the schedule, such as Europe/Berlin")
+
+    package let cronAfter = ServiceOption<[JobParent]>(
+        "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], since: .automation,
+        help: "Run the job when all of these jobs have succeeded for the same scheduled time")
+
+    package let cronOverlap = ServiceOption<OverlapPolicy>(
+        "cron.overlap", .choice(), default: .forbid, since: .automation,
+        help: "If an earlier run is still active: forbid, allow or replace")
+
+    package let cronDeadline = ServiceOption(
+        "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, since: .automation,
+        help: "Do not start a run later than this after its scheduled time")
+
+    package let cronTimeout = ServiceOption(
+        "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, since: .automation,
+        help: "Stop and fail a run that takes longer than this")
+
+    package let cronHistory = ServiceOption<Int>(
+        "cron.history", .number(1...100), default: 10, since: .automation,
+        help: "Number of finished runs to keep, with their logs")
+
+    package let cronSuspend = ServiceOption(
+        "cron.suspend", .bool, default: false, since: .automation, help: "Start runs only on request")
 
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,

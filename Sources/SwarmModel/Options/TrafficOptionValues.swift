@@ -65,4 +65,5 @@ package enum BalancingAlgorithm: String, Sendable, CaseIterable {
 package enum ServiceAction: String, Sendable, CaseIterable {
     case promote
     case promoteAll = "promote-all"
+    case retry
 }
