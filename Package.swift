@@ -76,6 +76,8 @@ let modules: [Module] = [
     Module(
         "Explaining", .pure,
         ["SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations"]),
+    Module("ImageSharing", .pure, ["SwarmCore", "SwarmModel"]),
+    Module("EventWebhook", .pure, ["SwarmCore"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
     Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
@@ -116,7 +118,7 @@ let modules: [Module] = [
         "ContainerdRuntime", .adapter,
         [
             "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
-            "LogDrivers", "CZlib", "VolumePlugins", "Tar", "Telemetry",
+            "ImageSharing", "LogDrivers", "CZlib", "VolumePlugins", "Tar", "Telemetry",
         ],
         grpc + nio + [
             nioTLS, nioSSL, logging, metrics, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
@@ -181,6 +183,7 @@ let modules: [Module] = [
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
+            "ImageSharing", "EventWebhook",
             "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
@@ -273,7 +276,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             "ContainerdRuntimeTests",
             [
                 "ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient",
-                "VolumePlugins", "Tar",
+                "VolumePlugins", "Tar", "ImageSharing",
             ],
             grpc + [logging]
         ),
@@ -310,6 +313,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
                 "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
                 "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup", "NodeStreams",
                 "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Dashboard", "Telemetry",
+                "ImageSharing", "EventWebhook",
             ],
             nio + [nioHTTP, logging]
         ),
