@@ -46,6 +46,12 @@ package enum LevelCheck {
                     .externalAddresses, "forwards traffic to addresses outside the swarm",
                     "remove \(prefix)external.addresses, and connect to them directly"))
         }
+        if options.autoscaleQuery != nil {
+            found.append(
+                Violation(
+                    .metricsQuery, "runs a Prometheus query, which can read the metrics of other stacks",
+                    "remove \(prefix)autoscale.query, and scale on cpu, memory or connections"))
+        }
         if let role = options.apiRole, role > .deployer || role == .deployer && options.apiStacks.isEmpty {
             found.append(
                 Violation(

@@ -66,8 +66,9 @@ enum QuotaResource: CaseIterable {
         let larger = differences.sorted(by: >).prefix(Int(count))
         let current = larger.reduce(size.saturatingProduct(count)) { $0.saturatingSum($1) }
         let mayRollBack = spec.update.action == "rollback" || service.canary != nil
-        guard isChanging, mayRollBack, service.updateStatus?.isRollback != true, let previous = service.previousSpec
+        guard isChanging, mayRollBack, service.updateStatus?.isRollback != true, var previous = service.previousSpec
         else { return current }
+        previous.keepAutoscaledCount(of: spec)
         return max(
             current, amount(of: previous.taskTemplate).saturatingProduct(Self.peakTasks(of: previous, in: store)))
     }

@@ -13,6 +13,7 @@ package enum AdmissionRule: String, Sendable, Codable, CaseIterable {
     case oomScore = "oom-score"
     case logDriver = "log-driver"
     case externalAddresses = "external-addresses"
+    case metricsQuery = "metrics-query"
     case apiRole = "api-role"
     case networkDriver = "network-driver"
     case networkOptions = "network-options"

@@ -28,6 +28,7 @@ extension Service {
         let old: Service = self
         // The failed version is nothing to go back to.
         (spec, previousSpec, canary) = (previous, nil, nil)
+        spec.keepAutoscaledCount(of: old.spec)
         (registryAuth, previousRegistryAuth) = (previousRegistryAuth ?? registryAuth, nil)
         updateStatus = UpdateStatus(state: "rollback_started", startedAt: time, message: message)
         updateStatus?.cause = cause

@@ -290,6 +290,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var revisionLog: PackedValue?
     /// The `RunLog` of a scheduled job, which also stays packed.
     package var runLog: PackedValue?
+    /// The autoscaler's latest changes of the replicas, oldest first.
+    package var scalingDecisions: [ScalingDecision]?
     package var quarantine: Quarantine?
     package var placementState: PlacementState?
     /// Set by admission at each update, and copied into new tasks.
@@ -327,6 +329,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
             revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog", placementState = "PlacementState",
+            scalingDecisions = "ScalingDecisions",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 

@@ -70,6 +70,7 @@ import Testing
         let ports = [PortConfig(targetPort: 80, publishMode: "host"), PortConfig(targetPort: 80, publishedPort: 2377)]
         #expect(swarm.refusals { $0.endpointSpec = EndpointSpec(ports: ports) } == [.hostPort, .nodePort])
         #expect(swarm.refusals { $0.setOption("external.addresses", "192.0.2.1") } == [.externalAddresses])
+        #expect(swarm.refusals { $0.setOption("autoscale.query", "up") } == [.metricsQuery])
     }
 
     @Test func `privileged mode and devices are refused`() {
@@ -168,7 +169,7 @@ import Testing
         let values: [Any] = [ServiceSpec(), TaskSpec(), ContainerSpec(), Privileges(), Mount(), NetworkSpec()]
         #expect(values.map { Mirror(reflecting: $0).children.count } == [8, 9, 28, 5, 9, 10])
         let harmless: Set<Substring> = [
-            "allow", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
+            "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
             "export", "failover",
             "placement", "rebalance",
         ]

@@ -11,6 +11,7 @@ enum OptionApplicability {
                 "\(ServiceOptionTable.prefix)ready.* cannot be used: a job's tasks run to completion and get no "
                     + "traffic. Remove the labels")
         }
+        problems += AutoscaleRules.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }

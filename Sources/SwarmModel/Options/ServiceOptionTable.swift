@@ -86,6 +86,57 @@ package struct ServiceOptionTable: Sendable {
         "fault.for", .duration(.seconds(1) ... .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
         help: "How long injected resets and drops last")
 
+    package let autoscaleMin = ServiceOption<UInt64>(
+        "autoscale.min", .number(1...30_000), default: 1, since: .automation, help: "Fewest replicas when autoscaling")
+
+    package let autoscaleMax = ServiceOption<UInt64?>(
+        "autoscale.max", .optional(.number(1...30_000)), default: nil, since: .automation,
+        help: "Scale the service automatically, up to this many replicas")
+
+    package let autoscaleCPU = ServiceOption<ResourceTarget?>(
+        "autoscale.cpu", .optional(.cpuTarget), default: nil, since: .automation,
+        help: "Mean CPU usage of a task to aim for, such as 70% of its reservation")
+
+    package let autoscaleMemory = ServiceOption<ResourceTarget?>(
+        "autoscale.memory", .optional(.memoryTarget), default: nil, since: .automation,
+        help: "Mean memory usage of a task to aim for, such as 80% of its reservation")
+
+    package let autoscaleConnections = ServiceOption<Double?>(
+        "autoscale.connections", .optional(.positiveNumber), default: nil, since: .automation,
+        help: "Mean number of open inbound TCP connections of a task to aim for")
+
+    package let autoscaleQuery = ServiceOption<String?>(
+        "autoscale.query", .optional(.prometheusQuery), default: nil, since: .automation,
+        help: "Prometheus query for the load of the whole service, such as the length of its queue")
+
+    package let autoscaleQueryTarget = ServiceOption<Double?>(
+        "autoscale.query-target", .optional(.positiveNumber), default: nil, since: .automation,
+        help: "How much of the query's result one task should handle")
+
+    package let autoscaleInterval = ServiceOption<Duration>(
+        "autoscale.interval", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(15), since: .automation,
+        help: "Time between the autoscaler's evaluations")
+
+    package let autoscaleTolerance = ServiceOption<Share>(
+        "autoscale.tolerance", .text("percent", "a share from 0% to 100%"), default: Share(hundredths: 1000),
+        since: .automation, help: "Do not scale while a metric is this close to its target")
+
+    package let autoscaleUpWindow = ServiceOption<Duration>(
+        "autoscale.up-window", .duration(.zero ... .seconds(24 * 3600)), default: .zero, since: .automation,
+        help: "Scale up only after the load has been high for this long")
+
+    package let autoscaleDownWindow = ServiceOption<Duration>(
+        "autoscale.down-window", .duration(.zero ... .seconds(24 * 3600)), default: .seconds(300), since: .automation,
+        help: "Scale down only after the load has been low for this long")
+
+    package let autoscaleUpStep = ServiceOption<UInt64?>(
+        "autoscale.up-step", .optional(.number(1...30_000)), default: nil, since: .automation,
+        help: "Most replicas to add in one interval (default: 4 or the present count, whichever is more)")
+
+    package let autoscaleDownStep = ServiceOption<UInt64?>(
+        "autoscale.down-step", .optional(.number(1...30_000)), default: nil, since: .automation,
+        help: "Most replicas to remove in one interval (default: no limit)")
+
     package let externalAddresses = ServiceOption<[IPv4Address]>(
         "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing,
         help: "Run no tasks, and use these addresses outside the swarm as the endpoints")
