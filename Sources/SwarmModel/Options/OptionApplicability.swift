@@ -12,6 +12,7 @@ enum OptionApplicability {
                     + "traffic. Remove the labels")
         }
         problems += AutoscaleRules.problems(of: spec)
+        problems += PersistOption.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }
