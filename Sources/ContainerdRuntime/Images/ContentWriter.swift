@@ -334,7 +334,7 @@ actor IngestSink {
 }
 
 /// Puts the pieces of something small together.
-private actor ByteCollector {
+actor ByteCollector {
     var bytes: [UInt8] = []
     func add(_ more: [UInt8]) -> Int {
         bytes += more

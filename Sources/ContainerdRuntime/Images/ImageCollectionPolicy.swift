@@ -25,6 +25,8 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
         /// Whether a container, running or not, was created from the image.
         var hasContainer: Bool
         var unusedFor: Duration
+        /// Whether all its names were fetched from other nodes.
+        var isCopy = false
 
         var references: [ImageReference] { names.filter { $0 != id }.compactMap { ImageReference($0) } }
     }
@@ -35,9 +37,9 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
     func shouldStart(at usage: DiskUsage) -> Bool { isEnabled && usage.percent >= Double(highThreshold) }
     func shouldStop(at usage: DiskUsage) -> Bool { usage.percent <= Double(lowThreshold) }
 
-    /// The images that may be removed if their registries still have them, least recently used first.
+    /// The images that may be removed if they can be pulled or fetched again, least recently used first.
     func candidates(among images: [Image]) -> [Image] {
-        images.filter { !$0.hasContainer && $0.unusedFor >= minimumAge && Self.isFromRegistries($0) }
+        images.filter { !$0.hasContainer && $0.unusedFor >= minimumAge && ($0.isCopy || Self.isFromRegistries($0)) }
             .sorted { ($1.unusedFor, $0.id) < ($0.unusedFor, $1.id) }
     }
 

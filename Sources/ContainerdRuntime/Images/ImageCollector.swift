@@ -5,7 +5,8 @@ import SwarmCore
 import SwarmModel
 
 /// Removes unused images when their disk fills. An image is removed only after its registry has confirmed every one of
-/// its names, so that nothing is lost that cannot be pulled again.
+/// its names, so that nothing is lost that cannot be pulled again. A copy from another node is removed unless the swarm
+/// needs it here.
 package struct ImageCollector: Sendable {
     private static let checkInterval = Duration.seconds(10)
     /// The pause after a pass that left the disk too full, which limits the requests to registries.
@@ -62,7 +63,8 @@ package struct ImageCollector: Sendable {
                 var unreachable: Set<String> = []
                 for image in policy.candidates(among: try await inventory(at: start)) {
                     if Task.isCancelled || untilLowThreshold && disk().map(policy.shouldStop) != false { break }
-                    guard await canPullAgain(image, &unreachable) else { continue }
+                    let isSafe = try await image.isCopy ? isSpare(image) : canPullAgain(image, &unreachable)
+                    guard isSafe else { continue }
                     if try await remove(image, unusedSince: start) { count += 1 }
                 }
             }
@@ -81,9 +83,13 @@ package struct ImageCollector: Sendable {
             inventory.append(
                 ImageCollectionPolicy.Image(
                     id: id, names: records.map(\.name), hasContainer: used.contains(id),
-                    unusedFor: await images.usage.unusedFor(id)))
+                    unusedFor: await images.usage.unusedFor(id), isCopy: records.allSatisfy(\.origin.isPeer)))
         }
         return inventory
+    }
+
+    private func isSpare(_ image: ImageCollectionPolicy.Image) async throws(SwarmError) -> Bool {
+        try await SharedImageStore(images).objections(toRemoving: Set(image.names)).isEmpty
     }
 
     private func canPullAgain(_ image: ImageCollectionPolicy.Image, _ unreachable: inout Set<String>) async -> Bool {

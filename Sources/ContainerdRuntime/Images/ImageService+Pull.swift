@@ -1,4 +1,5 @@
 import ContainerdAPI
+import ImageSharing
 import Logging
 package import Ports
 import RegistryClient
@@ -32,10 +33,17 @@ extension ImageService {
     }
 
     /// Makes an image present for a task.
-    ///
+    package nonisolated func ensure(_ reference: String, registryAuth: String?) async throws(SwarmError) {
+        guard let peers = await peers, let key = ImageKey(reference) else {
+            return try await ensureFromRegistry(reference, registryAuth: registryAuth)
+        }
+        try await TaskImage(images: self, peers: peers, key: key, reference: reference, registryAuth: registryAuth)
+            .ensure()
+    }
+
     /// A digest or an ID that is present is used at once. A tag that is present is resolved again, with the local image
     /// as the fallback. An image that is absent is pulled.
-    package nonisolated func ensure(_ reference: String, registryAuth: String?) async throws(SwarmError) {
+    nonisolated func ensureFromRegistry(_ reference: String, registryAuth: String?) async throws(SwarmError) {
         do {
             let local = try await use(reference)
             guard let parsed = ImageReference(reference) else { return }
@@ -65,13 +73,14 @@ extension ImageService {
         if Task.isCancelled { throw SwarmError(.unavailable, "the pull of \(reference) was cancelled") }
     }
 
-    /// What a registry says about an image, without fetching it.
+    /// What a registry says about an image, without fetching it. This node answers for an image that it has built.
     package nonisolated func distribution(
         _ reference: String, registryAuth: String?
     ) async throws(SwarmError) -> DistributionInfo {
         guard let parsed = ImageReference(reference) else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
         }
+        if let built = try await SharedImageStore(self).builtImage(reference) { return built }
         let start = ContinuousClock.now
         do {
             return try await source(parsed, registryAuth: registryAuth).read { repository throws(SwarmError) in
@@ -148,11 +157,12 @@ extension ImageService {
         let isCurrent = try await holds(names, top.digest)
         if !isCurrent {
             try await withLease { lease throws(SwarmError) in
-                let pull = ImagePull(service: self, repository: repository, lease: lease, report: report)
+                let pull = ImagePull(
+                    service: self, source: RegistryContent(repository: repository), lease: lease, report: report)
                 let id = try await pull.run(top)
                 await self.usage.use(id)
                 if reference.digest == nil { try await self.keepImage(losing: names[0], to: id) }
-                try await self.putRecords(names, top)
+                try await self.putRecords(names, top, origin: .registry)
             }
         }
         await report(ImageProgress(status: "Digest: \(top.digest)"))
@@ -169,26 +179,26 @@ extension ImageService {
     }
 }
 
-/// The steps from a registry's manifest to unpacked layers, for one image under one lease.
+/// The steps from a manifest to unpacked layers, for one image under one lease.
 struct ImagePull: Sendable {
     let service: ImageService
-    let repository: Repository
+    let source: any ImageContentSource
     let lease: String
     let report: PullFlights.Report
 
-    private var name: String { repository.reference.familiar }
+    private var name: String { source.imageName }
     private var writer: ContentWriter { ContentWriter(client: service.client, lease: lease) }
 
     /// Returns the image's ID.
     func run(_ top: BlobDescriptor) async throws(SwarmError) -> String {
-        let bytes = try await repository.manifest(top)
+        let bytes = try await source.readManifest(top)
         switch try ManifestDocument(parsing: bytes, mediaType: top.mediaType, name: name) {
         case .image(let manifest):
             try await image(manifest, bytes, top)
             return manifest.config.digest
         case .index(let index):
             let chosen = try ImagePlatform.host.choose(from: index, name: name)
-            let inner = try await repository.manifest(chosen)
+            let inner = try await source.readManifest(chosen)
             guard case .image(let manifest) = try ManifestDocument(
                 parsing: inner, mediaType: chosen.mediaType, name: name)
             else { throw SwarmError(.invalidArgument, "the index of \(name) names another index") }
@@ -202,8 +212,7 @@ struct ImagePull: Sendable {
     private func image(
         _ manifest: ImageManifest, _ bytes: [UInt8], _ descriptor: BlobDescriptor
     ) async throws(SwarmError) {
-        let configuration = try await repository.fetch(
-            manifest.config, limit: ImageService.configurationBytesMax)
+        let configuration = try await source.readConfiguration(manifest.config)
         let file: ImageFile = try ImageService.decode(configuration, "configuration")
         let diffIDs = file.rootfs.diffIDs
         guard diffIDs.count == manifest.layers.count, diffIDs.allSatisfy(ManifestDocument.isDigest) else {
@@ -261,17 +270,7 @@ struct ImagePull: Sendable {
     private func download(_ layer: BlobDescriptor) async throws(SwarmError) {
         try await service.blobTurns.pass(layer.digest) { () async throws(SwarmError) in
             try await service.downloadTurns.pass("") { () async throws(SwarmError) in
-                let meter = ProgressMeter("Downloading", layer.shortID, total: layer.size, report: report)
-                let source = "containerd.io/distribution.source.\(repository.reference.domain)"
-                let written = try await writer.write(
-                    total: layer.size, expected: layer.digest, labels: [source: repository.reference.path]
-                ) { sink in
-                    try await repository.download(layer) { bytes in
-                        try await sink.write(bytes)
-                        await meter.advance(bytes.count)
-                    }
-                    await report(ImageProgress(status: "Verifying Checksum", id: layer.shortID))
-                }
+                let written = try await source.store(layer, with: writer, report: report)
                 await report(
                     ImageProgress(
                         status: written.existed ? "Already exists" : "Download complete", id: layer.shortID))

@@ -48,7 +48,7 @@ extension ImageService {
         for (tag, image) in wanted {
             let push = ImagePush(service: self, repository: repository, image: image, report: report)
             let manifest = try await push.run(as: tag)
-            try await putRecords(["\(reference.repository)@\(manifest.digest)"], manifest)
+            try await putRecords(["\(reference.repository)@\(manifest.digest)"], manifest, origin: .registry)
         }
     }
 }

@@ -1,4 +1,5 @@
 import ContainerdAPI
+import Logging
 package import Ports
 import RegistryClient
 package import SwarmCore
@@ -44,21 +45,36 @@ extension ImageService {
             try Self.refuse(image, names, inUse, force: force)
             doomed = names
         }
+        if !force, let reason = try await SharedImageStore(self).objections(toRemoving: Set(doomed)).values.min() {
+            throw SwarmError(
+                .conflict,
+                "conflict: unable to delete \(Self.short(image.id)) (must be forced) - \(reason). Remove the service "
+                    + "first, or push the image to a registry")
+        }
         return try await removeNames(doomed, of: image, leaving: names.count - doomed.count, isUsed: !inUse.isEmpty)
     }
 
-    /// Removes images without a tag, or with `all` every image, unless a container uses it or `isMeant` spares it.
+    /// Removes images without a tag, or with `all` every image, unless a container uses it, the swarm needs this copy
+    /// or `isMeant` spares it.
     /// - Returns: what was removed, and the bytes that this freed.
     package func prune(
         all: Bool, users: [ImageUser], where isMeant: @escaping @Sendable (ResolvedImage) -> Bool = { _ in true }
     ) async throws(SwarmError) -> (removed: [ImageRemoval], bytes: Int64) {
-        let used = Set(users.map(\.imageID))
+        let (used, start) = (Set(users.map(\.imageID)), ContinuousClock.now)
         var removed: [ImageRemoval] = []
         var bytes: Int64 = 0
-        for (id, images) in Dictionary(grouping: try await list(), by: \.id).sorted(by: { $0.key < $1.key }) {
-            guard let image = images.first, !used.contains(id), isMeant(image) else { continue }
-            let isDangling = images.allSatisfy { Self.isNameless($0.name) }
-            guard all || isDangling else { continue }
+        let unused = Dictionary(grouping: try await list(), by: \.id).filter { id, images in
+            !used.contains(id) && isMeant(images[0]) && (all || images.allSatisfy { Self.isNameless($0.name) })
+        }
+        let needed = try await SharedImageStore(self).objections(toRemoving: Set(unused.values.joined().map(\.name)))
+        for (id, images) in unused.sorted(by: { $0.key < $1.key }) {
+            if let reason = images.compactMap({ needed[$0.name] }).first {
+                logger.info("prune kept an image", metadata: ["image": "\(id)", "reason": "\(reason)"])
+                continue
+            }
+            // The managers may have taken seconds to answer, and a new task may have got the image since.
+            guard await !usage.wasUsed(id, after: start) else { continue }
+            let image = images[0]
             removed += try await removeNames(images.map(\.name), of: image, leaving: 0, isUsed: false)
             bytes += image.sizeBytes
         }

@@ -1,6 +1,7 @@
 import ContainerdAPI
 import GRPCCore
 import Glibc
+import ImageSharing
 package import Logging
 package import Ports
 package import RegistryClient
@@ -29,6 +30,7 @@ package struct ResolvedImage: Sendable, Equatable {
     package var history: [HistoryStep] = []
     /// The image that it was committed on top of, which need not be here.
     package var parentID: String?
+    var origin = ImageOrigin.local
 
     package struct HistoryStep: Sendable, Equatable {
         package var created: Timestamp
@@ -66,6 +68,7 @@ package actor ImageService {
     private var generation = 0
     /// Removes unused images, and returns whether there were any.
     private(set) var freeSpace: (@Sendable () async -> Bool)?
+    private(set) var peers: (any ImagePeers)?
 
     package init(client: ContainerdClient, logger: Logger, settings: RegistrySettings = .init()) {
         (self.client, self.logger, self.settings) = (client, logger, settings)
@@ -83,6 +86,7 @@ package actor ImageService {
     }
 
     func onFullDisk(_ freeSpace: @escaping @Sendable () async -> Bool) { self.freeSpace = freeSpace }
+    func setPeers(_ peers: any ImagePeers) { self.peers = peers }
 
     // MARK: Looking up
 
@@ -172,9 +176,9 @@ package actor ImageService {
         return images
     }
 
-    private func describe(_ record: Containerd_Services_Images_V1_Image) async throws(SwarmError) -> ResolvedImage {
+    func describe(_ record: Containerd_Services_Images_V1_Image) async throws(SwarmError) -> ResolvedImage {
         if var known = described[record.target.digest] {
-            known.name = record.name
+            (known.name, known.origin) = (record.name, ImageOrigin(of: record))
             return known
         }
         let content = ContentWriter(client: client, lease: "")
@@ -188,7 +192,7 @@ package actor ImageService {
             topChainID: chain.last ?? "", configuration: file.config ?? ImageConfiguration(),
             diffIDs: file.rootfs.diffIDs, created: file.created.flatMap { Timestamp($0) } ?? .zero,
             architecture: file.architecture, os: file.os, sizeBytes: sizes.reduce(0, +),
-            history: Self.history(file, sizes), parentID: file.parent)
+            history: Self.history(file, sizes), parentID: file.parent, origin: ImageOrigin(of: record))
         described[record.target.digest] = image
         return image
     }
@@ -229,12 +233,13 @@ package actor ImageService {
 
     /// Gives images their names; the last step of whatever made them.
     func putRecords(
-        _ names: [String], _ target: BlobDescriptor, source: String? = nil
+        _ names: [String], _ target: BlobDescriptor, origin: ImageOrigin = .local
     ) async throws(SwarmError) {
         for name in names {
             defer { invalidate(name) }
             let image = Containerd_Services_Images_V1_Image.with {
                 $0.name = name
+                $0.labels = origin.labels
                 $0.target.mediaType = target.mediaType
                 $0.target.digest = target.digest
                 $0.target.size = target.size
@@ -248,7 +253,7 @@ package actor ImageService {
                     _ = try await client.images.update(
                         .with {
                             $0.image = image
-                            $0.updateMask.paths = ["target"]
+                            $0.updateMask.paths = ["target", "labels"]
                         }, options: ContainerdClient.quick)
                 }
             }

@@ -23,6 +23,8 @@ actor ImageUsage {
     /// An image that this process has not used counts from the start of the process.
     func unusedFor(_ id: String) -> Duration { .now - (lastUse[id] ?? start) }
 
+    func wasUsed(_ id: String, after time: ContinuousClock.Instant) -> Bool { lastUse[id] ?? start > time }
+
     /// Runs `body` and returns true, unless the image was used after `time`.
     func remove(
         _ id: String, unusedSince time: ContinuousClock.Instant,

@@ -15,12 +15,7 @@ actor TagRefresher {
     {
         let name = reference.canonical
         do {
-            let source = try images.source(reference, registryAuth: registryAuth)
-            let key = name + " " + (registryAuth ?? "")
-            let digest = try await lookups.digest(key, registry: reference.domain) { () throws(SwarmError) in
-                try await source.read { repository throws(SwarmError) in try await repository.resolve().digest }
-            }.get()
-            if digest != local.targetDigest {
+            if try await digest(of: reference, registryAuth: registryAuth, in: images) != local.targetDigest {
                 for try await _ in images.pull(name, registryAuth: registryAuth) {}
             }
             failing.remove(name)
@@ -31,5 +26,16 @@ actor TagRefresher {
                 "failed to update an image from its registry; tasks use the local image",
                 metadata: ["image": "\(reference.familiar)", "error": "\(error)"])
         }
+    }
+
+    /// The tag's digest in its registry, if that answers within the time that a starting task waits.
+    func digest(of reference: ImageReference, registryAuth: String?, in images: ImageService) async throws(SwarmError)
+        -> String
+    {
+        let source = try images.source(reference, registryAuth: registryAuth)
+        let key = reference.canonical + " " + (registryAuth ?? "")
+        return try await lookups.digest(key, registry: reference.domain) { () throws(SwarmError) in
+            try await source.read { repository throws(SwarmError) in try await repository.resolve().digest }
+        }.get()
     }
 }

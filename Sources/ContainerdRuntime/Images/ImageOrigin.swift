@@ -1,0 +1,33 @@
+import ContainerdAPI
+
+/// Where a name of an image came from. It is kept in the labels of containerd's record.
+enum ImageOrigin: Sendable, Equatable {
+    /// Built, loaded, imported, committed or tagged here. Earlier releases left pulled images like this too.
+    case local
+    /// Pulled from a registry or pushed to one.
+    case registry
+    /// Fetched from another node. A tag has the ID of the manager that owns it.
+    case peer(tagOwner: String?)
+
+    private static let originLabel: String = "com.swarmd.origin"
+    private static let ownerLabel: String = "com.swarmd.tag-owner"
+
+    init(of record: Containerd_Services_Images_V1_Image) {
+        switch record.labels[Self.originLabel] {
+        case "registry": self = .registry
+        case "peer": self = .peer(tagOwner: record.labels[Self.ownerLabel])
+        default: self = .local
+        }
+    }
+
+    var labels: [String: String] {
+        switch self {
+        case .local: [:]
+        case .registry: [Self.originLabel: "registry"]
+        case .peer(let owner): [Self.originLabel: "peer", Self.ownerLabel: owner].compactMapValues(\.self)
+        }
+    }
+
+    var isPeer: Bool { if case .peer = self { true } else { false } }
+    var tagOwner: String? { if case .peer(let owner) = self { owner } else { nil } }
+}
