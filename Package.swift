@@ -54,14 +54,15 @@ let modules: [Module] = [
     Module("Tar", .pure, ["SwarmCore"]),
     Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
     // Stack files; the CLI's alone, never swarmd's
-    Module("Compose", .pure, ["SwarmCore", "SwarmModel"]),
+    Module("Compose", .pure, ["SwarmCore", "SwarmModel", "Affinity"]),
     Module("Membership", .pure, ["SwarmCore"], collections),
     Module("Consensus", .pure, ["SwarmCore"], collections),
     Module("Store", .pure, ["SwarmCore", "SwarmModel"], collections),
     Module("Admission", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Allocation", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store", "Allocation"]),
+    Module("Affinity", .pure, ["SwarmCore", "SwarmModel"]),
+    Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store", "Affinity"]),
+    Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store", "Scheduling", "Allocation"]),
     Module("Dispatching", .pure, ["SwarmCore", "SwarmModel", "Store", "GoTemplate"]),
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
@@ -85,6 +86,7 @@ let modules: [Module] = [
         "SwarmNode", .pure,
         [
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
+            "Affinity",
             "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
             "Admission",
         ]),
@@ -94,6 +96,7 @@ let modules: [Module] = [
     Module(
         "Simulation", .pure,
         [
+            "Scheduling",
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
             "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
         ]),
@@ -187,7 +190,7 @@ let modules: [Module] = [
             "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "NodeUsage",
+            "NodeUsage", "Scheduling",
             "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
             "TraceExport", "DeploymentTracing",
         ],

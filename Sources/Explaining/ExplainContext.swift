@@ -16,10 +16,34 @@ final class ExplainContext {
     let now: Timestamp
     let audience: Explainer.Audience
     let listsAll: Bool
+    /// The nodes' measured loads, as far as they are known.
+    var loads: [ObjectID: NodeLoad] = [:]
     private(set) lazy var nodes = NodeSurvey(of: store, at: now)
+    private var policies: [ObjectID: (affinities: [Requirement], slotNodes: [Int: ObjectID])] = [:]
 
     init(store: ObjectStore, now: Timestamp, audience: Explainer.Audience, listsAll: Bool) {
         (self.store, self.now, self.audience, self.listsAll) = (store, now, audience, listsAll)
+    }
+
+    /// What the scheduler requires of a pending task's node: by its spec, by affinities, and by its sticky slot.
+    func requirements(of task: SwarmTask) -> [Requirement] {
+        let own = NodeSurvey.requirements(of: task)
+        guard let service = store.services[task.serviceID ?? ""] else { return own }
+        let affinities = affinities(of: service)
+        guard let node = task.slot.flatMap({ policies[service.id]?.slotNodes[$0] }) else { return own + affinities }
+        return own + affinities.filter { if case .with = $0 { false } else { true } } + [.slotNode(node)]
+    }
+
+    func affinities(of service: Service) -> [Requirement] {
+        let policy = policies[service.id] ?? (nodes.affinities(of: service), service.slotNodes)
+        policies[service.id] = policy
+        return policy.affinities
+    }
+
+    /// A service that a placement rule names, unless the caller may not see it.
+    func serviceName(_ name: String) -> String {
+        store.services.named(name).map { audience.seesService($0) ? $0.spec.name : "a service of another stack" }
+            ?? name
     }
 
     func nodeName(_ id: ObjectID?) -> String { store.nodes[id ?? ""]?.displayName ?? id ?? "no node" }

@@ -1,4 +1,5 @@
 package import Explanations
+package import Scheduling
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -20,8 +21,12 @@ package struct Explainer {
     private let context: ExplainContext
 
     /// With `listsAll`, lists of nodes and tasks are not shortened.
-    package init(_ store: ObjectStore, at now: Timestamp, for audience: Audience = Audience(), listsAll: Bool = false) {
+    package init(
+        _ store: ObjectStore, at now: Timestamp, for audience: Audience = Audience(), listsAll: Bool = false,
+        loads: [ObjectID: NodeLoad] = [:]
+    ) {
         context = ExplainContext(store: store, now: now, audience: audience, listsAll: listsAll)
+        context.loads = loads
     }
 
     /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.

@@ -86,6 +86,12 @@ struct FilterReport {
             return "\(holder) publishes port \(port.text)"
         case .maxReplicas(let limit):
             return "has \(Wording.count(fit.serviceTasks, "task")) of the service, the limit is \(limit)"
+        case .with(let service):
+            return "needs a task of \(context.serviceName(service)), and has \(isPassed ? "one" : "none")"
+        case .avoid(let service, _):
+            return "must have no task of \(context.serviceName(service)), and has \(isPassed ? "none" : "one")"
+        case .alone: return "has \(Wording.count(fit.serviceTasks, "task")) of the service, which avoids itself"
+        case .slotNode(let id): return "the slot's volumes are on \(context.nodeName(id))"
         }
     }
 

@@ -86,7 +86,7 @@ struct NodeExplanation {
         var pending: [Need: [SwarmTask]] = [:]
         context.store.forEachPendingTask { task in
             guard task.isWanted, task.nodeID ?? node.id == node.id, context.audience.seesTask(task) else { return }
-            let need = Need(service: task.serviceID ?? "", requirements: NodeSurvey.requirements(of: task))
+            let need = Need(service: task.serviceID ?? "", requirements: context.requirements(of: task))
             pending[need, default: []].append(task)
         }
         var (lines, tasks): ([String], [SwarmTask]) = ([], [])
@@ -112,7 +112,7 @@ struct NodeExplanation {
     private var services: [Finding] {
         var (excluded, failing): ([String], [String]) = ([], [])
         for service in context.store.services.sorted where context.audience.seesService(service) {
-            let lasting = NodeSurvey.requirements(ofNewTaskOf: service).filter { !$0.dependsOnLoad }
+            let lasting = NodeSurvey.requirements(ofNewTaskOf: service).filter { !$0.dependsOnOtherTasks }
             let (text, recent) = failures(lasting, of: service.id)
             if !text.isEmpty { excluded.append("\(service.spec.name): \(text)") }
             if recent > 0 {

@@ -10,6 +10,9 @@ struct PendingFindings {
 
     /// All of the tasks have these requirements.
     func scheduling(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> Finding {
+        if case .slotNode(let node) = requirements.last {
+            return StickyFindings(context: context).waiting(tasks, for: node, requirements)
+        }
         let (serviceID, service) = (tasks[0].serviceID ?? "", context.serviceName(of: tasks[0]))
         // A global service's task can only run on the node that it was created for.
         let own = Set(tasks.compactMap(\.nodeID))
@@ -50,7 +53,7 @@ struct PendingFindings {
 
     /// The earlier tasks of the same slots that hold resources on a node whose only fault is its load.
     private func predecessors(of tasks: [SwarmTask], among fits: [NodeSurvey.Fit]) -> [SwarmTask] {
-        let full = Set(fits.filter { $0.unmet.allSatisfy(\.dependsOnLoad) && !$0.unmet.isEmpty }.map(\.node.id))
+        let full = Set(fits.filter { $0.unmet.allSatisfy(\.dependsOnOtherTasks) && !$0.unmet.isEmpty }.map(\.node.id))
         let slots = Set(tasks.map(\.displayName))
         return context.store.tasks(ofService: tasks[0].serviceID ?? "").filter {
             !$0.hasEnded && $0.status.state >= .assigned && full.contains($0.nodeID ?? "")

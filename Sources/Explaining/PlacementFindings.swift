@@ -12,7 +12,7 @@ struct PlacementFindings {
     /// Nil for a replicated service that has no task on a node.
     func finding(of service: Service, tasks: [SwarmTask]) -> Finding? {
         let all = NodeSurvey.requirements(ofNewTaskOf: service)
-        let lasting = all.filter { !$0.dependsOnLoad }
+        let lasting = all.filter { !$0.dependsOnOtherTasks }
         let fits = context.nodes.fits(lasting, of: service.id)
         let groups = FilterReport(requirements: lasting, context: context).groups(fits)
         let eligible = fits.count { $0.unmet.isEmpty }
@@ -35,12 +35,23 @@ struct PlacementFindings {
         let counts = used.map { (name: $0.node.displayName, count: $0.serviceTasks) }
         finding.details = ["Tasks per node: \(list(counts))."] + preferences(service.spec.taskTemplate, fits)
         finding.details += lastChoices(fits)
-        let open = context.nodes.fits(all, of: service.id).filter { $0.unmet.isEmpty && $0.failures == 0 }
+        if service.spec.options.placementStrategy == .binpack {
+            finding.details.append(PolicyFindings.ranking(.binpack))
+        }
+        let candidates = fits.filter(\.unmet.isEmpty).map(\.node)
+        finding.details += [PolicyFindings.load(of: candidates, context)].compactMap(\.self)
+        let open = context.nodes.fits(all + context.affinities(of: service), of: service.id).filter {
+            $0.unmet.isEmpty && $0.failures == 0
+        }
         if let fewest = open.map(\.serviceTasks).min(), let most = used.map(\.serviceTasks).max(), most - fewest > 1,
-            service.spec.taskTemplate.placement?.preferences?.isEmpty != false, !service.spec.isJob
+            service.spec.taskTemplate.placement?.preferences?.isEmpty != false, RebalanceObstacle(of: service) == nil,
+            !service.spec.options.rebalance
         {
             finding.details.append("The spread is uneven. Running tasks do not move when a node joins or returns.")
-            finding.remedies = ["Spread them again with \(context.update(service.spec.name, "--force"))."]
+            finding.remedies = [
+                "Spread them with `swarmctl service rebalance \(Wording.quoted(service.spec.name))`, or keep them "
+                    + "spread with \(context.update(service.spec.name, "--rebalance"))."
+            ]
         }
         return finding
     }
@@ -48,7 +59,14 @@ struct PlacementFindings {
     /// Nil for a task that has no node or has ended.
     func finding(of task: SwarmTask) -> Finding? {
         guard task.status.state >= .assigned, !task.hasEnded else { return nil }
-        let lasting = NodeSurvey.requirements(of: task).filter { !$0.dependsOnLoad }
+        let all = context.requirements(of: task)
+        // The task itself makes its node fail `alone`, and uses up resources there.
+        let lasting = all.filter { requirement in
+            switch requirement {
+            case .with, .avoid: true
+            default: !requirement.dependsOnOtherTasks
+            }
+        }
         let fits = context.nodes.fits(lasting, of: task.serviceID ?? "")
         guard let own = fits.first(where: { $0.node.id == task.nodeID }) else { return nil }
         let report = FilterReport(requirements: lasting, context: context)
@@ -59,6 +77,10 @@ struct PlacementFindings {
                 "\(node) would not get this task now: \(report.failures(own))"
             } else if isGlobal {
                 "the task is on \(node) because a global service has one on each eligible node"
+            } else if all.contains(.slotNode(own.node.id)) {
+                "the task is on \(node) because its slot is sticky"
+            } else if let move = task.move, move.target == own.node.id {
+                "rebalancing moved the slot from \(context.nodeName(move.source)) to \(node)"
             } else if eligible == 1 {
                 "\(node) is the only eligible node"
             } else {
@@ -73,9 +95,11 @@ struct PlacementFindings {
         if let fewest = others.min(), let most = others.max() {
             let range = fewest == most ? "\(most)" : "\(fewest) to \(most)"
             finding.details += [
-                "The scheduler prefers the node with the fewest tasks of the service, then with the fewest in total.",
+                PolicyFindings.ranking(task.options.placementStrategy),
                 "Tasks of the service: \(own.serviceTasks) on \(node), \(range) on each other eligible node.",
             ]
+            let candidates = fits.filter(\.unmet.isEmpty).map(\.node)
+            finding.details += [PolicyFindings.load(of: candidates, context)].compactMap(\.self)
         }
         finding.details += lastChoices(fits) + [Self.caveat]
         finding.nodeGroups = report.groups(fits).map(\.group)
@@ -114,7 +138,6 @@ struct PlacementFindings {
 
 extension NodeSurvey {
     static func requirements(ofNewTaskOf service: Service) -> [Requirement] {
-        let endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
-        return requirements(of: SwarmTask(id: "", spec: service.spec.taskTemplate, endpoint: endpoint))
+        requirements(of: .template(of: service))
     }
 }

@@ -15,14 +15,9 @@ extension Requirement {
         case .platform: "platform"
         case .hostPort: "host-port"
         case .maxReplicas: "max-replicas"
-        }
-    }
-
-    /// Whether other tasks on the node can use up what is required.
-    var dependsOnLoad: Bool {
-        switch self {
-        case .nanoCPUs, .memory, .generic, .hostPort, .maxReplicas: true
-        case .availability, .plugin, .constraint, .platform: false
+        case .with: "placement-with"
+        case .avoid, .alone: "placement-avoid"
+        case .slotNode: "sticky-slot"
         }
     }
 
@@ -38,6 +33,9 @@ extension Requirement {
         case .platform: "unsupported platform"
         case .hostPort(let port): "port \(port.text) in use"
         case .maxReplicas: "replica limit reached"
+        case .with: "placement.with not met"
+        case .avoid, .alone: "placement.avoid not met"
+        case .slotNode: "not the slot's node"
         }
     }
 
@@ -60,6 +58,15 @@ extension Requirement {
         case .platform: return "Use an image that is built for the nodes' platform, or add a node of the image's."
         case .hostPort: return "A node can publish a host-mode port once: use another port or mode=ingress."
         case .maxReplicas: return "Raise the limit with \(update("--replicas-max-per-node N")), or add a node."
+        case .with(let other):
+            return "Run \(context.serviceName(other)) on a node that suits both services, or remove the rule with "
+                + "\(update("--label-rm \(ServiceOptionTable.prefix)placement.with"))."
+        case .avoid(let other, isOwnRule: false):
+            return "Add a node, or change placement.avoid of \(context.serviceName(other)), which names this service."
+        case .avoid, .alone:
+            return "Add a node, or remove the rule with "
+                + "\(update("--label-rm \(ServiceOptionTable.prefix)placement.avoid"))."
+        case .slotNode: return "Give the slot another node with `swarmctl service reassign`."
         }
     }
 }

@@ -24,7 +24,7 @@ struct ServiceExplanation {
             PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks,
             PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
         ]
-        findings += others.compactMap(\.self)
+        findings += others.compactMap(\.self) + PolicyFindings(service: service, context: context).findings
         return Explanation(
             kind: .service, id: service.id, name: service.spec.name, summary: summary, findings: findings)
     }

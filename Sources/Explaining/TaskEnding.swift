@@ -43,6 +43,12 @@ enum TaskEnding: Hashable {
         if task.status.state == .orphaned { return "because its node was lost (\(task.status.message ?? "orphaned"))" }
         if task.missedDeadline == true { return "because it missed the update's deadline" }
         if task.desiredState == .remove { return "because its service was scaled down or removed" }
+        if successor?.move?.original == task.id, successor?.move?.state == .completed {
+            return "because rebalancing moved its slot to another node"
+        }
+        if task.move?.state == .cancelled || task.move?.state == .failed, task.evictionDeadline == nil {
+            return "because its move to this node was given up"
+        }
         if task.evictionDeadline != nil { return "because its node was drained" }
         if task.isCanary == true { return "as a canary that was rolled back or moved" }
         if let successor, successor.spec != task.spec || successor.options.needsNewTasks(for: task.options) {

@@ -18,7 +18,7 @@ enum TaskWait: Hashable {
         if status.state < .pending {
             self = status.err.map { .address(error: $0) } ?? .allocation
         } else if status.state < .assigned {
-            self = .node(NodeSurvey.requirements(of: task))
+            self = .node(context.requirements(of: task))
         } else if nodeState != "ready" {
             self = nodeState == "down" || nodeState == nil ? .downNode : .silentNode
         } else if !task.isWanted {

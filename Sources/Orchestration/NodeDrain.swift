@@ -9,7 +9,7 @@ enum NodeDrain {
 
     /// Whether a slot of the service may run two tasks for a moment.
     static func allowsOverlap(_ service: Service, leaving task: SwarmTask) -> Bool {
-        guard service.spec.mode.replicated != nil else { return false }
+        guard service.spec.mode.replicated != nil, !service.spec.options.placementSticky else { return false }
         let templates: [TaskSpec] = [task.spec, service.spec.taskTemplate]
         let isStateful: Bool = templates.contains(where: isStateful)
         let isSingle: Bool = service.spec.replicas == 1

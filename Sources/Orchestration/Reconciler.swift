@@ -48,7 +48,7 @@ extension Workspace {
         begin(service)
         let revisit = collectingRevisit { work in
             guard work.refreshOptions(of: service), work.refreshQuarantine(of: service),
-                let dated = work.redated(service)
+                let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
             else { return work.revisit(at: work.now) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
@@ -61,13 +61,14 @@ extension Workspace {
     }
 
     mutating func reconcileService(_ stored: Service) {
-        let service = advanceCanary(stored)
+        let service = advanceCanary(followMoves(of: stored))
         evict(service)
         restart(service)
         updateProgress(service)
         guard let service = store.services[service.id]?.forSlots else { return }
         if service.spec.isGlobal { fillNodes(service) } else { scale(service) }
         promote(service, to: .running)
+        startMoves(of: service)
     }
 
     /// Replaces tasks whose node is lost, draining or no longer fits; a global service's are only stopped.
@@ -150,20 +151,19 @@ extension Workspace {
         let wanted = Int(clamping: service.spec.replicas)
         let allowed = slotCount(of: service, requested: service.spec.replicas)
         if filled.count < allowed {
-            let taken = Set(filled.map(\.key))
-            var (number, missing) = (1, allowed - filled.count)
-            while missing > 0 {
+            for number in service.freeSlotNumbers(allowed - filled.count, taken: Set(filled.map(\.key))) {
                 guard !draft.isFull else { return revisit(at: now) }
-                if !taken.contains(.number(number)) {
-                    createTask(of: service, in: .number(number), desired: .ready)
-                    missing -= 1
-                }
-                number += 1
+                createTask(of: service, in: .number(number), desired: .ready)
             }
         }
         guard filled.count > wanted else { return }
         let free = filled.filter { !$0.isHeld }
-        for victim in victims(among: free, keeping: max(0, wanted - (filled.count - free.count))) {
+        let kept = max(0, wanted - (filled.count - free.count))
+        // Sticky slots go from the highest number down, also while a lower one waits for its node.
+        let isSticky = service.spec.options.placementSticky
+        let leaving =
+            isSticky ? Array(free.sorted { $0.key < $1.key }.dropFirst(kept)) : victims(among: free, keeping: kept)
+        for victim in leaving {
             for task in victim.tasks {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 want(.remove, of: task)

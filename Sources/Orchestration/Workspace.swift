@@ -1,3 +1,4 @@
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -16,6 +17,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
     /// The current service's update waits for an address, which any other service may free.
     var awaitsAddress = false
+    /// Made when the first service needs it, so that all moves of a plan count against the same resources.
+    var rebalancer: Rebalancer?
 
     init(draft: StoreDraft, now: Timestamp, generator: Generator) {
         (self.draft, self.now, self.generator) = (draft, now, generator)

@@ -32,7 +32,7 @@ struct PlacementAndNodeTests {
         swarm.startTasks()
         #expect(try swarm.finding("placement").remedies.isEmpty)
         swarm.addNode(2)
-        #expect(try swarm.finding("placement").remedies[0].contains("service update --force web"))
+        #expect(try swarm.finding("placement").remedies[0].contains("service rebalance web"))
         #expect(try swarm.explain("node2").reasons == ["node-idle", "reservations"])
     }
 

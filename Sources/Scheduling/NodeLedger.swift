@@ -1,0 +1,69 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Resource accounting: what each node offers and what its tasks hold. It makes no decisions.
+///
+/// A node is addressed by its position in the order of IDs, because filters and scorers read these arrays many times.
+struct NodeLedger {
+    let nodes: [Node]
+    let positions: [ObjectID: Int]
+    /// The node is ready and active.
+    let isAvailable: [Bool]
+    let offeredNanoCPUs: [Int64]
+    let offeredMemory: [Int64]
+    /// The tasks of all services that are meant to run there.
+    private(set) var totals: [Int]
+    private(set) var freeNanoCPUs: [Int64]
+    private(set) var freeMemory: [Int64]
+    private(set) var freeGeneric: [GenericPool]
+    private(set) var hostPorts: [Set<PortConfig>]
+
+    init(of store: ObjectStore) {
+        nodes = store.nodes.sorted
+        positions = Dictionary(uniqueKeysWithValues: nodes.enumerated().map { ($1.id, $0) })
+        offeredNanoCPUs = nodes.map { $0.description.resources.nanoCPUs ?? 0 }
+        offeredMemory = nodes.map { $0.description.resources.memoryBytes ?? 0 }
+        (freeNanoCPUs, freeMemory) = (offeredNanoCPUs, offeredMemory)
+        freeGeneric = nodes.map { GenericPool($0.description.resources) }
+        totals = nodes.map { _ in 0 }
+        isAvailable = nodes.map { $0.status.state == "ready" && $0.spec.availability == "active" }
+        hostPorts = nodes.map { _ in [] }
+        for (position, node) in nodes.enumerated() {
+            store.forEachTask(onNode: node.id) { if $0.holdsResources { _ = add($0, at: position) } }
+        }
+    }
+
+    /// Books a task on a node, and returns the generic resources that it has there.
+    mutating func add(_ task: SwarmTask, at position: Int) -> [GenericResource]? {
+        var given = task.genericResources
+        if let reserved = task.spec.resources?.reservations {
+            freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(reserved.nanoCPUs ?? 0)
+            freeMemory[position] = freeMemory[position].saturatingSubtract(reserved.memoryBytes ?? 0)
+            if reserved.genericResources?.isEmpty == false {
+                given = task.takeGenericResources(from: &freeGeneric[position])
+            }
+        }
+        if task.endpoint?.ports?.isEmpty == false || task.endpoint?.spec.ports?.isEmpty == false {
+            hostPorts[position].formUnion(task.fixedHostPorts)
+        }
+        if task.takesRoom { totals[position] += 1 }
+        return given
+    }
+
+    /// A task is being moved off the node. It no longer counts there, but keeps its reservations until it has stopped.
+    mutating func discountTask(at position: Int) { totals[position] -= 1 }
+}
+
+extension SwarmTask {
+    /// Whether it counts for the node that it was given to.
+    var takesRoom: Bool { desiredState <= .complete && holdsResources }
+    /// Whether its node still lacks what it was given: until it has ended, not only until it is told to.
+    var holdsResources: Bool { !status.state.isTerminal && status.state >= .assigned }
+
+    /// The host-mode ports that have a number.
+    var fixedHostPorts: [PortConfig] {
+        (endpoint?.ports ?? endpoint?.spec.ports ?? []).filter { $0.isHostMode && ($0.publishedPort ?? 0) != 0 }
+            .map { PortConfig(proto: $0.effectiveProtocol, publishedPort: $0.publishedPort) }
+    }
+}

@@ -1,0 +1,83 @@
+import SwarmCore
+package import SwarmModel
+
+/// One thing that a task needs from its node. Each is checked by a filter.
+package enum Requirement: Sendable, Hashable {
+    /// The node is ready and active.
+    case availability
+    case nanoCPUs(Int64)
+    case memory(Int64)
+    case generic(kind: String, count: Int64)
+    case plugin(EnginePlugin)
+    case constraint(String)
+    case platform([Platform])
+    case hostPort(PortConfig)
+    case maxReplicas(UInt64)
+    /// The node has a task of the service with this name.
+    case with(service: String)
+    /// The node has no task of the service with this name. The label may be that service's.
+    case avoid(service: String, isOwnRule: Bool)
+    /// The node has no other task of the task's own service.
+    case alone
+    /// The node holds the volumes of the task's sticky slot.
+    case slotNode(ObjectID)
+
+    /// Whether the node's other tasks decide it.
+    package var dependsOnOtherTasks: Bool {
+        switch self {
+        case .nanoCPUs, .memory, .generic, .hostPort, .maxReplicas, .with, .avoid, .alone: true
+        case .availability, .plugin, .constraint, .platform, .slotNode: false
+        }
+    }
+
+    /// The requirements that follow from a task's spec, in the order in which they are checked.
+    static func all(of task: SwarmTask) -> [Requirement] {
+        let (spec, reserved) = (task.spec, task.spec.reservedResources)
+        var found: [Requirement] = [.availability]
+        if let amount = reserved.nanoCPUs, amount > 0 { found.append(.nanoCPUs(amount)) }
+        if let amount = reserved.memoryBytes, amount > 0 { found.append(.memory(amount)) }
+        found += reserved.genericCounts.sorted { $0.key < $1.key }.map { .generic(kind: $0.key, count: $0.value) }
+        let volumes = (spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig?.name)
+            .map { $0.hasSuffix(":latest") ? String($0.dropLast(":latest".count)) : $0 }
+        let plugins =
+            [EnginePlugin(type: "Log", name: spec.logDriver?.name ?? "")]
+            + volumes.map { EnginePlugin(type: "Volume", name: $0) }
+        found += plugins.filter { !$0.name.isEmpty }.map { .plugin($0) }
+        found += spec.constraintTexts.map { .constraint($0) }
+        if let platforms = spec.placement?.platforms, !platforms.isEmpty { found.append(.platform(platforms)) }
+        let ports = task.fixedHostPorts.sorted {
+            ($0.publishedPort ?? 0, $0.effectiveProtocol) < ($1.publishedPort ?? 0, $1.effectiveProtocol)
+        }
+        found += ports.map { .hostPort($0) }
+        if spec.maxReplicasPerNode > 0 { found.append(.maxReplicas(spec.maxReplicasPerNode)) }
+        return found
+    }
+}
+
+/// Why a node does not take a task. Docker's reasons come first, in the order in which Docker checks.
+enum Refusal: Int, Hashable, Comparable {
+    case notAvailable, resources, plugin, constraints, platform, hostPort, maxReplicas, with, avoid
+
+    static func < (left: Refusal, right: Refusal) -> Bool { left.rawValue < right.rawValue }
+
+    func text(_ count: Int) -> String {
+        let nodes = count == 1 ? "1 node" : "\(count) nodes"
+        return switch self {
+        case .notAvailable: "\(nodes) not available for new tasks"
+        case .resources: "insufficient resources on \(nodes)"
+        case .plugin: "missing plugin on \(nodes)"
+        case .constraints: "scheduling constraints not satisfied on \(nodes)"
+        case .platform: "unsupported platform on \(nodes)"
+        case .hostPort: "host-mode port already in use on \(nodes)"
+        case .maxReplicas: "max replicas per node limit exceed"
+        case .with: "placement.with not satisfied on \(nodes)"
+        case .avoid: "placement.avoid not satisfied on \(nodes)"
+        }
+    }
+
+    static func explain(_ refusals: [Refusal: Int]) -> String {
+        guard !refusals.isEmpty else { return "" }
+        let ordered = refusals.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
+        return " (" + ordered.map { $0.key.text($0.value) }.joined(separator: "; ") + ")"
+    }
+}

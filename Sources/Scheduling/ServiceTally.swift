@@ -1,0 +1,43 @@
+import Store
+import SwarmCore
+package import SwarmModel
+
+/// One service's tasks and recent failures on each node.
+struct ServiceTally {
+    /// A node on which so many tasks of a service have failed of late takes others only when no other node does.
+    ///
+    /// Docker counts to five. Here nothing but the tasks' history is counted, so that every leader finds the same. By
+    /// default a slot keeps four tasks that have ended, and a single replica must get away from a bad node, too.
+    static let failuresMin = 3
+    /// For how long a failure is held against its node.
+    static let failuresRemembered: Duration = .seconds(300)
+
+    var counts: [Int]
+    /// 0 for fewer failures than ``failuresMin``.
+    let failures: [Int]
+
+    init(of service: ObjectID, in store: ObjectStore, _ ledger: NodeLedger, at now: Timestamp) {
+        var counts = Array(repeating: 0, count: ledger.nodes.count)
+        var failures = counts
+        var hasFailures = false
+        // Failures of an earlier template do not count against this one.
+        let template = store.services[service]?.spec.taskTemplate
+        store.forEachTask(ofService: service) { task in
+            guard let position = task.nodeID.flatMap({ ledger.positions[$0] }) else { return }
+            if task.takesRoom { counts[position] += 1 }
+            if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now, task.spec == template {
+                failures[position] += 1
+                hasFailures = true
+            }
+        }
+        self.counts = counts
+        self.failures = hasFailures ? failures.map { $0 < Self.failuresMin ? 0 : $0 } : failures
+    }
+}
+
+extension SwarmTask {
+    /// Whether it failed on its node, and not because the node no longer suited it.
+    package var hasFailed: Bool {
+        (status.state == .failed || status.state == .rejected) && status.err != SwarmTask.unfitError
+    }
+}

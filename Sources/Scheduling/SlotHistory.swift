@@ -1,0 +1,51 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// The nodes that the earlier tasks of a service's slots were given to.
+struct SlotHistory {
+    private struct Key: Hashable {
+        let slot: Int?
+        /// A global service has one slot on each node.
+        let node: ObjectID?
+
+        init(_ task: SwarmTask) { (slot, node) = (task.slot, task.slot == nil ? task.nodeID : nil) }
+    }
+
+    private struct Entry {
+        let id: ObjectID
+        let createdAt: Timestamp
+        let node: ObjectID
+        let takesRoom: Bool
+        let isVacating: Bool
+    }
+
+    /// Oldest first.
+    private var entries: [Key: [Entry]] = [:]
+
+    init() {}
+
+    init(of service: ObjectID, in store: ObjectStore) {
+        store.forEachTask(ofService: service) { task in
+            guard let node = task.nodeID, task.status.state >= .assigned else { return }
+            let isVacating = task.holdsResources && (task.desiredState == .remove || task.isAbandoned == true)
+            entries[Key(task), default: []].append(
+                Entry(
+                    id: task.id, createdAt: task.createdAt, node: node, takesRoom: task.takesRoom,
+                    isVacating: isVacating))
+        }
+        entries = entries.mapValues { $0.sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) } }
+    }
+
+    /// The node of the slot's task that is still meant to run, or else of its latest task.
+    func lastNode(of task: SwarmTask) -> ObjectID? { servingNode(of: task) ?? entries[Key(task)]?.last?.node }
+
+    /// The node of the task that goes on running until this one replaces it.
+    func servingNode(of task: SwarmTask) -> ObjectID? { entries[Key(task)]?.first(where: \.takesRoom)?.node }
+
+    /// Whether the node still runs a task of the slot that a new task's start would not wait for: one that a scale-down
+    /// has removed, or one that was given up while the node was down. Both would use the same volumes.
+    func isVacating(_ task: SwarmTask, _ node: ObjectID) -> Bool {
+        entries[Key(task)]?.contains { $0.isVacating && $0.node == node } == true
+    }
+}
