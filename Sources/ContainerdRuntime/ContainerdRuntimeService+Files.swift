@@ -62,28 +62,22 @@ extension ContainerdRuntimeService {
     func pipeDirectory(of id: String) -> String { configuration.runDirectory + "/io/" + id }
     func secretDirectory(of id: String) -> String { configuration.runDirectory + "/secrets/" + id }
 
-    private func write(_ text: String, to path: String) throws(SwarmError) {
-        do {
-            try Data(text.utf8).write(to: URL(filePath: path))
-        } catch {
-            throw SwarmError(.resourceExhausted, "cannot write \(path)", cause: "\(error)")
-        }
-    }
-
     func makeFiles(for request: ContainerRequest, in directory: String) async throws(SwarmError) {
         try Directory.make(directory)
         let hostname = request.spec.hostname ?? String(request.id.prefix(12))
-        try write(hostname + "\n", to: directory + "/hostname")
-        try writeHosts(request.hosts, in: directory)
+        // A task's container never starts again after a reboot, so its files need not survive one.
+        let syncs = request.standalone != nil
+        try InPlaceFile.write(hostname + "\n", to: directory + "/hostname", syncs: syncs)
+        try writeHosts(request.hosts, in: directory, syncs: syncs)
         let resolver =
             request.resolvConf
             ?? (try? String(contentsOf: URL(filePath: "/etc/resolv.conf"), encoding: .utf8))
-        try write(resolver ?? "", to: directory + "/resolv.conf")
+        try InPlaceFile.write(resolver ?? "", to: directory + "/resolv.conf", syncs: syncs)
         try writeTaskFiles(request)
     }
 
     /// In place, since a running container has the file mounted.
-    func writeHosts(_ hosts: [String], in directory: String) throws(SwarmError) {
+    func writeHosts(_ hosts: [String], in directory: String, syncs: Bool = true) throws(SwarmError) {
         let fixed = [
             "127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost ip6-loopback", "fe00::0\tip6-localnet",
             "ff00::0\tip6-mcastprefix", "ff02::1\tip6-allnodes", "ff02::2\tip6-allrouters",
@@ -91,7 +85,7 @@ extension ContainerdRuntimeService {
         let own = hosts.map { entry in
             entry.split(separator: " ", maxSplits: 1).joined(separator: "\t")
         }
-        try write((fixed + own).joined(separator: "\n") + "\n", to: directory + "/hosts")
+        try InPlaceFile.write((fixed + own).joined(separator: "\n") + "\n", to: directory + "/hosts", syncs: syncs)
     }
 
     /// Secrets and configs on a tmpfs of their own: nothing of them reaches a disk, and they outlive swarmd.

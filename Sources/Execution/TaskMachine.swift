@@ -19,6 +19,8 @@ package enum TaskEvent: Sendable, Equatable {
     case begin
     case desired(TaskState)
     case imageReady
+    /// The network namespace exists, but may lack its interfaces. `networkAttached` need not be preceded by this.
+    case namespaceCreated
     case networkAttached
     case created
     case started(pid: Int)
@@ -59,6 +61,11 @@ package struct TaskMachine: Sendable, Equatable {
     private var step: Step = .idle
     private var hasImage = false
     private var hasNetwork = false
+    private var hasNamespace = false
+    /// runc applies a task's sysctls when it creates the container, and they may name an interface.
+    private let needsInterfacesFirst: Bool
+    /// Why the network failed while the container was being created.
+    private var networkFailure: String?
     private var hasContainer = false
     private var isAttached = false
     private var removalRequested = false
@@ -87,6 +94,7 @@ package struct TaskMachine: Sendable, Equatable {
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
         desired = task.desiredState
+        needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
         isQuarantined = task.quarantine != nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
@@ -130,6 +138,9 @@ package struct TaskMachine: Sendable, Equatable {
         case .imageReady:
             hasImage = true
             return proceed(at: time)
+        case .namespaceCreated:
+            hasNamespace = true
+            return proceed(at: time)
         case .networkAttached:
             hasNetwork = true
             return proceed(at: time)
@@ -137,7 +148,6 @@ package struct TaskMachine: Sendable, Equatable {
             guard step == .creating else { return [] }
             hasContainer = true
             step = .created
-            report(.ready, "prepared", at: time)
             return proceed(at: time)
         case .healthCheckFound:
             hasHealthCheck = true
@@ -154,7 +164,8 @@ package struct TaskMachine: Sendable, Equatable {
         case .detached: return proceed(at: time)
         case .removed:
             hasContainer = false
-            step = .gone
+            // A rejected task stays until the manager no longer lists it.
+            if step != .ended { step = .gone }
             return []
         case .failed(let operation, let reason): return failed(operation, reason, at: time)
         case .exited(let code, let oomKilled): return exited(code, oomKilled: oomKilled, at: time)
@@ -248,11 +259,15 @@ package struct TaskMachine: Sendable, Equatable {
         _ operation: TaskOperation, _ reason: String, at time: Timestamp
     ) -> [TaskOperation] {
         switch operation {
+        case .attachNetwork where step == .creating || step == .created:
+            // The namespace must outlast the creation.
+            networkFailure = reason
+            return proceed(at: time)
         case .ensureImage, .attachNetwork, .createContainer:
             guard step == .preparing || step == .creating else { return [] }
             // Something may have been half made: removal is idempotent.
             hasContainer = hasContainer || operation == .createContainer
-            return end(.rejected, "preparing", error: reason, at: time)
+            return end(.rejected, "preparing", error: networkFailure ?? reason, at: time)
         case .startContainer:
             guard step == .starting else { return [] }
             return end(.failed, "starting", error: reason, at: time)
@@ -260,7 +275,7 @@ package struct TaskMachine: Sendable, Equatable {
         case .stopContainer, .detachNetwork: return []
         case .removeContainer:
             // The slow beat of the agent removes containers that no task wants.
-            step = .gone
+            if step != .ended { step = .gone }
             return []
         }
     }
@@ -323,12 +338,19 @@ package struct TaskMachine: Sendable, Equatable {
         switch step {
         case .preparing:
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
-            guard hasImage && hasNetwork else { return [] }
+            guard hasImage, hasNetwork || hasNamespace && !needsInterfacesFirst else { return [] }
             step = .creating
             return [.createContainer]
         case .created:
+            if let networkFailure {
+                // The container never ran, so it has no log to keep, and it holds a shim.
+                let operations = end(.rejected, "preparing", error: networkFailure, at: time)
+                return step == .ended ? operations + [.removeContainer] : operations
+            }
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
-            guard desired >= .running && hasNetwork else { return [] }
+            guard hasNetwork else { return [] }
+            report(.ready, "prepared", at: time)
+            guard desired >= .running else { return [] }
             step = .starting
             report(.starting, "starting", at: time)
             return [.startContainer]

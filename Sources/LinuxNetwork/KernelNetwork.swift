@@ -130,7 +130,10 @@ package actor KernelNetwork {
     }
 
     /// Makes the kernel match; one bad object never keeps the others from being applied.
-    package func apply(_ desired: DesiredNetworking) -> NetworkReport {
+    /// - Parameter onNamespace: called with the ID of each container whose namespace has just been created.
+    package func apply(
+        _ desired: DesiredNetworking, onNamespace: @Sendable (String) -> Void = { _ in }
+    ) -> NetworkReport {
         let old = self.desired
         self.desired = desired
         // After the rules: a connection that chooses again must not find the same task.
@@ -138,7 +141,7 @@ package actor KernelNetwork {
         // A new network or address is planned against the host's routes and links as they are now.
         let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
-        var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied)).report
+        var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied), onNamespace).report
         applyIPv6(desired, &report)
         applyPolicy(desired, &report)
         return report
@@ -267,17 +270,22 @@ package actor KernelNetwork {
         host = nil
     }
 
-    private func carryOut(_ plan: NetworkPlanner.Plan) -> (report: NetworkReport, done: [NetworkOperation]) {
+    private func carryOut(
+        _ plan: NetworkPlanner.Plan, _ onNamespace: (String) -> Void = { _ in }
+    ) -> (report: NetworkReport, done: [NetworkOperation]) {
         var report = NetworkReport()
         var done: [NetworkOperation] = []
         for (subject, words) in plan.refusals { report.add(subject, words) }
         var failures: Set<String> = []
         defer { loggedFailures = failures }
-        for operation in plan.operations {
+        // An empty namespace depends on nothing, and is all that the creation of its container waits for.
+        let namespaces = plan.operations.filter { $0.createdSandboxID != nil }
+        for operation in namespaces + plan.operations.filter({ $0.createdSandboxID == nil }) {
             observed.ipv6.discard(before: operation)
             do throws(SwarmError) {
                 try perform(operation)
                 done.append(operation)
+                if let id = operation.createdSandboxID { onNamespace(id) }
                 logger.debug("network operation", metadata: ["network.operation": "\(operation.summary)"])
             } catch {
                 report.add(operation.subject, error.description)
@@ -329,4 +337,8 @@ package actor KernelNetwork {
     }
 
     nonisolated func isDoor(_ name: String) -> Bool { name.hasPrefix(configuration.namePrefix) }
+}
+
+extension NetworkOperation {
+    fileprivate var createdSandboxID: String? { if case .createSandbox(let sandbox) = self { sandbox.id } else { nil } }
 }

@@ -50,13 +50,14 @@ extension World {
             switch event {
             case .failed(_, let reason): "\(id.prefix(5)) failed, \(reason)"
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
-                .detached,
+                .detached, .namespaceCreated,
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
         case .container(.exited(let id, let code, _, _)): "container \(id.prefix(5)) exits \(code)"
         case .container: "container"
         case .externalReadiness(let id, let isReady): "endpoint \(id) ready \(isReady)"
+        case .namespaceCreated: "namespace created"
         case .networkApplied(let version, _, _): "network \(version)"
         case .unreachable(let nodes): "unreachable \(nodes.sorted())"
         case .attached(let ids): "attached \(ids.sorted())"

@@ -1,6 +1,7 @@
 import Consensus
 import Execution
 import Membership
+import Overlay
 import Ports
 import Store
 import SwarmCore
@@ -189,6 +190,10 @@ extension World {
             schedule(.event(node: node, boot: boot, .drain(task: task, .preStopEnded)), after: milliseconds(5...200))
         case .drain(_, .finished): break
         case .applyNetworking(let networking, _, let version):
+            let known = nodes[node].networking.sandboxes
+            for id in networking.sandboxes.keys.sorted() where known[id] == nil {
+                schedule(.event(node: node, boot: boot, .agent(.namespaceCreated(containerID: id))), after: 500_000)
+            }
             nodes[node].networking = networking
             schedule(
                 .event(

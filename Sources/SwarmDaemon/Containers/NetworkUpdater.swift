@@ -38,7 +38,7 @@ final class NetworkUpdater {
     func applyLocalNetworks() async {
         guard let local = standalone?.machine.networking else { return }
         let (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
-        _ = await context.ports.network.apply(networking, names)
+        _ = await context.ports.network.apply(networking, names) { _ in }
     }
 
     /// Waits until both sides are known, because whatever neither of them names is removed. Changes that arrive while
@@ -52,7 +52,9 @@ final class NetworkUpdater {
         let (networking, names) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
         let endSpans = driver.tracer?.willApply(tasks.networking)
         Task { [generation = driver.generation] in
-            let (failures, ports) = await context.ports.network.apply(networking, names)
+            let (failures, ports) = await context.ports.network.apply(networking, names) { [driver] id in
+                driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
+            }
             endSpans?(ports)
             isApplying = false
             if let forTasks {

@@ -18,14 +18,14 @@ struct KernelContainerNetwork: ContainerNetwork {
         labels: [("action", "update")])
 
     func apply(
-        _ networking: DesiredNetworking, _ names: NameSpaceView
+        _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
         let began = ContinuousClock.now
         defer { updates.record(began.duration(to: .now)) }
         // Names go before their addresses do, and a new namespace is served only once it exists.
         await server.forget(allBut: names)
         let encryptionFailure = await encryptor.prepare(for: networking)
-        var report = await kernel.apply(networking)
+        var report = await kernel.apply(networking, onNamespace: onNamespace)
         if let encryptionFailure {
             for network in networking.networks.values where network.isEncrypted {
                 report.networks[network.id] = "cannot encrypt network \(network.name): \(encryptionFailure)"

@@ -110,8 +110,9 @@ protocol PeerLinks: Sendable {
 /// The containers' networks and their DNS.
 protocol ContainerNetwork: Sendable {
     /// Returns why containers, by id, and published ports could not be set up.
+    /// - Parameter onNamespace: called earlier, on any thread, for each container whose namespace was created.
     func apply(
-        _ networking: DesiredNetworking, _ names: NameSpaceView
+        _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String])
     func subnet(ofNetwork id: String) async -> IPv4Subnet?
     /// Creates the VLAN link that a macvlan network names as its parent, if it is missing.

@@ -41,6 +41,8 @@ package enum AgentEvent: Sendable {
     case container(ContainerEvent)
     /// `failures`: by container id, in words; `ports`: published ports that this node could not open.
     case networkApplied(version: UInt64, failures: [String: String], ports: [PublishedPort.Key: String])
+    /// A container's network namespace exists, while the rest of a network version is still being applied.
+    case namespaceCreated(containerID: String)
     /// Nodes that gossip holds for dead: they get no traffic.
     case unreachable(Set<ObjectID>)
     /// The data-path addresses of all other members that gossip knows, dead ones included: they may come back.
@@ -158,6 +160,9 @@ package struct AgentMachine: Sendable {
         case .container(let containerEvent): effects += observe(containerEvent, at: time)
         case .networkApplied(let version, let failures, let ports):
             effects += networkApplied(version, failures: failures, ports: ports, at: time)
+        case .namespaceCreated(let containerID):
+            guard let id = taskIDsByContainer[containerID] else { break }
+            effects += step(id, at: time) { $0.receive(.namespaceCreated, at: time) }
         case .unreachable(let nodes): unreachable = nodes
         case .peers(let addresses): peers = addresses
         case .attached(let ids): attached = ids

@@ -15,8 +15,10 @@ final class MemoryNetwork: ContainerNetwork {
     let applied = Mutex(DesiredNetworking())
 
     func apply(
-        _ networking: DesiredNetworking, _ names: NameSpaceView
+        _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
+        let known = applied.withLock { $0.sandboxes }
+        for id in networking.sandboxes.keys where known[id] == nil { onNamespace(id) }
         applied.withLock { $0 = networking }
         return ([:], [:])
     }

@@ -1,0 +1,24 @@
+import Glibc
+import SwarmCore
+
+/// Writes a small file without replacing its inode. Unlike Foundation's `write(to:)`, it can leave out the `fsync`.
+enum InPlaceFile {
+    static func write(_ text: String, to path: String, syncs: Bool) throws(SwarmError) {
+        let descriptor: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+        guard descriptor >= 0 else { throw failure(path) }
+        defer { close(descriptor) }
+        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+        while !rest.isEmpty {
+            let count: Int = unsafe rest.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { throw failure(path) }
+            rest = rest.dropFirst(count)
+        }
+        if syncs, fsync(descriptor) != 0 { throw failure(path) }
+    }
+
+    private static func failure(_ path: String) -> SwarmError {
+        let reason: String? = unsafe strerror(errno).map { unsafe String(cString: $0) }
+        return SwarmError(.resourceExhausted, "cannot write \(path)", cause: reason)
+    }
+}
