@@ -105,7 +105,8 @@ package struct Dispatcher: Sendable {
         let stale = services.sorted().filter { directory.entry($0, in: store)?.whole.service.isVisible == true }
         let changedServices = nodes == nil ? nil : services.union(reshaped).sorted()
         reshaped = []
-        let joined = store.nodes.ids == knownNodes ? [] : Set(store.nodes.ids).subtracting(knownNodes).sorted()
+        let hasSameNodes = store.nodes.ids == knownNodes
+        let joined = hasSameNodes ? [] : Set(store.nodes.ids).subtracting(knownNodes).sorted()
         knownNodes = store.nodes.ids
         for node in joined { messages.append(Outgoing(node: node, message: .leader(claim))) }
         for node in stale.isEmpty ? nodes?.sorted() ?? store.nodes.ids : store.nodes.ids where sessions[node] != nil {
@@ -125,6 +126,7 @@ package struct Dispatcher: Sendable {
             guard var session = sessions[node] else { continue }
             messages.append(next(&session, AssignmentDelta(), node, admitted: joined, at: now))
         }
+        if hasSameNodes, nodes != nil { return messages }
         for node in sessions.keys.filter({ !store.nodes.contains($0) }).sorted() {
             sessions[node] = nil
             lastHeard[node] = nil

@@ -10,7 +10,7 @@ import SwarmNode
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
 /// `--upgrade` starts the nodes at the lowest feature level and upgrades them during the run;
 /// `--workload NAME`, which can be repeated, adds the clients and checks of one feature;
-/// `bench` and `scale` measure; `lifecycle` runs seeds of one node's membership and certificates.
+/// `bench`, `scale` and `growth` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
 let workloads = zip(words, words.dropFirst()).filter { $0.0 == "--workload" }.map(\.1)
 
@@ -64,6 +64,8 @@ if mutant != nil && !Mutants.areCompiledIn {
         }
     }
     print("0 failures among \(count) seeds")
+} else if words.first == "growth" {
+    exit(Growth.measure() ? 0 : 1)
 } else if words.first == "scale" {
     let isWell = scale(
         nodes: Int(number(after: "--nodes") ?? 1000), services: Int(number(after: "--services") ?? 1000),
