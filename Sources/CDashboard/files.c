@@ -71,6 +71,15 @@ END
 BEGIN("index.html")
 #embed "Page/index.html"
 END
+BEGIN("job-diagram.js")
+#embed "Page/job-diagram.js"
+END
+BEGIN("job-graph.js")
+#embed "Page/job-graph.js"
+END
+BEGIN("jobs-view.js")
+#embed "Page/jobs-view.js"
+END
 BEGIN("log-buffer.js")
 #embed "Page/log-buffer.js"
 END
@@ -125,11 +134,23 @@ END
 BEGIN("record-cells.js")
 #embed "Page/record-cells.js"
 END
+BEGIN("report.js")
+#embed "Page/report.js"
+END
 BEGIN("router.js")
 #embed "Page/router.js"
 END
 BEGIN("routes.js")
 #embed "Page/routes.js"
+END
+BEGIN("runs.js")
+#embed "Page/runs.js"
+END
+BEGIN("scaling-view.js")
+#embed "Page/scaling-view.js"
+END
+BEGIN("scaling.js")
+#embed "Page/scaling.js"
 END
 BEGIN("service-view.js")
 #embed "Page/service-view.js"

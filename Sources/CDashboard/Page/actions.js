@@ -58,7 +58,8 @@ function scale(service) {
     body: [
       h("p", `The service has ${count(service.Desired, "replica")} now.`),
       h("label.field", "Replicas", h("input", field)),
-      service.Stack && h("p.muted", "The next deployment of the stack sets the number from its file again."),
+      service.Autoscaled ? notice("info", "The service is autoscaled, so the autoscaler may change this number again.")
+        : service.Stack && h("p.muted", "The next deployment of the stack sets the number from its file again."),
     ],
     async run(form) {
       const replicas = Number(form.get("replicas"));
@@ -163,7 +164,10 @@ export function serviceButtons(service) {
   const fixedSize = service.Mode === "global" ? "A global service runs one task on each node." : "A job is not scaled.";
   const actions = [
     { label: "Scale", name: "scale", run: scale, obstacle: service.Mode !== "replicated" && fixedSize },
-    { label: "Restart", name: "restart", run: restart },
+    {
+      label: "Restart", name: "restart", run: restart,
+      obstacle: service.Scheduled && "A scheduled job is started with Run now.",
+    },
     {
       label: "Roll back", name: "rollback", run: rollBack,
       obstacle: !service.PreviousImage && "The service has no previous specification.",
@@ -201,7 +205,7 @@ function activate(node) {
   confirmAction({
     title: `Activate ${nodeName(node)}?`,
     label: "Activate",
-    body: h("p", "The node takes new tasks again. Tasks that moved to other nodes stay there."),
+    body: h("p", "The node takes new tasks again. Only services with the rebalance option move tasks back to it."),
     run: async () => report(`${nodeName(node)} is active`, await setAvailability(node, "active")),
   });
 }

@@ -51,6 +51,22 @@ const ACTIONS = new Map([
   ["health_status", ["info", "Health changed"]],
 ]);
 
+/** @type {Map<string, Headline[0]>} */
+const OUTCOMES = new Map([["succeeded", "ok"], ["completed", "ok"], ["failed", "bad"], ["missed", "warn"]]);
+
+/**
+ * What the scheduler did to a service by itself.
+ * @param {string} action
+ * @param {Record<string, string>} attributes
+ * @returns {Headline | undefined}
+ */
+function schedulerHeadline(action, { run, state }) {
+  const tone = OUTCOMES.get(state) ?? "info";
+  if (action === "run") return [tone, `Run ${run} ${state}`];
+  if (action === "rebalance") return [tone, `Move ${state}`];
+  return action === "autoscale" ? ["info", "Autoscaled"] : undefined;
+}
+
 /** @param {string} value @returns {string} An image's digest is cut to twelve digits. */
 const shorten = (value) => value.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
 
@@ -73,12 +89,16 @@ export function describe(event) {
   });
   if (argument.length > 0) details.push(argument.join(": "));
   if (action.endsWith("die") && attributes.exitCode) details.push(`exit code ${attributes.exitCode}`);
+  const scheduled = event.Type === "service" ? schedulerHeadline(action, attributes) : undefined;
+  const extras = Object.keys(attributes).filter((name) => scheduled && !["name", "run", "state"].includes(name)).sort();
+  details.push(...extras.map((name) => `${name} ${attributes[name]}`));
   const scaled = changed.join() === "replicas.new" ? ["info", "Scaled"] : undefined;
   const joined = event.Type === "node" && action === "create" ? ["ok", "Joined"] : undefined;
-  const [tone, title] = CHANGES.get(main ?? "") ?? scaled ?? joined ?? ACTIONS.get(action)
+  const [tone, title] = CHANGES.get(main ?? "") ?? scheduled ?? scaled ?? joined ?? ACTIONS.get(action)
     ?? ["idle", action.charAt(0).toUpperCase() + action.slice(1)];
   return {
-    key: [event.timeNano, event.Type, id, event.Action, ...pairs].join(" "), time: Math.floor(event.timeNano / 1e6),
+    key: [event.timeNano, event.Type, id, event.Action, ...pairs, ...(scheduled ? [title, ...details] : [])].join(" "),
+    time: Math.floor(event.timeNano / 1e6),
     type: event.Type, id, name: attributes.name || id.slice(0, 12), tone, title, detail: details.join(", "),
   };
 }

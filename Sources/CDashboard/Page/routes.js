@@ -16,6 +16,8 @@ export const routes = [
   { path: "/services/:id", name: "service", title: "Service", section: "services" },
   { path: "/tasks/:id", name: "task", title: "Task", section: "services" },
   { path: "/tasks/:id/terminal", name: "terminal", title: "Terminal", section: "services", right: "exec" },
+  { path: "/jobs", name: "jobs", title: "Jobs" },
+  { path: "/scaling", name: "scaling", title: "Scaling" },
   { path: "/nodes", name: "nodes", title: "Nodes" },
   { path: "/nodes/:id", name: "node", title: "Node", section: "nodes" },
   { path: "/map", name: "map", title: "Map" },

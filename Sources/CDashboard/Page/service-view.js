@@ -9,6 +9,8 @@ import { bytes, capitalize, count, image, number } from "./format.js";
 import { missingPage, whenFound } from "./missing.js";
 import * as model from "./model.js";
 import { Pager } from "./paging.js";
+import { followRuns } from "./runs.js";
+import { followScaling } from "./scaling.js";
 import { store } from "./store.js";
 import { taskTable } from "./tasks.js";
 import { followUsage, usageCharts } from "./usage.js";
@@ -105,6 +107,7 @@ function show(view, { ID: id, Name: name }) {
   const tasks = taskTable(view, { showsNode: true, usage }, () => refresh());
   const explanation = followExplanation(view, "service", id, later);
   const revisions = followRevisions(view, id, later);
+  const [runs, scaling] = [followRuns(view, id, later), followScaling(view, id, later)];
   /** @type {import("./deployment.js").Measurement & {Share: string} | undefined} */
   let measured;
   view.poll(5000, async () => {
@@ -122,6 +125,8 @@ function show(view, { ID: id, Name: name }) {
       header(service),
       deploymentCard(service, measured?.Share === service.Canary?.Share ? measured : undefined),
       explanation((tone === "bad" || tone === "warn") && label),
+      runs(),
+      scaling(),
       keep(charts),
       tasks(store.tasksOfService(id)),
       h("div.columns.even", details(service), revisions(service)),

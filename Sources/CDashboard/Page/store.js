@@ -38,6 +38,8 @@ import { setServerTime } from "./format.js";
  * @property {{State: string, StartedAt?: string, CompletedAt?: string, Message?: string}} [UpdateStatus]
  * @property {string} [PreviousImage] Present if the service can be rolled back.
  * @property {boolean} [Quarantined]
+ * @property {boolean} [Scheduled] Whether it is a scheduled job.
+ * @property {boolean} [Autoscaled]
  * @property {{State: string, Step: number, Steps: string[], Share: string, StepEndsAt?: string}} [Canary]
  * @property {string} CreatedAt
  * @property {string} UpdatedAt

@@ -88,6 +88,8 @@ enum Summaries {
         object.add("UpdateStatus", service.updateStatus.map(update))
         object.add("PreviousImage", service.previousSpec.map { $0.taskTemplate.containerSpec?.image ?? "" })
         object.add("Quarantined", ifTrue: service.quarantine != nil)
+        object.add("Scheduled", ifTrue: service.spec.isScheduledJob)
+        object.add("Autoscaled", ifTrue: service.spec.autoscaleBounds != nil)
         object.add("Canary", CanaryMeasurement().report(on: service, in: store).map(canary))
         object.add("CreatedAt", service.createdAt)
         object.add("UpdatedAt", service.updatedAt)

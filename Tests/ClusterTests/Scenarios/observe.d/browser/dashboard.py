@@ -336,6 +336,51 @@ def test_events_and_audit():
     browser.see("dialog[open]", "token:browser-admin")
 
 
+def create_job(name, option, *arguments):
+    flags = ["--mode=replicated-job", "--restart-condition=none", f"--label=com.swarmd.cron.{option}"]
+    create(name, "night", *flags, *arguments, "busybox:latest", "sh", "-c", "echo working; exit ${CODE:-0}")
+
+
+def test_jobs():
+    create_job("night_dump", "schedule=@daily", "--label=com.swarmd.cron.suspend=true")
+    create_job("night_load", "after=night_dump", "--env=CODE=3")
+    create_job("night_report", "after=night_dump,night_load")
+    run_now = "tr[data-job=night_dump] [data-action=run-now]"
+    sign_in("viewer")
+    go("#/jobs", "jobs")
+    browser.click(f"{run_now}[aria-disabled=true]")
+    browser.see("dialog[open]", "needs the role deployer")
+    sign_in("admin")
+    go("#/jobs", "jobs")
+    browser.see("[data-edge='night_load night_report']")
+    browser.click(run_now)
+    browser.click("dialog[open] [data-action=confirm]")
+    browser.see(".job-box[data-job=night_load]", "Failed")
+    browser.see(".job-box[data-job=night_report]", "Skipped")
+    ctl("service", "update", "--detach", "--env-rm=CODE", "night_load")
+    browser.click(".job-box[data-job=night_load] [data-action=retry]")
+    browser.click("dialog[open] [data-action=confirm]")
+    browser.see(".job-box[data-job=night_report]", "Succeeded")
+    go("#/services/night_dump", "service")
+    browser.see("[data-card=runs] tbody tr", "Succeeded")
+    assert len(browser.texts("[data-card=runs] tbody tr")) == 1, "the retry ran the parent again"
+    browser.click("[data-card=runs] tbody a")
+    browser.see(".log-text", "working")
+
+
+def test_autoscaling():
+    labels = [f"--label=com.swarmd.autoscale.{option}" for option in ("max=2", "cpu=50%", "interval=1s")]
+    busy = ["busybox:latest", "sh", "-c", "while :; do :; done"]
+    create("busy", "load", *labels, "--reserve-cpu=0.01", "--limit-cpu=0.05", *busy)
+    go("#/scaling", "scaling")
+    browser.see("[data-card=decisions] tr", "busyScaled up from 1 to 2CPU was")
+    go("#/services/busy", "service")
+    browser.see("[data-card=autoscaling]", "for a target of 50%")
+    go("#/events", "events")
+    browser.see("[data-card=events] tr", "busyAutoscaled")
+    ctl("service", "rm", "busy")
+
+
 def test_node_loss():
     go("#/nodes", "nodes")
     browser.see("[data-node=node4][data-state=ready] [data-task]")
