@@ -29,6 +29,8 @@ package actor UsageSampler {
         return sample
     }
 
+    package func host() -> HostUsage { HostReading(root: root).usage }
+
     /// Returns `page` with the metrics of the host, the containers and their services' traffic.
     ///
     /// `directories` are those whose file systems are reported. `labels` gives the labels that a container shows.

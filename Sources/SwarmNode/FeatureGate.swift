@@ -15,6 +15,8 @@ extension ControlRequest {
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
         case .resource(let request) where request.kind == "peer": [Feature("cluster peering", level: .automation)]
+        case .resource(let request) where request.kind == PlacementRequest.kind:
+            [Feature("moving tasks", level: .automation)]
         case .resource(let request): [Feature(request.subject, level: request.featureLevel)]
         default: []
         }

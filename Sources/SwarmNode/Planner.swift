@@ -1,8 +1,9 @@
 package import Allocation
 import Orchestration
-import Scheduling
+package import Scheduling
 package import Store
 package import SwarmCore
+package import SwarmModel
 
 /// What one planning pass decided.
 package struct Plan: Sendable {
@@ -19,22 +20,24 @@ package enum Planner {
     package static let maximumActions = 500
 
     /// The last of the three steps alone, without a limit.
-    package static func schedule(_ store: ObjectStore, at now: Timestamp) -> [StoreAction] {
+    package static func schedule(
+        _ store: ObjectStore, at now: Timestamp, loads: [ObjectID: NodeLoad] = [:]
+    ) -> [StoreAction] {
         var draft = StoreDraft(store, maximumActions: .max)
-        Scheduler.schedule(&draft, at: now)
+        Scheduler.schedule(&draft, at: now, loads: loads)
         return draft.actions
     }
 
     package static func plan(
         _ store: ObjectStore, at now: Timestamp, facts: AllocationFacts, maximumActions: Int = Planner.maximumActions,
-        seed: UInt64
+        seed: UInt64, loads: [ObjectID: NodeLoad] = [:]
     ) -> Plan {
         guard store.cluster != nil else { return Plan(actions: [], revisitAt: nil) }
         var draft = StoreDraft(store, maximumActions: maximumActions)
         var generator = SeededGenerator(seed: seed)
         let revisit = Reconciler.reconcile(&draft, at: now, using: &generator)
         Allocator.allocate(&draft, at: now, facts: facts)
-        Scheduler.schedule(&draft, at: now)
+        Scheduler.schedule(&draft, at: now, loads: loads)
         return Plan(
             actions: draft.actions, revisitAt: draft.isFull ? now : revisit, settled: draft.store.settled)
     }

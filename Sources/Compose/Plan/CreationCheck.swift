@@ -1,3 +1,4 @@
+import Affinity
 import SwarmCore
 import SwarmModel
 
@@ -27,7 +28,7 @@ package enum CreationCheck {
                 result.append("service \(spec.name): \(error.message)")
             }
         }
-        return result
+        return result + PlacementValidation.errors(of: specs.services.map(\.spec), over: state.services.map(\.spec))
     }
 
     /// One line for each network that the stack wants encrypted, but that exists without encryption.

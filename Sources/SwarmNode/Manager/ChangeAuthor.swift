@@ -58,6 +58,8 @@ struct ChangeAuthorPacker: Sendable {
         case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: "service.rollback"
         case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: "service.promote"
         case .resource(.create(let spec)) where spec.kind == Quarantine.kind: "quarantine.create"
+        case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind:
+            PlacementRequest(request)?.auditAction
         case .resource(.remove(Quarantine.kind, _)): "quarantine.remove"
         default: nil
         }

@@ -39,6 +39,9 @@ package struct RequestHandler {
         // A quarantine changes no spec, so no policy for specs may stand in its way.
         let quarantines = QuarantineChange(store: store, time: time, principal: principal)
         if let actions = try quarantines.actions(for: request) { return Outcome(actions: actions, response: .done) }
+        if let actions = try PlacementChange(store: store, principal: principal).actions(for: request) {
+            return Outcome(actions: actions, response: .done)
+        }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
         let features = request.requiredFeatures(in: store)
@@ -49,6 +52,8 @@ package struct RequestHandler {
         for action in outcome.actions { try LimitCheck(store: store).check(action) }
         try NetworkPolicyCheck(store: store).check(outcome.actions)
         outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
+        outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
+        try SlotRetention(store: store).apply(to: &outcome)
         outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
         try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)

@@ -1,0 +1,69 @@
+import Affinity
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Refuses placement labels that a service cannot have, or that contradict other services' labels.
+struct PlacementCheck {
+    let store: ObjectStore
+    let principal: Principal
+
+    /// Checks the services that a request writes, which covers rollbacks too. Returns warnings.
+    func check(_ actions: [StoreAction]) throws(SwarmError) -> [String] {
+        var warnings: [String] = []
+        for action in actions {
+            switch action {
+            case .create(.service(let service)), .update(.service(let service)): warnings += try check(service)
+            default: break
+            }
+        }
+        return warnings
+    }
+
+    private func check(_ service: Service) throws(SwarmError) -> [String] {
+        guard service.spec.options.labels != nil else { return [] }
+        let (spec, old) = (service.spec, store.services[service.id]?.spec)
+        if let problem = PlacementValidation.problem(of: spec, replacing: old) {
+            throw SwarmError(.invalidArgument, problem)
+        }
+        var warnings: [String] = []
+        if spec.options.rebalance, old?.options.rebalance != true {
+            if let obstacle = RebalanceObstacle(of: service), obstacle == .sticky || obstacle == .binpack {
+                warnings.append("\(ServiceOptionTable.prefix)rebalance moves no task: \(obstacle.reason)")
+            } else if let warning = RebalanceReport.volumeWarning(for: spec) {
+                warnings.append(warning)
+            }
+        }
+        let targets = PlacementValidation.newTargets(of: spec, replacing: old)
+        guard !targets.isEmpty else { return warnings }
+        for (label, target) in targets {
+            // A rule keeps the other service off nodes, and the placement shows where that service runs.
+            guard principal.covers(stack: target.stack) else {
+                throw SwarmError(
+                    .permissionDenied,
+                    "\(principal) cannot name \(target.name) in \(label): that service is outside its stacks")
+            }
+            guard !store.hasService(named: target.name), target.name != spec.name.lowercased() else { continue }
+            // The services of a stack are created in any order.
+            guard old != nil || target.stack == nil else { continue }
+            let effect = label == AffinityGraph.withLabel ? ": new tasks wait until it runs" : ""
+            warnings.append("\(label) names the service \(target.name), which does not exist\(effect)")
+        }
+        if let conflict = AffinityGraph(of: store, changed: spec).conflict(involving: spec.name.lowercased()) {
+            throw SwarmError(.invalidArgument, conflict.message(shown: shown))
+        }
+        return warnings
+    }
+
+    private func shown(_ name: String) -> String {
+        let isHidden = store.services.named(name).map {
+            !principal.covers(stack: $0.spec.labels?[StackLabel.namespace])
+        }
+        return isHidden == true ? "a service of another stack" : name
+    }
+}
+
+extension ObjectStore {
+    fileprivate func hasService(named name: String) -> Bool { services.named(name) != nil }
+}

@@ -1,0 +1,77 @@
+import Scheduling
+import Store
+package import SwarmCore
+package import SwarmModel
+
+/// A request to rebalance a service, or to give a sticky slot another node.
+///
+/// It travels as the creation of a resource that is named by the service's ID. No such resource is stored.
+package struct PlacementRequest: ResourcePayload {
+    package static let kind = "placement-request"
+
+    /// Nil asks for rebalancing.
+    package var slot: Int?
+    /// The slot's new node; nil lets the scheduler choose.
+    package var node: ObjectID?
+
+    package init(slot: Int? = nil, node: ObjectID? = nil) { (self.slot, self.node) = (slot, node) }
+
+    package func validate() throws(SwarmError) {}
+
+    /// Nil for a request about anything else.
+    init?(_ request: ControlRequest) {
+        guard case .resource(.create(let spec)) = request, spec.kind == Self.kind,
+            let payload = try? spec.payload(as: Self.self)
+        else { return nil }
+        self = payload
+    }
+
+    var auditAction: String { slot == nil ? "service.rebalance" : "service.reassign" }
+}
+
+/// Carries out a ``PlacementRequest``. It changes no spec, so no policy for specs applies.
+struct PlacementChange {
+    let store: ObjectStore
+    let principal: Principal
+
+    /// Returns nil for a request about anything else.
+    func actions(for request: ControlRequest) throws(SwarmError) -> [StoreAction]? {
+        guard case .resource(.create(let spec)) = request, spec.kind == PlacementRequest.kind else { return nil }
+        let asked = try spec.payload(as: PlacementRequest.self)
+        guard var service = store.services[spec.name], principal.role >= .deployer,
+            principal.covers(stack: service.spec.labels?[StackLabel.namespace])
+        else { throw SwarmError(.notFound, "service \(spec.name) not found") }
+        try store.require(Feature("moving tasks", level: .automation))
+        if let slot = asked.slot {
+            try reassign(slot, of: &service, to: asked.node)
+        } else if let obstacle = RebalanceObstacle(of: service) {
+            throw SwarmError(.conflict, "cannot rebalance service \(service.spec.name): \(obstacle.reason)")
+        } else {
+            service.editPlacement { ($0.isRebalanceRequested, $0.moveFailures) = (true, nil) }
+        }
+        return [try store.recordingUse(of: .automation)].compactMap(\.self) + [.update(.service(service))]
+    }
+
+    private func reassign(_ slot: Int, of service: inout Service, to node: ObjectID?) throws(SwarmError) {
+        let name = service.spec.name
+        func refusal(_ code: SwarmError.Code, _ reason: String) -> SwarmError {
+            SwarmError(code, "cannot reassign slot \(name).\(slot): \(reason)")
+        }
+        guard service.spec.options.placementSticky else {
+            throw refusal(.conflict, "the service has no \(ServiceOptionTable.prefix)placement.sticky")
+        }
+        guard service.placementState?.slotNodes?[String(slot)] != nil else {
+            throw refusal(.notFound, "that slot has never had a node. See `swarmctl explain \(name)`")
+        }
+        if let node, !store.nodes.contains(node) { throw refusal(.notFound, "node \(node) not found") }
+        let live = store.tasks(ofService: service.id).first { task in
+            task.slot == slot && task.desiredState <= .complete && task.status.state >= .assigned
+                && !task.status.state.isTerminal
+        }
+        if let live {
+            let host = store.nodes[live.nodeID ?? ""]?.description.hostname ?? live.nodeID ?? ""
+            throw refusal(.conflict, "it has a task on node \(host). Drain that node or scale the service to 0 first")
+        }
+        service.editPlacement { $0.slotNodes?[String(slot)] = node ?? "" }
+    }
+}

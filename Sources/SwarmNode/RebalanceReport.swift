@@ -1,0 +1,102 @@
+import Scheduling
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// The response of `/swarmd/services/{id}/rebalance`: what rebalancing does now, and what it would do.
+package struct RebalanceReport: Sendable, Equatable, Encodable {
+    /// The most planned moves that a report lists.
+    package static let maximumMoves = 1000
+
+    package struct Move: Sendable, Equatable, Encodable {
+        /// The slot, such as `web.3`, and the names of the two nodes.
+        package var task: String
+        package var from: String
+        package var to: String
+        /// The new task; nil for a move that has not started.
+        package var id: ObjectID?
+        /// `planned`, or a ``TaskMove/State``.
+        package var state: String
+
+        enum CodingKeys: String, CodingKey {
+            case task = "Task"
+            case from = "From"
+            case to = "To"
+            case id = "ID"
+            case state = "State"
+        }
+    }
+
+    /// Whether a request is still being carried out.
+    package var isRequested: Bool
+    /// Why no task may move; nil if tasks may.
+    package var obstacle: String?
+    /// The moves that have started and whose tasks are still stored, oldest first.
+    package var moves: [Move]
+    package var planned: [Move] = []
+    /// One line for each node to which moves have failed.
+    package var failures: [String]
+    package var warnings: [String] = []
+
+    /// Planning is the expensive part, which a client that follows the progress does not need.
+    package init(of service: Service, in store: ObjectStore, at now: Timestamp, plans: Bool) {
+        func name(_ node: ObjectID) -> String { store.nodes[node]?.description.hostname ?? node }
+        isRequested = service.placementState?.isRebalanceRequested == true
+        obstacle = RebalanceObstacle(of: service)?.reason
+        var moved: [SwarmTask] = []
+        store.forEachTask(ofService: service.id) { if $0.move != nil { moved.append($0) } }
+        moves = moved.sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }.compactMap { task in
+            task.move.map {
+                Move(
+                    task: task.displayName, from: name($0.source), to: name($0.target), id: task.id,
+                    state: $0.state.rawValue)
+            }
+        }
+        failures = (service.placementState?.moveFailures ?? [:]).map { "node \(name($0.key)): \($0.value.reason)" }
+            .sorted()
+        guard plans, obstacle == nil else { return }
+        var rebalancer = Rebalancer(of: store, at: now)
+        planned = rebalancer.propose(for: service, in: store, limit: Self.maximumMoves, .preview).moves.map {
+            Move(task: "\(service.spec.name).\($0.slot)", from: name($0.source), to: name($0.target), state: "planned")
+        }
+        if !planned.isEmpty, let warning = Self.volumeWarning(for: service.spec) { warnings = [warning] }
+    }
+
+    /// Nil unless the tasks write to a bind mount or to a local volume.
+    static func volumeWarning(for spec: ServiceSpec) -> String? {
+        let mount = spec.taskTemplate.containerSpec?.mounts?.first { mount in
+            let driver = mount.volumeOptions?.driverConfig
+            let isLocal = ["", "local"].contains(driver?.name ?? "") && driver?.options?["device"] == nil
+            return mount.readOnly != true && mount.type != "tmpfs" && mount.type != "image" && isLocal
+        }
+        return mount.map {
+            "service \(spec.name) writes to \($0.target ?? ""), which stays behind when a task moves to another node. "
+                + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
+        }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case isRequested = "Requested"
+        case obstacle = "Obstacle"
+        case moves = "Moves"
+        case planned = "Planned"
+        case failures = "Failures"
+        case warnings = "Warnings"
+    }
+}
+
+extension SwarmEvent {
+    /// The event for a move that has started or ended; nil for any other change.
+    package init?(moveIn change: StoreChange, at time: Timestamp, nodeName: (ObjectID) -> String) {
+        guard case .task(let task) = change.after, let move = task.move else { return nil }
+        if case .task(let old) = change.before, old.move?.state == move.state { return nil }
+        let attributes = [
+            "name": task.serviceName ?? "", "state": move.state.rawValue, "task": task.displayName, "task.id": task.id,
+            "from": nodeName(move.source), "to": nodeName(move.target),
+        ]
+        self.init(
+            type: "service", action: "rebalance", actorID: task.serviceID ?? "", attributes: attributes, scope: "swarm",
+            time: time)
+        stack = task.serviceLabels?[StackLabel.namespace]
+    }
+}
