@@ -81,6 +81,7 @@ let modules: [Module] = [
     Module("EventWebhook", .pure, ["SwarmCore"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
     Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
+    Module("FilePersistence", .pure, ["SwarmCore", "SwarmModel", "Store", "Tar"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
     Module(
         "SwarmNode", .pure,
@@ -182,7 +183,7 @@ let modules: [Module] = [
     Module(
         "SwarmDaemon", .adapter,
         [
-            "AccessControl",
+            "AccessControl", "FilePersistence",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
