@@ -55,6 +55,8 @@ let modules: [Module] = [
     Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
     // Stack files; the CLI's alone, never swarmd's
     Module("Compose", .pure, ["SwarmCore", "SwarmModel", "Affinity"]),
+    Module("Cron", .pure, ["SwarmCore"]),
+    Module("JobRuns", .pure, ["SwarmCore", "SwarmModel", "Cron"]),
     Module("Membership", .pure, ["SwarmCore"], collections),
     Module("Consensus", .pure, ["SwarmCore"], collections),
     Module("Store", .pure, ["SwarmCore", "SwarmModel"], collections),
@@ -62,7 +64,7 @@ let modules: [Module] = [
     Module("Allocation", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("Affinity", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store", "Affinity"]),
-    Module("Orchestration", .pure, ["SwarmCore", "SwarmModel", "Store", "Scheduling", "Allocation"]),
+    Module("Orchestration", .pure, ["JobRuns", "SwarmCore", "SwarmModel", "Store", "Scheduling", "Allocation"]),
     Module("Dispatching", .pure, ["SwarmCore", "SwarmModel", "Store", "GoTemplate"]),
     Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
     Module("Overlay", .pure, ["SwarmCore"]),
@@ -76,7 +78,7 @@ let modules: [Module] = [
     Module("Explanations", .pure, ["SwarmCore"]),
     Module(
         "Explaining", .pure,
-        ["SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations"]),
+        ["JobRuns", "SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations"]),
     Module("ImageSharing", .pure, ["SwarmCore", "SwarmModel"]),
     Module("EventWebhook", .pure, ["SwarmCore"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
@@ -86,6 +88,7 @@ let modules: [Module] = [
     Module(
         "SwarmNode", .pure,
         [
+            "JobRuns",
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
             "Affinity",
             "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
@@ -97,6 +100,7 @@ let modules: [Module] = [
     Module(
         "Simulation", .pure,
         [
+            "JobRuns",
             "Scheduling",
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
             "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
@@ -148,6 +152,7 @@ let modules: [Module] = [
     Module(
         "DockerAPI", .adapter,
         [
+            "JobRuns",
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
             "Dispatching", "EngineHTTP", "Telemetry", "Admission", "Explanations",
         ],
@@ -183,6 +188,7 @@ let modules: [Module] = [
     Module(
         "SwarmDaemon", .adapter,
         [
+            "Cron", "JobRuns",
             "AccessControl", "FilePersistence",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
@@ -200,6 +206,7 @@ let modules: [Module] = [
     Module(
         "SwarmCLI", .adapter,
         [
+            "JobRuns",
             "OverlayEncryption",
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
             "RegistryLogins", "LogDrivers", "Tar", "ImageRules", "Explanations",

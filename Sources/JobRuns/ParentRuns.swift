@@ -1,0 +1,100 @@
+import Cron
+import SwarmCore
+import SwarmModel
+
+/// Follows the runs of a job's parents, and makes the job's own runs for the same instants.
+struct ParentRuns {
+    /// What a job has done, or will do, for one instant.
+    private enum Outlook: Equatable {
+        case succeeded
+        case pending
+        case ended(JobRun.State)
+        /// The instant is not one of its own, or it has passed without a run.
+        case absent
+    }
+
+    private struct Key: Hashable {
+        var name: String
+        var instant: Timestamp
+    }
+
+    /// Ancestors that are further away are assumed to run.
+    private static let maximumDepth = 32
+
+    private let findService: (String) -> Service?
+    private var jobs: [String: ScheduledJob?] = [:]
+    private var outlooks: [Key: Outlook] = [:]
+
+    init(findService: @escaping (String) -> Service?) { self.findService = findService }
+
+    mutating func update(_ job: inout ScheduledJob, at now: Timestamp) {
+        var instants = Set(job.log.runs(.waiting).filter(\.lacksParents).map(\.scheduledAt))
+        var seen: [String: UInt64] = [:]
+        for name in job.service.spec.parentJobNames {
+            guard let parent = find(name) else { continue }
+            let id = parent.service.id
+            instants.formUnion(parent.log.finished(after: job.log.seenOfParents[id] ?? 0).map(\.scheduledAt))
+            seen[id] = parent.log.finishedCount
+        }
+        job.log.seenOfParents = seen
+        for instant in instants.sorted() { decide(instant, of: &job, at: now) }
+        for run in job.log.runs(.waiting).filter(\.lacksParents).dropLast(RunLog.maximumWaiting) {
+            let reason = "more than \(RunLog.maximumWaiting) runs waited for their parents"
+            job.log.finish(run.number, as: .skipped, reason, at: now)
+        }
+    }
+
+    private mutating func decide(_ instant: Timestamp, of job: inout ScheduledJob, at now: Timestamp) {
+        let existing = job.log.run(scheduledAt: instant)
+        guard existing?.lacksParents != false else { return }
+        var (succeeded, pending): ([String], [String]) = ([], [])
+        var obstacle = job.options.cronAfter.isEmpty ? "cron.after was removed" : nil
+        var isAbsent = false
+        for name in job.service.spec.parentJobNames {
+            let isKnown = existing?.succeededParents?.contains(name.lowercased()) == true
+            switch isKnown ? .succeeded : outlook(of: name, for: instant, depth: 0) {
+            case .succeeded: succeeded.append(name.lowercased())
+            case .pending: pending.append(name)
+            case .ended(let state): obstacle = "\(name) \(state == .failed ? "failed" : "was \(state.rawValue)")"
+            case .absent: (obstacle, isAbsent) = (obstacle ?? "\(name) has no run for this time", true)
+            }
+        }
+        // With parents on different schedules, only the instants that they share are the child's.
+        guard existing != nil || !isAbsent else { return }
+        let isOpen = existing?.state == .waiting
+        // A skipped run gets a successor once a parent's retry has removed the obstacle.
+        let needsRun = existing == nil || !isOpen && obstacle == nil
+        let number = needsRun ? job.log.add(.parents, scheduledAt: instant) : existing?.number ?? 0
+        job.log.change(number) { $0.succeededParents = obstacle == nil && pending.isEmpty ? nil : succeeded }
+        guard needsRun || isOpen else { return }
+        if let obstacle { return job.log.finish(number, as: .skipped, obstacle, at: now) }
+        job.log.change(number) { $0.reason = pending.first.map { "\($0) has not finished" } }
+    }
+
+    private mutating func outlook(of name: String, for instant: Timestamp, depth: Int) -> Outlook {
+        guard let job = find(name) else { return .absent }
+        if let state = job.log.run(scheduledAt: instant)?.state {
+            return state == .succeeded ? .succeeded : state.isFinished ? .ended(state) : .pending
+        }
+        if let schedule = job.schedule {
+            let isComing = !job.options.cronSuspend && job.log.cursor.awaits(instant) && schedule.contains(instant)
+            return isComing ? .pending : .absent
+        }
+        let key = Key(name: name, instant: instant)
+        if let known = outlooks[key] { return known }
+        outlooks[key] = .pending
+        guard depth < Self.maximumDepth else { return .pending }
+        for parent in job.service.spec.parentJobNames where outlook(of: parent, for: instant, depth: depth + 1) == .absent {
+            outlooks[key] = .absent
+            return .absent
+        }
+        return .pending
+    }
+
+    private mutating func find(_ name: String) -> ScheduledJob? {
+        if let known = jobs[name] { return known }
+        let job = findService(name).flatMap(ScheduledJob.init)
+        jobs[name] = .some(job)
+        return job
+    }
+}
