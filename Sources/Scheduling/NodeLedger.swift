@@ -30,7 +30,14 @@ struct NodeLedger {
         isAvailable = nodes.map { $0.status.state == "ready" && $0.spec.availability == "active" }
         hostPorts = nodes.map { _ in [] }
         for (position, node) in nodes.enumerated() {
-            store.forEachTask(onNode: node.id) { if $0.holdsResources { _ = add($0, at: position) } }
+            let booking = store.booking(ofNode: node.id)
+            guard booking.isComplete else {
+                store.forEachTask(onNode: node.id) { if $0.holdsResources { _ = add($0, at: position) } }
+                continue
+            }
+            totals[position] = booking.tasks
+            freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(booking.nanoCPUs)
+            freeMemory[position] = freeMemory[position].saturatingSubtract(booking.memoryBytes)
         }
     }
 

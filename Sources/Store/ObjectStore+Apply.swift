@@ -156,6 +156,10 @@ extension ObjectStore {
             if let node = old?.nodeID { tasksByNode.remove(id, under: node) }
             if let node = new?.nodeID { tasksByNode.insert(id, under: node) }
         }
+        if old?.nodeID != new?.nodeID || old?.booking != new?.booking {
+            book(old, times: -1)
+            book(new, times: 1)
+        }
         if old?.attachments != new?.attachments {
             for network in old?.networkIDs ?? [] { tasksByNetwork.remove(id, under: network) }
             for network in new?.networkIDs ?? [] { tasksByNetwork.insert(id, under: network) }
@@ -170,6 +174,13 @@ extension ObjectStore {
         if let service = new?.serviceID ?? old?.serviceID, services.contains(service) {
             noteChange(of: service, at: index)
         }
+    }
+
+    private mutating func book(_ task: TaskLinks?, times sign: Int) {
+        guard let node = task?.nodeID, let held = task?.booking else { return }
+        var sum = booking(ofNode: node)
+        sum.add(held, times: sign)
+        bookings[node] = sum == NodeBooking() ? nil : sum
     }
 
     /// `index` is nil for a service that is removed.
@@ -225,8 +236,10 @@ private struct TaskLinks {
     var attachments: [NetworkAttachment]?
     var state: TaskState
     var desiredState: TaskState
+    var booking: NodeBooking?
 
     init(_ task: SwarmTask) {
+        booking = NodeBooking(task)
         (id, serviceID, nodeID) = (task.id, task.serviceID, task.nodeID)
         (attachments, state, desiredState) = (task.networksAttachments, task.status.state, task.desiredState)
     }

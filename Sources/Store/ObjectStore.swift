@@ -33,6 +33,7 @@ package struct ObjectStore: Sendable {
     var surroundingsChangedAt: UInt64 = 0
     var tasksByService = MultiIndex()
     var tasksByNode = MultiIndex()
+    var bookings: TreeDictionary<ObjectID, NodeBooking> = [:]
     var tasksByNetwork = MultiIndex()
     var servicesByNetwork = MultiIndex()
     var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> = [:]
@@ -48,6 +49,7 @@ package struct ObjectStore: Sendable {
     /// A service's tasks, oldest id order, whatever their state.
     package func tasks(ofService id: ObjectID) -> [SwarmTask] { tasksByService[id].compactMap { tasks[$0] } }
     package func tasks(onNode id: ObjectID) -> [SwarmTask] { tasksByNode[id].compactMap { tasks[$0] } }
+    package func booking(ofNode id: ObjectID) -> NodeBooking { bookings[id] ?? NodeBooking() }
     /// Tasks without addresses, by identifier.
     package var newTaskIDs: [ObjectID] { newTasks.sorted() }
     /// Calls back with every task without a node, in no order.
