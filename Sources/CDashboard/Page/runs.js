@@ -66,7 +66,7 @@ export function runNowButton(job, reload) {
  * @param {Job} job
  * @param {Run} failed
  * @param {() => void} reload
- * @returns {HTMLElement | false} Nothing unless the run has failed and is the last attempt for its time.
+ * @returns {HTMLElement | false} Nothing unless the run has failed or was missed, and is the last attempt for its time.
  */
 export function retryButton(job, failed, reload) {
   const isLast = job.Runs.find(({ ScheduledAt }) => ScheduledAt === failed.ScheduledAt) === failed;
@@ -80,7 +80,7 @@ export function retryButton(job, failed, reload) {
       reload();
     },
   });
-  return failed.State === "failed" && isLast
+  return ["failed", "missed"].includes(failed.State) && isLast
     && actionButton("Retry", "deploy", { icon: "restart", small: true, "data-action": "retry", run });
 }
 
