@@ -98,6 +98,8 @@ measure_start() {
   done
   floor_start 1 start "$rounds"
   row "create to running, 1 replica" "ms p50" "$(median start ours)" "$(median start docker)" "$(median start floor)" faster 3
+  local times; times=$(awk -v o="$(median start ours)" -v f="$(median start floor)" 'BEGIN { print o / f }')
+  row "  the same, against runc run" "times" "$times" - - at-most 1.75
   row "  of it, to its process's birth" "ms p50" "$(median birth ours)" "$(median birth docker)" - less 0
 }
 
@@ -121,7 +123,7 @@ batch() {
 measure_start40() {
   [ -n "${batched:-}" ] || batch
   floor_start 40 start40 2
-  row "create to running, 40 replicas" "ms p50" "$(median start40 ours)" "$(median start40 docker)" "$(median start40 floor)" faster 3
+  row "create to running, 40 replicas" "ms p50" "$(median start40 ours)" "$(median start40 docker)" "$(median start40 floor)" faster 5
 }
 measure_cpu() {
   [ -n "${batched:-}" ] || batch
