@@ -60,11 +60,12 @@ const OUTCOMES = new Map([["succeeded", "ok"], ["completed", "ok"], ["failed", "
  * @param {Record<string, string>} attributes
  * @returns {Headline | undefined}
  */
-function schedulerHeadline(action, { run, state }) {
+function schedulerHeadline(action, { run, state, "autoscale.metric": metric }) {
   const tone = OUTCOMES.get(state) ?? "info";
   if (action === "run") return [tone, `Run ${run} ${state}`];
   if (action === "rebalance") return [tone, `Move ${state}`];
-  return action === "autoscale" ? ["info", "Autoscaled"] : undefined;
+  if (action === "autoscale") return ["warn", "Autoscaling needs attention"];
+  return metric ? ["info", "Autoscaled"] : undefined;
 }
 
 /** @param {string} value @returns {string} An image's digest is cut to twelve digits. */
@@ -90,8 +91,8 @@ export function describe(event) {
   if (argument.length > 0) details.push(argument.join(": "));
   if (action.endsWith("die") && attributes.exitCode) details.push(`exit code ${attributes.exitCode}`);
   const scheduled = event.Type === "service" ? schedulerHeadline(action, attributes) : undefined;
-  const extras = Object.keys(attributes).filter((name) => scheduled && !["name", "run", "state"].includes(name)).sort();
-  details.push(...extras.map((name) => `${name} ${attributes[name]}`));
+  const extras = Object.keys(attributes).filter((name) => scheduled && !/^(name|run|state)$|\.(old|new)$/.test(name));
+  details.push(...extras.sort().map((name) => `${name.replace("autoscale.", "")} ${attributes[name]}`));
   const scaled = changed.join() === "replicas.new" ? ["info", "Scaled"] : undefined;
   const joined = event.Type === "node" && action === "create" ? ["ok", "Joined"] : undefined;
   const [tone, title] = CHANGES.get(main ?? "") ?? scheduled ?? scaled ?? joined ?? ACTIONS.get(action)

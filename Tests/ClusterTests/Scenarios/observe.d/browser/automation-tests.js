@@ -60,6 +60,9 @@ export default {
       return [tone, title, detail];
     };
     equal(shown("run", { run: "7", state: "failed", reason: "exit 1" }), ["bad", "Run 7 failed", "reason exit 1"]);
+    const step = { "replicas.old": "1", "replicas.new": "2", "autoscale.metric": "cpu", "autoscale.value": "90" };
+    equal(shown("update", step), ["info", "Autoscaled", "replicas 1 → 2, metric cpu, value 90"]);
+    equal(shown("autoscale", { "autoscale.state": "at-max" }), ["warn", "Autoscaling needs attention", "state at-max"]);
     equal(shown("rebalance", { state: "completed", from: "a", to: "b" }), ["ok", "Move completed", "from a, to b"]);
   },
 };
