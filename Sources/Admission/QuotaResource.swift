@@ -78,7 +78,7 @@ enum QuotaResource: CaseIterable {
         let wanted = spec.isJob ? min(spec.maxConcurrent, spec.totalCompletions) : spec.replicas
         let nodes = spec.isGlobal ? store.nodes.count { $0.satisfies(spec.taskTemplate.placement) } : 0
         let count = spec.isGlobal ? Int64(nodes) : Int64(Int32(clamping: wanted))
-        guard !spec.isJob else { return count }
+        guard !spec.isJob else { return count * Int64(spec.options.cronOverlap.maximumActiveRuns) }
         func batch(_ config: UpdateConfig) -> Int64 {
             config.parallelism == 0 ? count : min(count, Int64(clamping: config.parallelism))
         }

@@ -28,7 +28,8 @@ extension AuditObject {
         case .createSecret(let spec): self.init("secret", name: spec.name, labels: spec.labels)
         case .createConfig(let spec): self.init("config", name: spec.name, labels: spec.labels)
         case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind: return nil
-        case .resource(.create(let spec)) where spec.kind != Quarantine.kind: self.init(spec, id: "")
+        case .resource(.create(let spec)) where spec.kind != Quarantine.kind && spec.kind != JobCommand.kind:
+            self.init(spec, id: "")
         default: return nil
         }
     }

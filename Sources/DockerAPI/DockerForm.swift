@@ -8,6 +8,12 @@ enum DockerForm {
         if service.endpoint.ports == nil, service.endpoint.virtualIPs == nil {
             service.endpoint.spec = EndpointSpec()
         }
+        // Docker's client waits for a job's tasks to complete, unless it finds a completed update.
+        if service.runLog != nil {
+            service.updateStatus = UpdateStatus(
+                state: "completed", startedAt: service.updatedAt, completedAt: service.updatedAt,
+                message: "the job is scheduled")
+        }
         // Clients add to the labels that they read, and cannot add to none.
         service.spec.labels = service.spec.labels ?? [:]
         if let previous = service.previousSpec { service.previousSpec?.labels = previous.labels ?? [:] }

@@ -117,6 +117,7 @@ final class ExplainContext {
 }
 
 enum Topic: String {
+    case runs
     case scheduling, network, start, health, stop, restart, placement, update, quarantine, node, drain, reservations
 }
 

@@ -20,13 +20,16 @@ struct ServiceExplanation {
         var findings = UpdateFindings(service: service, survey: survey, context: context).findings
         findings += restarts.failures(in: survey.slots, isJob: service.spec.isJob) + restarts.finished(survey.slots)
         findings += WaitFindings(context: context).findings(live)
+        let runs = RunFindings(service, context)
+        findings += runs?.findings ?? []
         let others = [
             PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks,
             PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
         ]
         findings += others.compactMap(\.self) + PolicyFindings(service: service, context: context).findings
         return Explanation(
-            kind: .service, id: service.id, name: service.spec.name, summary: summary, findings: findings)
+            kind: .service, id: service.id, name: service.spec.name, summary: runs?.summary ?? summary,
+            findings: findings)
     }
 
     private var summary: String {

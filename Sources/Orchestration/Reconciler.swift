@@ -50,6 +50,7 @@ extension Workspace {
             guard work.refreshOptions(of: service), work.refreshQuarantine(of: service),
                 let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
             else { return work.revisit(at: work.now) }
+            guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
         }

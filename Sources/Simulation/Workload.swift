@@ -25,7 +25,7 @@ package enum Workloads {
 
     static var all: [String: any Workload] {
         var all: [String: any Workload] = [:]
-        all.reserveCapacity(4)
+        all["jobs"] = JobWorkload()
         return all
     }
 }

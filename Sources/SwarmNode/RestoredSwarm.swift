@@ -1,4 +1,5 @@
 package import Consensus
+import JobRuns
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -48,6 +49,11 @@ package struct RestoredSwarm: Sendable {
                 (node.status.state, node.status.message) = ("unknown", "not seen since the swarm was restored")
             }
             actions.append(.update(.node(node)))
+        }
+        // The runs since the backup have probably taken place.
+        for var job in backup.services.sorted.compactMap(ScheduledJob.init) {
+            job.skipMissedRuns(at: now)
+            actions.append(.update(.service(try job.packed())))
         }
         store = backup
         let age = UInt64(clamping: now.seconds - takenAt.seconds)

@@ -32,6 +32,7 @@ package struct ServiceProgress: Sendable, Equatable {
     /// Whether all that its spec asks for is there, whatever an update before has come to.
     package var isInPlace: Bool { isSettled || !isJob && (isRunning || isCompleted) }
     private var isJob = false
+    private var isScheduled = false
 
     package init() {}
 
@@ -45,6 +46,11 @@ package struct ServiceProgress: Sendable, Equatable {
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
         complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.err
         isJob = service.spec.isJob
+        guard !service.spec.isScheduledJob else {
+            // A deployment neither runs such a job nor waits for it.
+            (isScheduled, isSettled, isCompleted, complaint) = (true, true, true, nil)
+            return
+        }
         guard !isJob else {
             job(service, own, lost)
             return
@@ -137,6 +143,7 @@ package struct ServiceProgress: Sendable, Equatable {
 
     /// `2/3 running`, `1/1 completed`.
     package var words: String {
-        canary ?? (isCompleted ? "\(completed)/\(wanted) completed" : "\(running)/\(wanted) running")
+        guard !isScheduled else { return "scheduled" }
+        return canary ?? (isCompleted ? "\(completed)/\(wanted) completed" : "\(running)/\(wanted) running")
     }
 }

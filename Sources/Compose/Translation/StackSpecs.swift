@@ -47,8 +47,16 @@ package struct StackService: Sendable, Equatable {
 extension StackSpecs {
     /// The services in an order in which each comes after those that it depends on; by name where that leaves a choice.
     ///
-    /// A cycle is broken where it begins.
+    /// A cycle is broken where it begins. A job depends on its parents, so that no step forms a cycle of jobs.
     package var servicesInOrder: [StackService] {
+        let keys = Dictionary(services.map { ($0.spec.name, $0.key) }) { first, _ in first }
+        let services = services.map { service in
+            var service = service
+            service.dependencies += service.spec.parentJobNames.compactMap { keys[$0] }.map {
+                StackService.Dependency(service: $0, condition: .started, restarts: false, isRequired: true)
+            }
+            return service
+        }
         let byKey = Dictionary(services.map { ($0.key, $0) }) { first, _ in first }
         var ordered: [StackService] = []
         var seen: Set<String> = []

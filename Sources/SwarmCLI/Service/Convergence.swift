@@ -86,6 +86,7 @@ package struct Convergence: Sendable {
         case "updating": (startState, isRollback) = (status?.state, false)
         default: break
         }
+        if seen.service.spec.isScheduledJob { return ([ProgressLine("verify", "job scheduled")], .converged) }
         if seen.service.spec.isJob { return job(seen, lines) }
         let slots = slots(seen)
         let running = slots.filter { $0.task.map { Self.isRunning($0, seen.nodes) } ?? false }.count

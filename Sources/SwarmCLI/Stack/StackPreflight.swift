@@ -21,6 +21,7 @@ enum StackPreflight {
         }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
         errors += try await StackAdmission.errors(intent, invocation)
+        errors += try await StackJobReview.errors(intent, invocation.client)
         if errors.isEmpty { errors = try await StackImageReview.errors(intent, invocation) }
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
         guard !errors.isEmpty || !logWarnings.isEmpty else { return }

@@ -42,7 +42,9 @@ struct NodeAPI: ControlPlane {
             return .done
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
-        case .createService, .updateService: return try await node.serviceImages.submit(request, as: principal)
+        case .createService, .updateService:
+            let principal = try await JobZones(api: self).addingRules(to: principal, for: request)
+            return try await node.serviceImages.submit(request, as: principal)
         default:
             return try await node.driver.write(needsManager: true) {
                 .request(ticket: $0, request, freshTokens: nil, principal: principal)

@@ -59,6 +59,7 @@ struct ManagerMetrics: Sendable {
         let mode = spec.isJob ? Self.job : spec.mode.global == nil ? Self.replicated : Self.global
         page.gauge("swarmd_service_desired_replicas", "Tasks that should run.", status.desiredTasks, labels, mode)
         page.gauge("swarmd_service_running_replicas", "Tasks that run.", status.runningTasks, labels, mode)
+        JobMetrics.add(service, labels, to: &page)
         guard let state = service.updateStatus?.state, !state.isEmpty else { return }
         page.gauge("swarmd_service_update_state", "1 for the state of the last update.", 1, labels, ["state": state])
     }

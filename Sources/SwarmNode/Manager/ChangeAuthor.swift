@@ -56,6 +56,8 @@ struct ChangeAuthorPacker: Sendable {
     private static func action(_ request: ControlRequest) -> String? {
         switch request {
         case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: "service.rollback"
+        case .updateService(_, _, let spec, _) where spec.options.action == .retry: "service.retry"
+        case .resource(.create(let spec)) where spec.kind == JobCommand.kind: "service." + spec.name
         case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: "service.promote"
         case .resource(.create(let spec)) where spec.kind == Quarantine.kind: "quarantine.create"
         case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind:

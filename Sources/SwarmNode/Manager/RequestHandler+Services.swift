@@ -1,5 +1,6 @@
 import Allocation
 import Dispatching
+import JobRuns
 import Orchestration
 import Store
 import SwarmCore
@@ -38,8 +39,10 @@ extension RequestHandler {
     ) throws(SwarmError) -> Outcome {
         guard var service = store.services[id] else { throw notFound("service", id) }
         let auth = try registryAuth(after: service, options)
-        try requireVersion(version, service.version)
-        // Whatever changes about a job, it runs again.
+        if ScheduledJob(service)?.hasSameSpec(asVersion: version) != true {
+            try requireVersion(version, service.version)
+        }
+        // Whatever changes about a job, it runs again. `JobRequests` exempts scheduled jobs.
         if service.spec.isJob {
             let iteration = service.jobStatus?.jobIteration.index ?? 0
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: iteration + 1), lastExecution: time)
@@ -69,7 +72,7 @@ extension RequestHandler {
         try checkReferences(of: spec, excluding: id)
         if let revision = options.revision { return rollBack(service, to: spec, auth, revision: revision) }
         var updated = try CanaryTransition(old: service, store: store, time: time)
-            .service(with: spec, registryAuth: auth, action: action)
+            .service(with: spec, registryAuth: auth, action: action == .retry ? nil : action)
         updated.recordChange(after: service, at: time)
         return Outcome(actions: [.update(.service(updated))], response: .done)
     }

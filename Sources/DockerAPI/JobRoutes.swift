@@ -1,0 +1,67 @@
+import EngineHTTP
+import JobRuns
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// The routes for the runs of scheduled jobs.
+struct JobRoutes: Sendable {
+    let node: any ControlPlane
+
+    func add(to router: inout Router) {
+        router.on(.GET, "/swarmd/jobs", access: .viewer, stacks: .filtered) { request in
+            let (store, stack) = (try await node.read(), request.value("stack"))
+            let limit = try Self.number("runs", in: request).map { Int(clamping: $0) } ?? .max
+            let services = store.services.sorted.filter { service in
+                service.runLog != nil && request.principal.owns(service.spec.labels)
+                    && (stack == nil || service.spec.labels?[StackLabel.namespace] == stack)
+            }
+            var reports = services.compactMap { Self.report(on: $0, in: store) }
+            for index in reports.indices { reports[index].runs = Array(reports[index].runs.prefix(limit)) }
+            return try EngineRoutes.json(reports.sorted { $0.name < $1.name })
+        }
+        router.on(.GET, "/swarmd/services/{id}/runs", access: .viewer, stacks: .filtered) { request in
+            let store = try await node.read()
+            let service = try Visibility(request.principal, store).service(request.capture("id"))
+            guard let report = Self.report(on: service, in: store) else {
+                throw JobCommand.notScheduled(service.spec.name)
+            }
+            return try EngineRoutes.json(report)
+        }
+        router.on(.POST, "/swarmd/services/{id}/trigger", access: .deployer, stacks: .filtered) { request in
+            let others = (request.value("with") ?? "").split(separator: ",").prefix(JobCommand.maximumServices)
+            return try await submit(.trigger, request, others: others.map(String.init))
+        }
+        router.on(.POST, "/swarmd/services/{id}/retry", access: .deployer, stacks: .filtered) { request in
+            try await submit(.retry, request, run: try Self.number("run", in: request))
+        }
+    }
+
+    private func submit(
+        _ action: JobCommand.Action, _ request: Request, others: [String] = [], run: UInt64? = nil
+    ) async throws -> Response {
+        let visible = Visibility(request.principal, try await node.read())
+        let ids = try ([request.capture("id")] + others).map { try visible.service($0).id }
+        let command = JobCommand(action, serviceIDs: ids, run: run)
+        guard case .created(let text, _) = try await node.submit(command.request(), as: request.principal),
+            let number = UInt64(text)
+        else { return Response(.internalServerError) }
+        return try EngineRoutes.json(QueuedRun(number: number))
+    }
+
+    private static func number(_ name: String, in request: Request) throws(SwarmError) -> UInt64? {
+        guard let text = request.value(name) else { return nil }
+        guard let number = UInt64(text) else {
+            throw SwarmError(.invalidArgument, "invalid value for \(name): use a whole number")
+        }
+        return number
+    }
+
+    private static func report(on service: Service, in store: ObjectStore) -> JobReport? {
+        ScheduledJob(service).map {
+            JobReport($0, tasks: store.tasks(ofService: service.id), findService: store.services.named)
+        }
+    }
+}

@@ -1,0 +1,111 @@
+import JobRuns
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// `swarmctl service runs`, `trigger` and `retry`.
+enum JobVerbs {
+    private static let pollInterval: Duration = .milliseconds(250)
+    private static let wait = Flag("wait", .bool, "Wait for the run to end, and fail unless it succeeds")
+
+    static let runs = Command(
+        "runs", "List the runs of a scheduled job", usage: "[OPTIONS] SERVICE", arguments: .exactly(1),
+        flags: [
+            ListFlags.format,
+            Flag("logs", .string, "Print the logs of the run with this number, or of the \"last\" one"),
+            ListFlags.noTruncation, Flag("quiet", short: "q", .bool, "Only display run numbers"),
+        ]
+    ) { invocation in
+        let service = try await invocation.client.service(invocation.arguments[0])
+        let report = try await report(on: service, invocation.client)
+        if let run = invocation.flag("logs") { return try await printLogs(of: run, report, invocation) }
+        let (format, now) = (invocation.flag("format"), Timestamp(nanoseconds: WallClock.nanoseconds))
+        let isTable = format == nil || format == "table"
+        let listing = RunListing.listing(report, now: now, truncates: isTable && !invocation.isOn("no-trunc"))
+        invocation.console.write(try listing.render(format: format, quiet: invocation.isOn("quiet")))
+        if isTable, !invocation.isOn("quiet") { invocation.console.print("\n" + RunListing.outlook(report, now: now)) }
+    }
+
+    static let trigger = Command(
+        "trigger", "Run scheduled jobs now, and then the jobs that follow them",
+        usage: "[OPTIONS] SERVICE [SERVICE...]",
+        arguments: .atLeast(1), flags: [wait]
+    ) { invocation in
+        var services: [Service] = []
+        for argument in invocation.arguments { services.append(try await invocation.client.service(argument)) }
+        let others = services.dropFirst().map(\.id).joined(separator: ",")
+        try await queue("trigger", services, others.isEmpty ? [:] : ["with": others], invocation)
+    }
+
+    static let retry = Command(
+        "retry", "Retry a failed run of a scheduled job, and then the jobs that it held up", usage: "[OPTIONS] SERVICE",
+        arguments: .exactly(1),
+        flags: [Flag("run", .string, "Number of the run (default: the last one that failed or was missed)"), wait]
+    ) { invocation in
+        let service = try await invocation.client.service(invocation.arguments[0])
+        try await queue("retry", [service], invocation.flag("run").map { ["run": $0] } ?? [:], invocation)
+    }
+
+    private static func queue(
+        _ verb: String, _ services: [Service], _ query: Query, _ invocation: Invocation
+    ) async throws {
+        let client = invocation.client
+        let answer = try await request { () throws(SwarmError) in
+            try await client.bytes(.post, "/swarmd/services/\(services[0].id)/\(verb)", query)
+        }
+        let number = try JSONValue(parsing: answer)["Number"]?.integer.map { UInt64(clamping: $0) }
+        let instant = try await report(on: services[0], client).runs.first { $0.number == number }?.scheduledAt
+        var failures: [String] = []
+        for service in services {
+            // Newest first, and a retry has the instant of the run that it repeats.
+            func find() async throws -> JobReport.Run {
+                let runs = try await report(on: service, client).runs
+                guard let run = runs.first(where: { $0.scheduledAt == instant }) else {
+                    throw CommandFailure("the run of \(service.spec.name) has left its history: raise cron.history")
+                }
+                return run
+            }
+            var run = try await find()
+            while invocation.isOn("wait"), run.endedAt == nil {
+                try await Task.sleep(for: pollInterval)
+                run = try await find()
+            }
+            let line = "\(service.spec.name): run \(run.number) \(run.state)" + RunListing.suffix(run.reason)
+            if run.endedAt == nil || run.state == "succeeded" {
+                invocation.console.print(line)
+            } else {
+                failures.append(line)
+            }
+        }
+        guard failures.isEmpty else { throw CommandFailure(failures.joined(separator: "\n")) }
+    }
+
+    private static func printLogs(of number: String, _ report: JobReport, _ invocation: Invocation) async throws {
+        guard let run = report.runs.first(where: { number == "last" ? $0.startedAt != nil : "\($0.number)" == number })
+        else { throw CommandFailure("job \(report.name) has no run \(number): see `service runs \(report.name)`") }
+        guard !run.tasks.isEmpty else {
+            throw CommandFailure("run \(run.number) of job \(report.name) has no tasks, and so no logs")
+        }
+        var isComplete = true
+        for id in run.tasks {
+            let hasTerminal = try await invocation.client.task(id).spec.containerSpec?.tty ?? false
+            let relay = LogRelay(
+                writer: TaskLogWriter(names: TaskNames(), flags: invocation.flags), isRaw: true,
+                console: invocation.console)
+            let stream = try await invocation.client.stream(.get, "/tasks/\(id)/logs", ["stdout": "1", "stderr": "1"])
+            if try await !relay.run(stream, hasTerminal: hasTerminal) { isComplete = false }
+        }
+        if !isComplete { throw CommandFailure("") }
+    }
+
+    private static func report(on service: Service, _ client: EngineClient) async throws -> JobReport {
+        try await request { () throws(SwarmError) in try await client.get("/swarmd/services/\(service.id)/runs") }
+    }
+
+    private static func request<Answer>(_ send: () async throws(SwarmError) -> Answer) async throws -> Answer {
+        do { return try await send() } catch {
+            guard EngineRefusal.isUnknownRoute(error) else { throw error }
+            throw CommandFailure("this daemon does not support scheduled jobs: connect to a current release of swarmd")
+        }
+    }
+}

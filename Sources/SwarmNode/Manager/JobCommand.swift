@@ -1,0 +1,51 @@
+import JobRuns
+import Store
+package import SwarmCore
+package import SwarmModel
+
+/// The payload of a request about the runs of scheduled jobs. The leader carries it out and stores no resource.
+package struct JobCommand: ResourcePayload {
+    package enum Action: String, Sendable, Codable {
+        case trigger
+        case retry
+        /// Takes the time zone rules that come with the request, if they are newer.
+        case refreshZone = "refresh-zone"
+    }
+
+    package static let kind = "job-command"
+    package static let maximumServices = 32
+
+    package var action: Action
+    package var serviceIDs: [ObjectID]
+    /// The run to retry; nil for the last that failed.
+    package var run: UInt64?
+
+    package init(_ action: Action, serviceIDs: [ObjectID], run: UInt64? = nil) {
+        (self.action, self.serviceIDs, self.run) = (action, serviceIDs, run)
+    }
+
+    /// Returns nil for a request about anything else.
+    package init?(_ request: ControlRequest) {
+        guard case .resource(.create(let spec)) = request, spec.kind == Self.kind,
+            let command = try? spec.payload(as: Self.self)
+        else { return nil }
+        self = command
+    }
+
+    package func validate() throws(SwarmError) {
+        guard (1...Self.maximumServices).contains(serviceIDs.count), Set(serviceIDs).count == serviceIDs.count else {
+            throw SwarmError(.invalidArgument, "name from 1 to \(Self.maximumServices) jobs, and each of them once")
+        }
+    }
+
+    package func request() throws(SwarmError) -> ControlRequest {
+        .resource(.create(try CustomResourceSpec(name: action.rawValue, self)))
+    }
+
+    package static func notScheduled(_ name: String) -> SwarmError {
+        SwarmError(
+            .invalidArgument,
+            "service \(name) is not a scheduled job: that is a job with the label \(JobSpecCheck.prefix)schedule or "
+                + "\(JobSpecCheck.prefix)after")
+    }
+}
