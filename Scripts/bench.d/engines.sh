@@ -16,7 +16,7 @@ install_packages() {
   for metric in "${metrics[@]}"; do
     case $metric in dns) wanted+=(dnsperf unbound) ;; vip) wanted+=(wrk nginx-light) ;;
       balancer) wanted+=(python3 wrk nginx-light haproxy bind9-dnsutils) ;;
-      backup | dashboard) wanted+=(python3) ;;
+      schedules | backup | dashboard) wanted+=(python3) ;;
       encryption) wanted+=(iperf3 wireguard-go wireguard-tools) ;;
       pull) wanted+=(python3 docker-registry skopeo) ;;
       scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac

@@ -18,7 +18,7 @@ struct JobRunCheck {
 
     init(period: Duration) { self.period = period }
 
-    /// - Parameter jobs: each after its parents.
+    /// Each job must come after its parents.
     mutating func observe(_ jobs: [ScheduledJob], in store: ObjectStore) throws(Violation) {
         for job in jobs {
             for run in job.log.runs where runs[job.name]?[run.number] != run {

@@ -1,0 +1,80 @@
+# Scheduled jobs: a graph from the stock client whose leader dies at a tick, retries, refusals, and croniter.
+# shellcheck shell=bash disable=SC2154 # lib/parts.sh defines `root` and `parts`.
+
+# job_runs JOB FILTER: jq on the job's runs, as the manager `$via` reports them.
+job_runs() { api "$via" "/swarmd/services/$1/runs" | jq -r ".Runs | $2"; }
+has_runs() { [ "$(job_runs "$1" "map(select($2)) | length")" -ge "$3" ]; }
+is_idle() { api "$via" /swarmd/jobs | jq -e 'all(.[].Runs[]; .EndedAt)'; }
+via=1
+
+test_python "$parts/compare-croniter.py" "$CLUSTER_DIR/n1/swarmd.sock" 400 || fail "croniter disagrees"
+
+# Neither client waits for a run, and a deployment starts none.
+for _ in 1 2; do
+  timeout 60 "$root/Scripts/cluster" docker 1 stack deploy --detach=false --resolve-image never \
+    -c "$root/Compose/pipeline.yml" nightly >/dev/null || fail "the stock client did not deploy the pipeline"
+done
+ctl stack deploy --wait --timeout 30s --resolve-image never -c "$root/Compose/pipeline.yml" nightly >/dev/null
+ctl service runs nightly_extract | finds 'Next run: .*T0[01]:30:00Z.*Europe/Berlin' || fail "no next run"
+ctl explain nightly_report | finds 'after each success of nightly_transform' || fail "explain omits the parents"
+is "runs after three deployments" 0 "$(job_runs nightly_extract 'map(select(.ScheduledAt | test(":30:00Z") | not)) | length')"
+ctl service trigger --wait nightly_extract >/dev/null
+eventually 40 "the pipeline's last job" has_runs nightly_report '.State == "succeeded"' 1
+ctl service runs --logs last nightly_report | finds -F "nightly_report for $(job_runs nightly_report '.[0].ScheduledAt')" ||
+  fail "the log of the last job lacks the run's time"
+ctl stack rm nightly >/dev/null
+
+file=$CLUSTER_DIR/jobs.yml
+for change in 's/after: extract/after: report/;cycle' 's/after: extract/after: nobody/;does not exist' \
+  's/Berlin/Atlantis/;unknown time zone' 's/30 2 \* \*/30 2 31 4/;never comes'; do
+  sed "${change%;*}" "$root/Compose/pipeline.yml" >"$file"
+  refused "${change#*;}" ctl stack deploy --resolve-image never -c "$file" bad
+done
+is "services after the refusals" "" "$(ctl service ls -q)"
+
+# The tasks run on the worker. `second` fails while its variable says so.
+cat >"$file" <<'YAML'
+x-job: &job {mode: replicated-job, restart_policy: {condition: none}, placement: {constraints: [node.role == worker]}}
+x-step: &step {image: "busybox:latest", command: [sh, -c, "echo $$SWARMD_RUN_TIME; exit $${CODE:-0}"]}
+services:
+  first: {<<: *step, deploy: {<<: *job, labels: {com.swarmd.cron.schedule: "@every 5s", com.swarmd.cron.history: 50}}}
+  second: {<<: *step, deploy: {<<: *job, labels: {com.swarmd.cron.after: first, com.swarmd.cron.history: 50}}}
+  third: {<<: *step, deploy: {<<: *job, labels: {com.swarmd.cron.after: second, com.swarmd.cron.history: 50}}}
+YAML
+since=$(date +%s) victim=$(leader) via=$(follower)
+docker stack deploy --detach --resolve-image never -c "$file" g >/dev/null
+eventually 40 "the graph's first run" has_runs g_third '.State == "succeeded"' 1
+tick=$((($(date +%s) / 5 + 1) * 5))
+sleep "$(jq -n "[$tick - now, 0] | max")"
+cluster stop "$victim" >/dev/null
+eventually 60 "two runs under the new leader" has_runs g_third \
+  ".State == \"succeeded\" and (.ScheduledAt | fromdate) >= $tick" 2
+cluster start "$victim" >/dev/null
+cluster docker "$via" service update --label-add com.swarmd.cron.suspend=true g_first >/dev/null
+eventually 40 "the graph is idle" is_idle
+is "instants that are doubled, or lost without a trace" "" "$(job_runs g_first 'reverse | . as $runs | range(1; length) |
+  select(($runs[.] | .MissedSince // .ScheduledAt | fromdate) != ($runs[. - 1].ScheduledAt | fromdate) + 5)')"
+for job in g_first g_second g_third; do
+  is "the containers of $job" "$(job_runs $job '.[] | select(.State == "succeeded").ScheduledAt' | sort)" \
+    "$(cluster ctl "$via" service logs --raw $job | sort)"
+done
+is "children that started before their parent had succeeded" "" "$(api "$via" /swarmd/jobs | jq -r '
+  def time: (.[:19] + "Z" | fromdate) + ("0" + .[19:-1] | tonumber);
+  INDEX(.Name) as $jobs | .[] | .After[] as $parent | .Runs[] | select(.StartedAt) | . as $run |
+  select(any($jobs[$parent].Runs[]; .ScheduledAt == $run.ScheduledAt and .State == "succeeded"
+    and (.EndedAt | time) <= ($run.StartedAt | time)) | not)')"
+await_healthy
+
+docker service update --env-add CODE=3 g_second >/dev/null
+docker service update --force g_first >/dev/null
+eventually 40 "the skipped descendant" has_runs g_third '.Reason == "g_second failed"' 1
+refused "Retry the job that failed" ctl service retry g_third
+docker service update --env-rm CODE g_second >/dev/null
+ctl service retry --wait g_second >/dev/null
+eventually 40 "the descendant after the retry" has_runs g_third \
+  ".State == \"succeeded\" and .ScheduledAt == \"$(job_runs g_first '.[0].ScheduledAt')\"" 1
+cluster run "$via" curl -s -m 10 http://127.0.0.1:9323/metrics |
+  finds '^swarmd_job_runs_total{.*g_second.*state="failed".*} 1$' || fail "the failed run is not counted"
+cluster ctl "$via" events --since "$since" --until 0s | finds 'service run .*name=g_second.*state=failed' ||
+  fail "the failed run has no event"
+ctl stack rm g >/dev/null
