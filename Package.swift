@@ -52,9 +52,10 @@ let modules: [Module] = [
     Module("LogGathering", .pure, ["SwarmCore", "SwarmModel", "Ports"]),
     Module("NameMatching", .pure),
     Module("Tar", .pure, ["SwarmCore"]),
+    Module("BuildPlanning", .pure, ["SwarmCore", "SwarmModel"]),
     Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
     // Stack files; the CLI's alone, never swarmd's
-    Module("Compose", .pure, ["SwarmCore", "SwarmModel", "Affinity"]),
+    Module("Compose", .pure, ["SwarmCore", "SwarmModel", "Affinity", "BuildPlanning"]),
     Module("Cron", .pure, ["SwarmCore"]),
     Module("JobRuns", .pure, ["SwarmCore", "SwarmModel", "Cron"]),
     Module("Membership", .pure, ["SwarmCore"], collections),
@@ -140,6 +141,12 @@ let modules: [Module] = [
         ["SwarmCore", "OverlayEncryption", "LinuxNetwork", "LibCrypto", "ClusterSecurity", "CLinux", "Threading"],
         [logging]),
     Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
+    Module(
+        "ImageBuilding", .adapter,
+        [
+            "SwarmCore", "SwarmModel", "BuildPlanning", "Tar", "ContainerdRuntime", "RegistryClient", "LibCrypto",
+            "Threading", "CLinux",
+        ]),
     Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
     Module("Telemetry", .adapter, [], [metrics]),
     Module("NodeUsage", .adapter, ["SwarmCore", "Ports", "Telemetry", "Threading"]),
@@ -190,6 +197,7 @@ let modules: [Module] = [
         [
             "Cron", "JobRuns",
             "AccessControl", "FilePersistence",
+            "Admission", "BuildPlanning", "ImageBuilding",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
@@ -207,6 +215,7 @@ let modules: [Module] = [
         "SwarmCLI", .adapter,
         [
             "JobRuns",
+            "BuildPlanning",
             "OverlayEncryption",
             "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
             "RegistryLogins", "LogDrivers", "Tar", "ImageRules", "Explanations",

@@ -22,6 +22,7 @@ package struct RouteAction: Sendable, Equatable {
         "PUT /containers/{id}/archive": ("container", "copy-to"),
         "DELETE /containers/{id}/{alias}": ("container", "unlink"),
         "POST /auth": ("registry", "login"),
+        "POST /build": ("image", "build"),
         "POST /commit": ("container", "commit"),
         "POST /exec/{id}/start": ("container", "exec-start"),
         "POST /images/create": ("image", "pull"),

@@ -1,10 +1,10 @@
 import Dispatch
-import SwarmCore
+package import SwarmCore
 
 /// Runs calls that can block for a long time, such as mounting NFS or copying a directory tree.
-enum BlockingWork {
+package enum BlockingWork {
     /// Runs `body` on a thread of its own, so that it holds up neither an actor nor the cooperative thread pool.
-    static func run<Value: Sendable>(
+    package static func run<Value: Sendable>(
         _ body: @escaping @Sendable () throws(SwarmError) -> Value
     ) async throws(SwarmError) -> Value {
         let result: Result<Value, SwarmError> = await withCheckedContinuation { continuation in

@@ -1,4 +1,4 @@
-import EngineHTTP
+package import EngineHTTP
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1
@@ -36,10 +36,6 @@ extension EngineRoutes {
         // Load, import, tag and commit can replace the image of a privileged service. Push uses the node's logins.
         router.on(.POST, "/images/load", access: .admin) { try await loadImages($0) }
         router.on(.POST, "/images/prune", access: .operator) { try await pruneImages($0) }
-        // `docker system prune` asks for this too. There is no build cache.
-        router.on(.POST, "/build/prune", access: .operator) { _ in
-            try Self.json(["CachesDeleted": nil, "SpaceReclaimed": 0] as JSONDocument)
-        }
         router.on(.POST, "/images/{name...}/push", access: .admin) { try push($0) }
         router.on(.POST, "/images/{name...}/tag", access: .admin) { request in
             let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
@@ -90,7 +86,7 @@ extension EngineRoutes {
         }
     }
 
-    static func bytes(of body: RequestBody) -> AsyncThrowingStream<[UInt8], any Error> {
+    package static func bytes(of body: RequestBody) -> AsyncThrowingStream<[UInt8], any Error> {
         let source = BodySource(body)
         return AsyncThrowingStream { try await source.next() }
     }

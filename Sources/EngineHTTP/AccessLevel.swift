@@ -11,6 +11,8 @@ package enum AccessLevel: Sendable, CaseIterable {
     /// Reading environment values, the data of configs, and the options of log and volume drivers.
     case environment
     case deployer
+    /// Building images, which runs the Dockerfile's commands on the node.
+    case build
     /// Running commands in containers, and reading or writing their files.
     case exec
     case `operator`
@@ -21,7 +23,7 @@ package enum AccessLevel: Sendable, CaseIterable {
         switch self {
         case .open: nil
         case .viewer: .viewer
-        case .logs, .environment, .deployer: .deployer
+        case .logs, .environment, .deployer, .build: .deployer
         case .exec, .operator: .operator
         case .admin: .admin
         }
@@ -35,6 +37,7 @@ package enum AccessLevel: Sendable, CaseIterable {
         case .logs: "logs"
         case .environment: "environment"
         case .deployer: "deploy"
+        case .build: "build"
         case .exec: "exec"
         case .operator: "operate"
         case .admin: "administer"

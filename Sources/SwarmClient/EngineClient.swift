@@ -98,11 +98,11 @@ package final class EngineClient: Sendable {
     /// Sends a file's bytes as they are read and opens the answer.
     package func upload(
         _ path: String, _ query: Query = [:], method: HTTPVerb = .post, contentType: String,
-        from source: some AsyncSequence<ByteBuffer, any Error> & Sendable
+        headers: [(String, String)] = [], from source: some AsyncSequence<ByteBuffer, any Error> & Sendable
     ) async throws(SwarmError) -> EngineStream {
         let body = HTTPClientRequest.Body.stream(source, length: .unknown)
         let response = try await open(
-            method, path, query, headers: [("Content-Type", contentType)], body: body)
+            method, path, query, headers: headers + [("Content-Type", contentType)], body: body)
         return EngineStream(body: response.body)
     }
 

@@ -25,6 +25,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// A containerd that is there already; nil runs one of our own.
     package var containerdSocket: String?
     package var cgroupParent = "/swarmd"
+    var buildCacheMebibytes: UInt32 = 10240
     package var logLevel = Logger.Level.info
     var logFormat = LogEncoder.Format.logfmt
     /// `HOST`, `HOST:PORT` or networks: registries without a trusted certificate. All places' values add up.

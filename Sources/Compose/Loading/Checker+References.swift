@@ -1,3 +1,5 @@
+import BuildPlanning
+
 /// What refers to other parts of the file, or to other files.
 extension Checker {
     private func made(_ key: String, _ content: Value.Content, _ value: Value) -> Value {
@@ -104,7 +106,17 @@ extension Checker {
         return boolean(value, path)
     }
 
+    /// The context of a build in an included or extended file starts at that file's directory.
     mutating func build(_ value: Value, _ path: Path) -> Value? {
+        guard var build = buildKeys(value, path) else { return nil }
+        let context = build["context"]?.string ?? "."
+        if directory != projectDirectory, !GitSource.isRemote(context) {
+            build["context"] = Value(.string(resolve(context)), at: value.position)
+        }
+        return build
+    }
+
+    private mutating func buildKeys(_ value: Value, _ path: Path) -> Value? {
         if value.string != nil { return made("context", value.content, value) }
         guard let entries = value.entries else {
             mustBe([.string], value, path)
@@ -116,7 +128,7 @@ extension Checker {
             }
             return check(value, .object(FormShapes.build), path)
         }
-        // The whole has no meaning in a swarm, so that nothing more is said of its parts.
+        // Unknown keys are reported by `--build`, which alone reads them.
         let checked = entries.compactMap { entry in
             var entry = entry
             let shape = FormShapes.build[entry.key]?.shape ?? .anything

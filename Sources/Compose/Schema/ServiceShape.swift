@@ -42,9 +42,10 @@ enum ServiceShape {
         Row(key: "restart", shape: .string, docker: .ignored),
     ]
 
+    static let unusedBuild = "only `swarmctl stack deploy --build` builds the image"
+
     private static let unused: [Row] = [
-        .ignored(
-            "build", .build, "a swarm runs images from a registry: build and push it first, then name it in image"),
+        .ignored("build", .build, unusedBuild),
         .ignored(
             "cgroupns_mode", .string, "the node decides the cgroup namespace of a service's containers", since: 9),
         .ignored("cgroup_parent", .string, "the node decides the cgroup of a service's containers"),

@@ -1,9 +1,9 @@
 import SwarmCore
 
 /// Takes gzip (RFC 1952) off a stream that may have it.
-enum Inflate {
+package enum Inflate {
     /// The archive itself, or what it unpacks to when it begins as gzip does.
-    static func ifCompressed(
+    package static func ifCompressed(
         _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) -> AsyncThrowingStream<[UInt8], any Error> {
         let source = GzipSource(archive)

@@ -1,7 +1,7 @@
-import SwarmCore
+package import SwarmCore
 
 /// Lets a bounded number in at a time, for each key; the rest wait in line and may give up.
-actor Turnstile {
+package actor Turnstile {
     private let limit: Int
     private var inside: [String: Int] = [:]
     private var lines: [String: [Waiter]] = [:]
@@ -12,11 +12,11 @@ actor Turnstile {
         var continuation: CheckedContinuation<Bool, Never>
     }
 
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
     /// Runs `body` when it is its turn.
     /// - Throws: `.unavailable` when the task was cancelled while it waited.
-    nonisolated func pass<Value: Sendable>(
+    package nonisolated func pass<Value: Sendable>(
         _ key: String, _ body: () async throws(SwarmError) -> Value
     ) async throws(SwarmError) -> Value {
         guard await enter(key) else { throw SwarmError(.unavailable, "the transfer was cancelled") }

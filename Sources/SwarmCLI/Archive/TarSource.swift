@@ -22,18 +22,30 @@ struct TarSource: AsyncSequence, Sendable {
     private let items: [Item]
     /// Of all files together.
     let sizeBytes: Int64
+    /// Whole entries that come before the files.
+    var leadingBytes: [UInt8] = []
+
+    enum Choice {
+        case take, leave
+        /// A folder that is left out, except for what is chosen inside it.
+        case lookInside
+    }
 
     /// - Parameters:
     ///   - name: what the file or folder is called in the archive; empty for what a folder has, without itself.
     ///   - keepsOwners: whether files keep their numbers; else they belong to root.
-    init(_ path: String, named name: String, keepsOwners: Bool) throws(SwarmError) {
+    init(
+        _ path: String, named name: String, keepsOwners: Bool, choose: (String) -> Choice = { _ in .take }
+    ) throws(SwarmError) {
         var (found, pending) = ([Item](), [(path: path, name: name)])
         while let next = pending.popLast() {
+            let choice = next.name.isEmpty ? .take : choose(next.name)
+            guard choice != .leave else { continue }
             var about = stat()
             guard unsafe lstat(next.path, &about) == 0 else {
                 throw SwarmError(.notFound, "lstat \(next.path): \(LocalFile.reason(errno))")
             }
-            if let entry = try Self.entry(next.path, next.name, about, keepsOwners) {
+            if choice == .take, let entry = try Self.entry(next.path, next.name, about, keepsOwners) {
                 found.append(Item(path: next.path, entry: entry))
             }
             guard about.st_mode & S_IFMT == S_IFDIR else { continue }
@@ -67,10 +79,12 @@ struct TarSource: AsyncSequence, Sendable {
 
     struct AsyncIterator: AsyncIteratorProtocol {
         fileprivate var rest: ArraySlice<Item>
+        fileprivate var leadingBytes: [UInt8]
         fileprivate var open: (descriptor: CInt, path: String, rest: Int64, padding: Int)?
         fileprivate var hasEnded = false
 
         mutating func next() async throws -> ByteBuffer? {
+            if !leadingBytes.isEmpty { return ByteBuffer(bytes: exchange(&leadingBytes, with: [])) }
             if let file = open { return try await part(of: file) }
             guard let item = rest.popFirst() else {
                 guard !hasEnded else { return nil }
@@ -108,5 +122,5 @@ struct TarSource: AsyncSequence, Sendable {
         }
     }
 
-    func makeAsyncIterator() -> AsyncIterator { AsyncIterator(rest: items[...]) }
+    func makeAsyncIterator() -> AsyncIterator { AsyncIterator(rest: items[...], leadingBytes: leadingBytes) }
 }

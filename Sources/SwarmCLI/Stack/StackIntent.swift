@@ -21,6 +21,7 @@ struct StackIntent {
             default: "\"always\""),
         Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
         Flag("prune", .bool, "Remove objects that are no longer in the stack files"),
+        StackBuilds.flag,
     ]
 
     private static let resolution = FlagKind("string") { text throws(SwarmError) in
@@ -31,10 +32,14 @@ struct StackIntent {
 
     /// What deploying the flags' files would do.
     static func deploying(_ invocation: Invocation) async throws -> StackIntent {
-        let project = try StackSource.project(invocation, isTranslated: true)
+        let builds = invocation.isOn("build")
+        var project = try StackSource.project(invocation, isTranslated: true, builds: builds)
         let stack = try StackSource.name(project, invocation)
-        let specs = try StackSource.specs(project, stack: stack, invocation)
+        let images = builds ? project.takeBuilds(stack: stack) : (builds: [], warnings: [])
+        for warning in images.warnings { invocation.console.complain(warning.description) }
+        var specs = try StackSource.specs(project, stack: stack, invocation)
         try await requireManager(invocation)
+        try await StackBuilds.run(images.builds, for: &specs, invocation)
         let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)

@@ -19,7 +19,7 @@ enum StackSource {
     ///
     /// - Parameter isTranslated: whether `specs` follows, which then tells all errors together.
     static func project(
-        _ invocation: Invocation, interpolates: Bool = true, isTranslated: Bool = false
+        _ invocation: Invocation, interpolates: Bool = true, isTranslated: Bool = false, builds: Bool = false
     ) throws -> Project {
         let names = words(invocation.list("compose-file"))
         var options = StackOptions(
@@ -35,7 +35,8 @@ enum StackSource {
             let project = try StackLoader.read(names, options, from: StackDisk())
             // Warnings come first: an unset variable often explains an error. Docker's `stack config` prints none.
             if isTranslated || options.dialect != .docker {
-                for line in project.notices + project.warnings.map(\.description) { invocation.console.complain(line) }
+                let warnings = project.warnings.filter { !(builds && $0.isAboutUnusedBuild) }
+                for line in project.notices + warnings.map(\.description) { invocation.console.complain(line) }
             }
             guard isTranslated || project.errors.isEmpty else { throw StackFileErrors(project.errors) }
             return project

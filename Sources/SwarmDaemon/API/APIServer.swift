@@ -47,6 +47,7 @@ struct APIServer: Service {
         var router = EngineRoutes.router(api, authenticate: authenticate)
         DoctorRoute.add(to: &router, api)
         EncryptionRoutes.add(to: &router, api)
+        BuildRoutes.add(to: &router, api)
         CISRoute.add(to: &router, api)
         ImagePolicyRoutes.add(to: &router, api)
         ExplainRoute.add(to: &router, api)

@@ -30,6 +30,8 @@ final class StandaloneDriver {
     private var saving: Task<Void, Never>?
     private var attachments: [ContainerAttachment]?
     private var servingAttachments: Set<ObjectID> = []
+    /// The members that are only a build's network.
+    private var sandboxes: Set<String> = []
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ network: NetworkUpdater, _ events: ContainerEvents) {
         (self.context, self.driver, self.network, self.events) = (context, driver, network, events)
@@ -123,6 +125,17 @@ final class StandaloneDriver {
         if let info { events.publish("destroy", info) }
     }
 
+    func openSandbox(_ id: String, isConnected: Bool) async throws(SwarmError) {
+        sandboxes.insert(id)
+        let bridge = isConnected ? machine.bridge : nil
+        step(.created(BuildSandbox.container(id: id, on: bridge, at: context.clock.timestamp())))
+        try await request { .start(containerID: id, ticket: $0) }
+    }
+
+    func closeSandbox(_ id: String) {
+        if sandboxes.remove(id) != nil { step(.removed(containerID: id)) }
+    }
+
     // MARK: Effects
 
     private func perform(_ effect: StandaloneEffect) {
@@ -135,6 +148,8 @@ final class StandaloneDriver {
                 step(.detachAnswered(attachment: attachment, isDone: isDone))
             }
         case .applyNetworking(let version): network.setStandaloneVersion(version)
+        case .start(let id, _) where sandboxes.contains(id): Task { step(.started(containerID: id, nil)) }
+        case .save(let id, _) where sandboxes.contains(id), .tell(let id, _, _, _) where sandboxes.contains(id): break
         case .start(let id, let asked):
             let hosts = HostGateway.resolve(asked, to: context.facts.defaultAddress)
             Task {

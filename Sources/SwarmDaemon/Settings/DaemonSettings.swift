@@ -35,6 +35,10 @@ enum DaemonSettings {
             let format = $1.text == "text" ? .logfmt : LogEncoder.Format(rawValue: $1.text)
             $0.logFormat = try $1.require(format, "log format", "logfmt or json")
         },
+        DaemonSetting(
+            "build-cache-mib", .value("SIZE"), "Size in MiB above which the layer cache of builds is trimmed",
+            default: "\(standard.buildCacheMebibytes)"
+        ) { $0.buildCacheMebibytes = try $1.require(UInt32($1.text), "build cache size", "a whole number of MiB") },
         DaemonSetting("label", .value("KEY=VALUE"), "Engine label of this node; can be repeated") {
             guard $1.text.contains("="), !$1.text.hasPrefix("=") else {
                 throw SwarmError(.invalidArgument, "bad attribute format: \($1.text) in \($1.place): must be key=value")

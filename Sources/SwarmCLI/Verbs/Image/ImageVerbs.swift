@@ -10,7 +10,7 @@ import SwarmModel
 enum ImageVerbs {
     static let command = Command(
         "image", "Manage images",
-        children: [history, importing, inspect, list, load, prune, pull, push, remove, save, tag])
+        children: [BuildVerb.command, history, importing, inspect, list, load, prune, pull, push, remove, save, tag])
 
     static let load = Command(
         "load", "Load an image from a tar archive or STDIN",

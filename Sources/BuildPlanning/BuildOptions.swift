@@ -1,0 +1,47 @@
+package import SwarmCore
+
+/// What a client asks of one build.
+package struct BuildOptions: Sendable, Hashable {
+    package static let maximumContextBytes: Int64 = 2 << 30
+    package static let maximumContextEntries = 500_000
+    /// The name in the archive of a Dockerfile that is not part of the context. It is removed before the build.
+    package static let addedDockerfile = ".swarmctl.Dockerfile"
+
+    package enum Network: String, Sendable { case bridge, host, none }
+
+    /// `NAME[:TAG]` each.
+    package var names: [String] = []
+    /// If false, the image is stored under its digest only, and no tag moves.
+    package var movesTags = true
+    package var stack: String?
+    /// A git address. Without one, the context is uploaded.
+    package var remote: String?
+    package var dockerfile = "Dockerfile"
+    /// A source-to-image builder, which replaces the Dockerfile.
+    package var builderImage: String?
+    package var arguments: [String: String] = [:]
+    package var labels: [String: String] = [:]
+    package var target: String?
+    package var usesCache = true
+    package var pulls = false
+    package var network = Network.bridge
+    /// `NAME:ADDRESS` each.
+    package var extraHosts: [String] = []
+    package var memoryBytes: Int64?
+    package var sharedMemoryBytes: Int64?
+
+    package init() {}
+
+    package static func network(named name: String) throws(SwarmError) -> Network {
+        if let network = ["", "default"].contains(name) ? .bridge : Network(rawValue: name) { return network }
+        throw SwarmError(
+            .invalidArgument, "a build cannot use the network \(name.debugDescription): use default, host or none")
+    }
+
+    package static var contextTooLarge: SwarmError {
+        SwarmError(
+            .invalidArgument,
+            "the build context is larger than \(maximumContextBytes >> 30) GiB or has more than "
+                + "\(maximumContextEntries) files: list what the build does not need in .dockerignore")
+    }
+}

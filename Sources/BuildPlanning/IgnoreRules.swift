@@ -1,0 +1,63 @@
+/// The rules of a `.dockerignore` file. The last rule that matches a path, or a folder above it, decides.
+package struct IgnoreRules: Sendable {
+    package static let maximumBytes = 64 << 10
+
+    private struct Rule: Sendable {
+        /// One for each component of the path. Nil stands for `**`.
+        var parts: [Glob?]
+        var isException: Bool
+
+        /// How many parts can have been used up after each prefix of the path, and whether a prefix matched them all.
+        func follow(_ path: [Substring]) -> (matches: Bool, mayMatchBelow: Bool) {
+            var states: Set = [0]
+            for name in path {
+                var next: Set<Int> = []
+                for var index in states {
+                    while index < parts.count, parts[index] == nil {
+                        next.formUnion([index, index + 1])
+                        index += 1
+                    }
+                    if index < parts.count, parts[index]?.matches(name) == true { next.insert(index + 1) }
+                }
+                if next.contains(parts.count) { return (true, true) }
+                if next.isEmpty { return (false, false) }
+                states = next
+            }
+            return (false, true)
+        }
+    }
+
+    private var rules: [Rule] = []
+
+    package init(_ text: String) {
+        for line in text.drop(while: { $0 == "\u{FEFF}" }).split(whereSeparator: \.isNewline)
+        where !line.hasPrefix("#") {
+            let isException = line.trimmed.hasPrefix("!")
+            var names: [Substring] = []
+            for name in line.trimmed.dropFirst(isException ? 1 : 0).trimmed.split(separator: "/") where name != "." {
+                if name == "..", !names.isEmpty { names.removeLast() } else { names.append(name) }
+            }
+            // `**.log` matches in every folder.
+            let parts = names.flatMap { name -> [Glob?] in
+                name == "**" ? [nil] : name.hasPrefix("**") ? [nil, Glob(String(name))] : [Glob(String(name))]
+            }
+            if !parts.isEmpty { rules.append(Rule(parts: parts, isException: isException)) }
+        }
+    }
+
+    /// The files that may hold the rules, in order of precedence.
+    package static func fileNames(dockerfile: String, usesBuilderImage: Bool) -> [String] {
+        [usesBuilderImage ? ".s2iignore" : dockerfile + ".dockerignore", ".dockerignore"]
+    }
+
+    package func excludes(_ path: String) -> Bool {
+        let names = path.split(separator: "/")
+        return rules.last { $0.follow(names).matches }?.isException == false
+    }
+
+    /// Whether an exception could bring back something below this excluded folder.
+    package func mayInclude(below folder: String) -> Bool {
+        let names = folder.split(separator: "/")
+        return rules.contains { $0.isException && $0.follow(names).mayMatchBelow }
+    }
+}

@@ -1,0 +1,80 @@
+import ContainerdAPI
+package import RegistryClient
+package import SwarmCore
+import SwarmModel
+
+/// What a build needs from containerd: the blobs of base images, and a place for its result.
+package struct BuildImageStore: Sendable {
+    package struct Image: Sendable {
+        package var configuration: [UInt8]
+        package var layers: [BlobDescriptor]
+        package var diffIDs: [String]
+    }
+
+    /// A layer of a built image. `pieces` is nil if containerd has it already.
+    package struct Layer: Sendable {
+        var descriptor: BlobDescriptor
+        var pieces: AsyncThrowingStream<[UInt8], any Error>?
+
+        package init(_ descriptor: BlobDescriptor, pieces: AsyncThrowingStream<[UInt8], any Error>?) {
+            (self.descriptor, self.pieces) = (descriptor, pieces)
+        }
+    }
+
+    private let service: ImageService
+    private var content: ContentWriter { ContentWriter(client: service.client, lease: "") }
+
+    package init(_ runtime: ContainerdRuntimeService) { service = runtime.images }
+
+    /// Reads a local image, and counts that as a use, so that the collector leaves it alone.
+    package func image(_ reference: String) async throws(SwarmError) -> Image {
+        let image = try await service.use(reference)
+        guard let target = try await service.record(named: image.name)?.target else {
+            throw SwarmError(.notFound, "No such image: \(reference)")
+        }
+        let manifest = try await service.manifest(of: target.digest, target.mediaType, image.name, content)
+        return Image(
+            configuration: try await content.read(manifest.config.digest, limit: ImageService.configurationBytesMax),
+            layers: manifest.layers, diffIDs: image.diffIDs)
+    }
+
+    package func read(
+        _ blob: BlobDescriptor, to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
+    ) async throws(SwarmError) {
+        try await content.stream(blob.digest, to: deliver)
+    }
+
+    /// Stores and unpacks an image, and then names it `REPOSITORY@DIGEST` for each name. Without names, its ID is its
+    /// name. With `movesTags`, it gets the names' tags too.
+    package func add(
+        configuration: [UInt8], diffIDs: [String], layers: [Layer], names: [String], movesTags: Bool
+    ) async throws(SwarmError) -> (id: String, digest: String) {
+        try await service.withLease { @Sendable [service] lease throws(SwarmError) in
+            let writer = ContentWriter(client: service.client, lease: lease)
+            let descriptors = layers.map(\.descriptor)
+            // First, because its labels keep the layers that are here already.
+            let (id, target) = try await service.storeManifest(configuration, diffIDs, descriptors, writer)
+            for layer in layers {
+                _ = try await writer.write(total: layer.descriptor.size, expected: layer.descriptor.digest, labels: [:])
+                {
+                    guard let pieces = layer.pieces else {
+                        throw SwarmError(
+                            .unavailable, "an image was removed during the build that needs it: build again")
+                    }
+                    for try await piece in pieces { try await $0.write(piece) }
+                }
+            }
+            try await service.unpack(descriptors, diffIDs: diffIDs, lease: lease)
+            let references = names.compactMap { ImageReference($0) }
+            let pinned = references.map { "\($0.repository)@\(target.digest)" }
+            try await service.putRecords(pinned.isEmpty ? [id] : pinned, target)
+            for name in movesTags ? names : [] {
+                let tag = try ImageService.canonicalName(name)
+                try await service.keepImage(losing: tag, to: id)
+                try await service.putRecords([tag], target)
+            }
+            _ = await service.usage.use(id)
+            return (id, target.digest)
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package import BuildPlanning
+import ContainerdRuntime
+import Glibc
+import SwarmCore
+
+/// A build that the node has accepted. Its place in the queue and its files go when the last reference does.
+package final class BuildJob: Sendable {
+    package let options: BuildOptions
+    let id: String
+    let folder: String
+    /// The cgroup of its `RUN` steps.
+    let controlGroup: String
+    private let release: @Sendable () async -> Void
+
+    var contextFolder: String { folder + "/context" }
+
+    init(_ options: BuildOptions, _ settings: Builder.Settings, release: @escaping @Sendable () async -> Void) {
+        (self.options, self.release) = (options, release)
+        // It names a network namespace too, so it has the form of a container's ID.
+        id = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
+        folder = settings.directory + "/jobs/" + id.prefix(16)
+        controlGroup = settings.controlGroup + "/build-" + id.prefix(16)
+    }
+
+    deinit {
+        Task { [folder, controlGroup, release] in
+            try? await BlockingWork.run {
+                Files.remove(folder)
+                // runc removes the cgroup unless it was killed.
+                for hierarchy in [""] + Files.names(in: "/sys/fs/cgroup") {
+                    unsafe rmdir("/sys/fs/cgroup/\(hierarchy)/\(controlGroup)")
+                }
+            }
+            await release()
+        }
+    }
+
+    /// Unpacks an uploaded context, which may be compressed with gzip.
+    package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws {
+        try Files.makeFolder(contextFolder)
+        unsafe chmod(contextFolder, 0o755)
+        let extractor = ContextExtractor(root: contextFolder)
+        for try await bytes in Inflate.ifCompressed(archive) {
+            try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
+        }
+        try await BlockingWork.run { () throws(SwarmError) in try extractor.finish() }
+    }
+}

@@ -1,0 +1,22 @@
+package import SwarmCore
+
+/// What one build needs from its node and its caller.
+package protocol BuildNode: Sendable {
+    /// Whether the build may not reach the node's files.
+    var forbidsHostPaths: Bool { get }
+    /// Whether even git must stay off the node's network.
+    var forbidsHostNetwork: Bool { get }
+    /// Makes a base image present, applies the image policies, and returns the reference to read it by.
+    func baseImage(_ name: String, pulls: Bool) async throws -> String
+    /// Creates a network namespace on the default bridge, or with no link at all.
+    func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
+    func closeNetwork(id: String) async
+    /// Sends progress to the client.
+    func report(_ text: String) async throws
+}
+
+package struct BuiltImage: Sendable {
+    package var id: String
+    /// Of the manifest.
+    package var digest: String
+}

@@ -1,0 +1,171 @@
+package import BuildPlanning
+package import ContainerdRuntime
+import LibCrypto
+package import SwarmCore
+
+/// Queues a node's builds, and keeps their caches within a limit.
+///
+/// Each stack has a cache of its own, so that no stack can read or poison another's. Builds that share one take turns.
+package actor Builder {
+    package static let maximumJobs = 16
+    package static let maximumRunning = 4
+    package static let maximumHours = 2
+
+    package struct Settings: Sendable {
+        var directory: String
+        var controlGroup: String
+        var architecture: String
+        var cacheBytes: Int64
+        /// For git and `ADD`, and not for `RUN`.
+        var proxies: [String: String]
+
+        package init(
+            directory: String, controlGroup: String, architecture: String, cacheBytes: Int64,
+            environment: [String: String]
+        ) {
+            (self.directory, self.controlGroup, self.cacheBytes) = (directory, controlGroup, cacheBytes)
+            self.architecture = ["x86_64": "amd64", "aarch64": "arm64"][architecture] ?? architecture
+            proxies = environment.filter { ["http_proxy", "https_proxy", "no_proxy"].contains($0.key.lowercased()) }
+        }
+    }
+
+    private let settings: Settings
+    private let cacheTurns = Turnstile(limit: 1)
+    private let runningTurns = Turnstile(limit: Builder.maximumRunning)
+    private var jobs = 0
+    /// By cache: the builds that use it or wait for it.
+    private var users: [String: Int] = [:]
+    private var cleanup: Task<Void, Never>?
+    private var isTrimming = false
+
+    package init(_ settings: Settings) { self.settings = settings }
+
+    private nonisolated var caches: String { settings.directory + "/cache" }
+
+    package func accept(_ options: BuildOptions) async throws(SwarmError) -> BuildJob {
+        guard Subprocess.isInstalled("buildah") else {
+            throw SwarmError(
+                .unimplemented,
+                "cannot build: buildah is not installed on this node. Run `apt-get install buildah` there")
+        }
+        guard jobs < Self.maximumJobs else {
+            throw SwarmError(.resourceExhausted, "this node has \(jobs) builds running or waiting: try again later")
+        }
+        jobs += 1
+        let job = BuildJob(options, settings) { await self.release() }
+        // An earlier daemon may have left the files of its builds.
+        cleanup =
+            cleanup ?? Task { [settings] in try? await BlockingWork.run { Files.remove(settings.directory + "/jobs") } }
+        await cleanup?.value
+        try Files.makeFolder(job.folder)
+        return job
+    }
+
+    private func release() { jobs -= 1 }
+
+    package func run(_ job: BuildJob, images: BuildImageStore, on node: any BuildNode) async throws -> BuiltImage {
+        let cache = job.options.stack.map { String(SHA256.digest(of: Array($0.utf8)).hex.prefix(24)) } ?? "default"
+        let mustWait = users[cache] != nil
+        users[cache, default: 0] += 1
+        defer {
+            users[cache] = users[cache].flatMap { $0 > 1 ? $0 - 1 : nil }
+            Task { await trim() }
+        }
+        if mustWait { try await node.report("Waiting for another build that uses the same cache\n") }
+        return try await withThrowingTaskGroup(of: BuiltImage?.self) { group in
+            group.addTask {
+                try await self.cacheTurns.pass(cache) { () throws(SwarmError) in
+                    try await self.runningTurns.pass("") { () throws(SwarmError) in
+                        try await self.build(job, in: BuildahStore(folder: self.caches + "/" + cache), images, node)
+                    }
+                }
+            }
+            group.addTask {
+                try await Task.sleep(for: .seconds(Self.maximumHours * 3600))
+                return nil
+            }
+            defer { group.cancelAll() }
+            guard let image = try await group.next() ?? nil else {
+                throw SwarmError(.deadlineExceeded, "the build was stopped after \(Self.maximumHours) hours")
+            }
+            return image
+        }
+    }
+
+    private nonisolated func build(
+        _ job: BuildJob, in store: BuildahStore, _ images: BuildImageStore, _ node: any BuildNode
+    ) async throws(SwarmError) -> BuiltImage {
+        let result: Result<BuiltImage, SwarmError>
+        do {
+            var network: BuildNetwork?
+            if job.options.network != .host {
+                let opened = try await node.openNetwork(id: job.id, isConnected: job.options.network == .bridge)
+                network = BuildNetwork(namespace: opened.namespace, resolverFile: job.folder + "/resolv.conf")
+                try Files.write(opened.resolvConf.utf8, to: job.folder + "/resolv.conf", mode: 0o644)
+            }
+            try await store.open()
+            let run = BuildRun(job: job, settings: settings, images: images, store: store, node: node, network: network)
+            result = .success(try await run.run())
+            store.close()
+        } catch {
+            result = .failure(error as? SwarmError ?? SwarmError(.unknown, "the build ended early", cause: "\(error)"))
+        }
+        await node.closeNetwork(id: job.id)
+        return try result.get()
+    }
+
+    /// Empties the caches that no build uses, and returns how many bytes they had.
+    package func prune() async -> Int64 {
+        var freed: Int64 = 0
+        for cache in await usage() where await remove(cache.name) { freed += cache.bytes }
+        return freed
+    }
+
+    /// Drops old builds first, and then whole caches, beginning with the one that was used least recently.
+    private func trim() async {
+        guard !isTrimming else { return }
+        isTrimming = true
+        defer { isTrimming = false }
+        for dropsWhole in [false, true] {
+            let all = await usage()
+            var excess = all.reduce(-settings.cacheBytes) { $0 + $1.bytes }
+            guard excess > 0 else { return }
+            for cache in all where excess > 0 {
+                if dropsWhole {
+                    if await remove(cache.name) { excess -= cache.bytes }
+                } else {
+                    // If this fails, the second round removes the cache.
+                    await withIdleStore(cache.name) { try? await $0.removeOldBuilds() }
+                }
+            }
+        }
+    }
+
+    private func usage() async -> [(name: String, bytes: Int64)] {
+        let found = try? await BlockingWork.run { [caches] in
+            Files.names(in: caches).map { (name: $0, store: BuildahStore(folder: caches + "/" + $0)) }
+                .sorted { $0.store.lastUse < $1.store.lastUse }.map { (name: $0.name, bytes: $0.store.sizeBytes) }
+        }
+        return found ?? []
+    }
+
+    private func remove(_ cache: String) async -> Bool {
+        await withIdleStore(cache) { store in
+            try? await BlockingWork.run { [settings] in
+                // Moved first, so that a crash leaves no half of a store.
+                let removed = settings.directory + "/removed-" + cache
+                Files.remove(removed)
+                Files.move(store.folder, to: removed)
+                Files.remove(removed)
+            }
+        }
+    }
+
+    /// Returns false if a build is using the store or waiting for it.
+    @discardableResult
+    private func withIdleStore(_ cache: String, _ body: @Sendable (BuildahStore) async -> Void) async -> Bool {
+        guard users[cache] == nil else { return false }
+        let store = BuildahStore(folder: caches + "/" + cache)
+        return (try? await cacheTurns.pass(cache) { @Sendable in await body(store) }) != nil
+    }
+}

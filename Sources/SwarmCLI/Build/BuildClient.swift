@@ -1,0 +1,111 @@
+import BuildPlanning
+import FoundationEssentials
+import SwarmClient
+import SwarmCore
+import Tar
+
+/// Sends one build to the daemon, and shows its progress.
+struct BuildClient {
+    /// A folder or a git address.
+    var context: String
+    var options: BuildOptions
+    /// A Dockerfile that is not a file of the context.
+    var dockerfileText: String?
+
+    /// Returns the image's ID and the digest of its manifest. `show` gets the progress.
+    func run(_ client: EngineClient, show: (String) -> Void) async throws -> (id: String, digest: String) {
+        let stream = try await send(client)
+        var splitter = LineSplitter()
+        var result: JSONValue?
+        for try await part in stream {
+            for line in splitter.lines(adding: part) {
+                let message = try JSONValue(parsing: line)
+                if let text = message["error"]?.text { throw CommandFailure(text) }
+                if let text = message["stream"]?.text { show(text) }
+                result = message["aux"] ?? result
+            }
+        }
+        guard let id = result?["ID"]?.text else {
+            throw CommandFailure("the daemon closed the connection during the build")
+        }
+        return (id, result?["Digest"]?.text ?? "")
+    }
+
+    private func send(_ client: EngineClient) async throws -> EngineStream {
+        var options = options
+        if GitSource.isRemote(context) {
+            guard dockerfileText == nil else { throw CommandFailure("a git context must contain its Dockerfile") }
+            _ = try GitSource(context)
+            options.remote = context
+            return try await client.stream(.post, "/build", Self.query(options), headers: Self.logins(options, nil))
+        }
+        guard LocalFile.isFolder(context) == true else {
+            throw CommandFailure("unable to prepare context: path \(context.debugDescription) is not a folder")
+        }
+        var source = try archive()
+        var text = dockerfileText
+        if text == nil, options.builderImage == nil {
+            let path = options.dockerfile.hasPrefix("/") ? options.dockerfile : context + "/" + options.dockerfile
+            // The daemon knows the other standard names, and explains a missing file.
+            if options.dockerfile != "Dockerfile" || LocalFile.isPlain(path) == true { text = try TextFile.read(path) }
+        }
+        if let text {
+            // The Dockerfile may be ignored, a link, or outside the context. Its own ignore file has been applied.
+            source.leadingBytes = TarEncoder.file(BuildOptions.addedDockerfile, content: Array(text.utf8))
+            source.leadingBytes += TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
+            options.dockerfile = BuildOptions.addedDockerfile
+        }
+        return try await client.upload(
+            "/build", Self.query(options), contentType: "application/x-tar", headers: Self.logins(options, text),
+            from: source)
+    }
+
+    private func archive() throws -> TarSource {
+        let names = IgnoreRules.fileNames(dockerfile: options.dockerfile, usesBuilderImage: options.builderImage != nil)
+        let file = names.map { $0.hasPrefix("/") ? $0 : context + "/" + $0 }.first { LocalFile.isPlain($0) == true }
+        let rules = IgnoreRules(try file.map(TextFile.read) ?? "")
+        let source = try TarSource(context + "/.", named: "", keepsOwners: false) { name in
+            !rules.excludes(name) ? .take : rules.mayInclude(below: name) ? .lookInside : .leave
+        }
+        guard source.sizeBytes <= BuildOptions.maximumContextBytes else { throw BuildOptions.contextTooLarge }
+        return source
+    }
+
+    private static func query(_ options: BuildOptions) -> Query {
+        func json(_ map: [String: String]) -> String? {
+            map.isEmpty ? nil : JSONValue.object(map.map { JSONMember($0.key, .string($0.value)) }).compact
+        }
+        let values: KeyValuePairs<String, String?> = [
+            "dockerfile": options.dockerfile, "remote": options.remote, "target": options.target,
+            "buildargs": json(options.arguments), "labels": json(options.labels),
+            "nocache": options.usesCache ? nil : "1", "pull": options.pulls ? "1" : nil,
+            "networkmode": options.network.rawValue, "memory": options.memoryBytes?.description,
+            "shmsize": options.sharedMemoryBytes?.description, "swarmd-stack": options.stack,
+            "swarmd-builder": options.builderImage, "swarmd-digest-only": options.movesTags ? nil : "1",
+        ]
+        var query = Query()
+        for (name, value) in values { if let value { query.append(name, value) } }
+        for name in options.names { query.append("t", name) }
+        for host in options.extraHosts { query.append("extrahosts", host) }
+        return query
+    }
+
+    /// The user's logins for the registries of the base images, and for no others.
+    private static func logins(_ options: BuildOptions, _ dockerfile: String?) -> [(String, String)] {
+        // The daemon reports what is wrong with the Dockerfile.
+        let plan = dockerfile.flatMap {
+            try? BuildPlan(Dockerfile($0), arguments: options.arguments, target: options.target, architecture: "amd64")
+        }
+        var logins: [String: JSONValue] = [:]
+        for image in (plan?.images ?? []) + [options.builderImage].compactMap(\.self) {
+            guard let server = ImageReferenceParts(image)?.server, let header = RegistryLogin.header(for: image),
+                let data = Data(base64Encoded: header.replacing("-", with: "+").replacing("_", with: "/"))
+            else { continue }
+            logins[server] = try? JSONValue(parsing: Array(data))
+        }
+        guard !logins.isEmpty else { return [] }
+        let text = Data(JSONValue.object(logins.map { JSONMember($0.key, $0.value) }).compact.utf8)
+            .base64EncodedString()
+        return [("X-Registry-Config", text.replacing("+", with: "-").replacing("/", with: "_"))]
+    }
+}

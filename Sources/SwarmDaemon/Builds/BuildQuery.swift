@@ -1,0 +1,82 @@
+import BuildPlanning
+import FoundationEssentials
+import SwarmCore
+import SwarmModel
+
+/// Reads the parameters of `POST /build`. Those that begin with `swarmd-` are additions to Docker's.
+struct BuildQuery {
+    private static let maximumNames = 32
+
+    let items: [(name: String, value: String)]
+
+    func value(_ name: String) -> String? { items.first { $0.name == name && !$0.value.isEmpty }?.value }
+
+    /// docker-py writes `False`.
+    func isOn(_ name: String) -> Bool { !["0", "no", "false", "none"].contains(value(name)?.lowercased() ?? "0") }
+
+    /// `architecture` is the node's.
+    func options(architecture: String) throws(SwarmError) -> BuildOptions {
+        try checkSupported(architecture)
+        var options = BuildOptions()
+        options.names = values("t")
+        guard options.names.count <= Self.maximumNames else {
+            throw Self.invalid("more than \(Self.maximumNames) tags")
+        }
+        for name in options.names where ImageReference(name).map({ $0.digest != nil }) ?? true {
+            throw Self.invalid("invalid reference format: \(name): use NAME or NAME:TAG in lower case")
+        }
+        (options.movesTags, options.stack) = (!isOn("swarmd-digest-only"), value("swarmd-stack"))
+        (options.remote, options.builderImage) = (value("remote"), value("swarmd-builder"))
+        if let remote = options.remote { _ = try GitSource(remote) }
+        if let builder = options.builderImage, ImageReference(builder) == nil {
+            throw Self.invalid("invalid reference format: \(builder)")
+        }
+        (options.dockerfile, options.target) = (value("dockerfile") ?? options.dockerfile, value("target"))
+        (options.arguments, options.labels) = (try map("buildargs"), try map("labels"))
+        for (name, value) in options.arguments
+        where name.isEmpty || name.contains("=") || (name + value).utf8.contains(0) {
+            throw Self.invalid("invalid build argument \(name.debugDescription)")
+        }
+        (options.usesCache, options.pulls) = (!isOn("nocache"), isOn("pull"))
+        options.network = try BuildOptions.network(named: value("networkmode") ?? "")
+        options.extraHosts = values("extrahosts")
+        (options.memoryBytes, options.sharedMemoryBytes) = (try size("memory"), try size("shmsize"))
+        return options
+    }
+
+    private func checkSupported(_ architecture: String) throws(SwarmError) {
+        guard value("version") != "2" else { throw Self.invalid("BuildKit is not supported: set DOCKER_BUILDKIT=0") }
+        guard !isOn("squash"), value("outputs") == nil else {
+            throw Self.invalid("squash and outputs are not supported")
+        }
+        let own = [architecture, ["x86_64": "amd64", "aarch64": "arm64"][architecture] ?? architecture]
+        if let platform = value("platform"),
+            let wanted = platform.split(separator: "/").first(where: { $0 != "linux" }),
+            !own.contains(String(wanted))
+        {
+            throw Self.invalid("this node builds for linux/\(own[1]) only, not for \(platform)")
+        }
+    }
+
+    private func values(_ name: String) -> [String] {
+        items.filter { $0.name == name && !$0.value.isEmpty }.map(\.value)
+    }
+
+    private func size(_ name: String) throws(SwarmError) -> Int64? {
+        guard let text = value(name), text != "0" else { return nil }
+        guard let bytes = Int64(text), bytes > 0 else { throw Self.invalid("\(name) must be a number of bytes") }
+        return bytes
+    }
+
+    private func map(_ name: String) throws(SwarmError) -> [String: String] {
+        guard let text = value(name), text != "null" else { return [:] }
+        guard let map = try? JSONDecoder().decode([String: String?].self, from: Data(text.utf8)) else {
+            throw Self.invalid("\(name) must be a JSON object of strings")
+        }
+        return map.compactMapValues(\.self)
+    }
+
+    private static func invalid(_ reason: String) -> SwarmError {
+        SwarmError(.invalidArgument, "cannot build: \(reason)")
+    }
+}

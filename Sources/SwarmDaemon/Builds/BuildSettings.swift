@@ -1,0 +1,11 @@
+import FoundationEssentials
+import ImageBuilding
+
+extension DaemonConfiguration {
+    func buildSettings(architecture: String) -> Builder.Settings {
+        let base = dataDirectory.hasPrefix("/") ? "" : FileManager.default.currentDirectoryPath + "/"
+        return Builder.Settings(
+            directory: base + dataDirectory + "/builds", controlGroup: cgroupParent, architecture: architecture,
+            cacheBytes: Int64(buildCacheMebibytes) << 20, environment: ProcessInfo.processInfo.environment)
+    }
+}
