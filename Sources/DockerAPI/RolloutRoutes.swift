@@ -13,6 +13,7 @@ struct RolloutRoutes: Sendable {
     let node: any ControlPlane
 
     func add(to router: inout Router) {
+        PlacementRoutes(node: node).add(to: &router)
         router.on(.GET, "/swarmd/services/{id}/history", access: .viewer, stacks: .filtered) { request in
             let (service, store) = try await find(request.capture("id"), for: request.principal)
             return try EngineRoutes.json(ServiceHistory(of: service, in: store).revisions.shown(to: request.principal))

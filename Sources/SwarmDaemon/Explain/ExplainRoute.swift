@@ -18,7 +18,8 @@ enum ExplainRoute {
             (audience.seesOutput, audience.isLimited) = (request.principal.has(.logs), request.principal.stacks != nil)
             audience.seesService = { visible.includes($0) }
             audience.seesTask = { visible.includes($0) }
-            var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll)
+            let loads = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
+            var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
                 .explain(request.capture("name"), kind: kind)
             if lines == 0 {
                 explanation.removeOutput()

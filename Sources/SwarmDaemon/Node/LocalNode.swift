@@ -82,6 +82,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         opener.calls.audit = audit
         CanaryCounts.answer(nodeCalls, from: context.ports.network)
         TaskEvidenceCall.answer(nodeCalls, driver, from: context.runtime)
+        NodeLoadExchange.answer(nodeCalls, driver)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         opener.calls.overlayKeys = overlayKeys
         EncryptionRoutes.answer(nodeCalls, from: overlayKeys)
@@ -162,6 +163,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         audit.note(commit)
         clusterLog.log(commit)
         logs.notifyWatchers(of: commit)
+        context.events.publishMoves(in: commit, driver)
         for change in commit.changes {
             switch change.after ?? change.before {
             case .cluster: autolock.check()

@@ -3,6 +3,7 @@ import Logging
 import Membership
 import NodeLifecycle
 import Persistence
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -65,9 +66,14 @@ final class NodeDriver {
     private var deadline: Instant?
     private var metrics = ConsensusMetrics()
     private let plannerMetrics = PlannerMetrics()
+    private let loadExchange: NodeLoadExchange
+
+    /// The nodes' measured loads. Only the leader has any.
+    var nodeLoads: [ObjectID: NodeLoad] { loadExchange.loads(on: machine?.nodeID) }
 
     init(_ context: NodeContext) {
         (self.context, clock) = (context, context.clock)
+        loadExchange = NodeLoadExchange(context)
         tracer = NodeTracer(context, self)
     }
 
@@ -105,6 +111,7 @@ final class NodeDriver {
     private func accept(_ event: NodeEvent, of generation: Int) {
         guard generation == self.generation else { return }
         tracer?.receive(event)
+        loadExchange.receive(event)
         if case .gossip(let gossip) = event { observeGossip?(gossip) }
         if case .peer(.raft, _) = event, let session {
             // With a damaged log, the node may have forgotten its votes. Its answers could undo committed entries.
@@ -199,9 +206,10 @@ final class NodeDriver {
         switch effect {
         case .persist(let batch): session?.log?.append(batch)
         case .plan(let store, let facts, let limit, let seed):
-            Task.detached { [clock, plannerMetrics] in
+            Task.detached { [clock, plannerMetrics, loads = nodeLoads] in
                 let plan = plannerMetrics.measure {
-                    Planner.plan(store, at: clock.timestamp(), facts: facts, maximumActions: limit, seed: seed)
+                    Planner.plan(
+                        store, at: clock.timestamp(), facts: facts, maximumActions: limit, seed: seed, loads: loads)
                 }
                 await self.step(.planned(plan), of: generation)
             }
@@ -215,6 +223,7 @@ final class NodeDriver {
         case .send(let message, let route):
             // Peers would count a manager's message under a worker's certificate as a violation.
             guard let session, !message.needsManager || session.hasManagerCertificate else { return }
+            let message = loadExchange.annotate(message)
             session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
         case .gossip(let effect): gossip(effect)
         case .askHost(let id, let address):

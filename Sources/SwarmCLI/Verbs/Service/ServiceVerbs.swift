@@ -9,6 +9,7 @@ enum ServiceVerbs {
         children: [
             create, RolloutVerbs.history, inspect, list, logs, RolloutVerbs.promote, processes, remove, rollback, scale,
             update, TaskAccessVerbs.exec, TaskAccessVerbs.copy, ServiceStats.command, PortForward.command,
+            PlacementVerbs.rebalance, PlacementVerbs.reassign,
         ])
 
     static let list = Command(

@@ -1,0 +1,134 @@
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// `swarmctl service rebalance` and `reassign`.
+enum PlacementVerbs {
+    private static let pollInterval: Duration = .milliseconds(500)
+    /// The command gives up after this many failed polls in a row, which outlast an election.
+    private static let maximumFailedPolls = 20
+
+    private struct Report: Decodable {
+        struct Move: Decodable {
+            var task: String
+            var from: String
+            var to: String
+            var id: String?
+            var state: String
+
+            var text: String { "\(task): \(from) -> \(to)" }
+
+            enum CodingKeys: String, CodingKey {
+                case task = "Task"
+                case from = "From"
+                case to = "To"
+                case id = "ID"
+                case state = "State"
+            }
+        }
+
+        var isRequested: Bool
+        var obstacle: String?
+        var moves: [Move]
+        var planned: [Move]
+        var failures: [String]
+        var warnings: [String]
+
+        enum CodingKeys: String, CodingKey {
+            case isRequested = "Requested"
+            case obstacle = "Obstacle"
+            case moves = "Moves"
+            case planned = "Planned"
+            case failures = "Failures"
+            case warnings = "Warnings"
+        }
+    }
+
+    static let rebalance = Command(
+        "rebalance", "Move a service's tasks until they are spread evenly", usage: "[OPTIONS] SERVICE",
+        arguments: .exactly(1),
+        flags: [
+            Flag("detach", short: "d", .bool, "Exit immediately instead of waiting for the moves"),
+            Flag("dry-run", .bool, "List the moves without making them"),
+        ]
+    ) { invocation in
+        let (client, console) = (invocation.client, invocation.console)
+        let service = try await client.service(invocation.arguments[0])
+        let (name, path) = (service.spec.name, "/swarmd/services/\(service.id)/rebalance")
+        let report = try await supported("service rebalance") { () throws(SwarmError) in
+            try await client.get(path, as: Report.self)
+        }
+        for warning in report.warnings { console.complain("WARNING: \(warning)") }
+        if invocation.isOn("dry-run"), let obstacle = report.obstacle {
+            return console.print("\(name): nothing to move: \(obstacle)")
+        }
+        if report.obstacle == nil, report.planned.isEmpty, !report.moves.contains(where: { $0.state == "started" }) {
+            return console.print("\(name): nothing to move")
+        }
+        guard !invocation.isOn("dry-run") else {
+            for move in report.moves where move.state == "started" { console.print("\(move.text) (under way)") }
+            for move in report.planned { console.print(move.text) }
+            return
+        }
+        _ = try await client.bytes(.post, path, [:])
+        guard !invocation.isOn("detach") else { return console.print(name) }
+        try await follow(path, of: name, after: report, invocation)
+    }
+
+    static let reassign = Command(
+        "reassign", "Let a sticky slot start on another node, without the volumes of its old one",
+        usage: "[OPTIONS] SERVICE SLOT", arguments: .exactly(2),
+        flags: [Flag("node", .string, "Node for the slot (default: the scheduler chooses)")]
+    ) { invocation in
+        let client = invocation.client
+        guard let slot = UInt32(invocation.arguments[1]) else {
+            throw CommandFailure("invalid slot \(invocation.arguments[1].debugDescription): for task db.1, use db 1")
+        }
+        let service = try await client.service(invocation.arguments[0])
+        var node = ""
+        if let name = invocation.flag("node") { node = try await client.node(name).id }
+        let query: Query = ["slot": String(slot), "node": node]
+        _ = try await supported("service reassign") { () throws(SwarmError) in
+            try await client.bytes(.post, "/swarmd/services/\(service.id)/reassign", query)
+        }
+        invocation.console.print("\(service.spec.name).\(slot)")
+    }
+
+    /// Prints each move as it starts and ends, until the leader has finished the request.
+    private static func follow(_ path: String, of name: String, after first: Report, _ invocation: Invocation)
+        async throws
+    {
+        var states = Dictionary(first.moves.map { ($0.id, $0.state) }) { old, _ in old }
+        var failedPolls = 0
+        while true {
+            try await Task.sleep(for: pollInterval)
+            let report: Report
+            do throws(SwarmError) {
+                report = try await invocation.client.get(path, ["plan": "false"], as: Report.self)
+                failedPolls = 0
+            } catch {
+                failedPolls += 1
+                guard error.code != .notFound, failedPolls < maximumFailedPolls else { throw error }
+                continue
+            }
+            for move in report.moves where states.updateValue(move.state, forKey: move.id) != move.state {
+                invocation.console.print("\(move.text) \(move.state)")
+            }
+            guard !report.isRequested else { continue }
+            if let cause = report.obstacle ?? (report.failures.isEmpty ? nil : report.failures.joined(separator: "; "))
+            {
+                throw CommandFailure("rebalancing of service \(name) is incomplete: \(cause)")
+            }
+            return invocation.console.print("\(name): rebalanced")
+        }
+    }
+
+    private static func supported<Answer>(
+        _ command: String, _ send: () async throws(SwarmError) -> Answer
+    ) async throws -> Answer {
+        do { return try await send() } catch {
+            guard EngineRefusal.isUnknownRoute(error) else { throw error }
+            throw CommandFailure("this daemon does not support \(command): connect to a current release of swarmd")
+        }
+    }
+}
