@@ -79,10 +79,14 @@ let modules: [Module] = [
     Module("Explanations", .pure, ["SwarmCore"]),
     Module(
         "Explaining", .pure,
-        ["JobRuns", "SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations"]),
+        [
+            "JobRuns", "SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations",
+            "Autoscaling",
+        ]),
     Module("ImageSharing", .pure, ["SwarmCore", "SwarmModel"]),
     Module("EventWebhook", .pure, ["SwarmCore"]),
     Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
+    Module("Autoscaling", .pure, ["SwarmCore", "SwarmModel", "Store"]),
     Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
     Module("FilePersistence", .pure, ["SwarmCore", "SwarmModel", "Store", "Tar"]),
     Module("NodeLifecycle", .pure, ["SwarmCore"]),
@@ -96,13 +100,14 @@ let modules: [Module] = [
             "Admission",
         ]),
     Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "Admission", "ImageRules"]),
-    Module("DaemonLog", .pure, ["SwarmCore", "SwarmModel", "Store", "AuditLog"]),
+    Module("DaemonLog", .pure, ["Autoscaling", "SwarmCore", "SwarmModel", "Store", "AuditLog"]),
     // The world in which seeds find what nobody thought of
     Module(
         "Simulation", .pure,
         [
             "JobRuns",
             "Scheduling",
+            "Autoscaling",
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
             "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
         ]),
@@ -171,6 +176,7 @@ let modules: [Module] = [
             "Explanations",
         ],
         [product("NIOCore", "swift-nio"), nioHTTP]),
+    Module("PrometheusQuery", .adapter, ["SwarmCore"], nio + [nioHTTP, nioSSL, httpClient]),
     Module("OTLPMessages", .adapter, [], [protobuf]),
     Module(
         "TraceExport", .adapter, ["SwarmCore", "OTLPMessages", "Telemetry"],
@@ -198,6 +204,7 @@ let modules: [Module] = [
             "Cron", "JobRuns",
             "AccessControl", "FilePersistence",
             "Admission", "BuildPlanning", "ImageBuilding",
+            "Autoscaling", "PrometheusQuery",
             "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
@@ -273,6 +280,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             ],
             [tracing]
         ),
+        ("PrometheusQueryTests", ["PrometheusQuery", "SwarmCore"], nio),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
         (
             "ImageVerificationTests",

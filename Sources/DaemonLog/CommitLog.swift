@@ -15,7 +15,8 @@ package enum CommitLog {
             case (nil, .node(let node)?): entries.append(NodeLog.joined(node))
             case (.node(let node)?, nil): entries.append(NodeLog.removed(node))
             case (.node(let old)?, .node(let new)?): entries += NodeLog.entries(from: old, to: new)
-            case (.service(let old)?, .service(let new)?): entries += UpdateLog.entries(from: old, to: new)
+            case (.service(let old)?, .service(let new)?):
+                entries += UpdateLog.entries(from: old, to: new) + ScalingLog.entries(from: old, to: new)
             case (.task(let old)?, .task(let new)?):
                 entries += TaskLog.entries(from: old.status, to: new, hostname: hostname)
             case (nil, .task(let new)?): entries += TaskLog.entries(from: TaskStatus(), to: new, hostname: hostname)

@@ -3,7 +3,7 @@ import Glibc
 package import SwarmCore
 import Threading
 
-/// Counts a task's busy inbound TCP connections through `sock_diag`.
+/// Counts a task's inbound TCP connections through `sock_diag`.
 ///
 /// It has a thread of its own, because the kernel walks the whole machine's socket table for each count.
 package actor ConnectionCounter {
@@ -23,7 +23,14 @@ package actor ConnectionCounter {
 
     package init() {}
 
-    package func busyConnections(of owner: Owner) throws(SwarmError) -> Int {
+    package func busyConnections(of owner: Owner) throws(SwarmError) -> Int { try count(of: owner) { $0.isBusy } }
+
+    /// Established connections, whether busy or idle.
+    package func openConnections(of owner: Owner) throws(SwarmError) -> Int {
+        try count(of: owner) { $0.state == .established }
+    }
+
+    private func count(of owner: Owner, where isCounted: @escaping (TCPSocket) -> Bool) throws(SwarmError) -> Int {
         let path: String? = if case .namespace(let path) = owner { path } else { nil }
         let netlink: NetlinkSocket = try openInNetworkNamespace(path) { () throws(SwarmError) in
             try NetlinkSocket(NETLINK_SOCK_DIAG)
@@ -36,7 +43,7 @@ package actor ConnectionCounter {
         guard !listeners.isEmpty else { return 0 }
         let states: [TCPSocket.State] = TCPSocket.State.allCases.filter { $0 != .listen }
         return try Self.sockets(netlink, in: states) { [listeners] socket in
-            socket.isBusy && (path == nil || !socket.isLocal) && listeners.contains { $0.accepts(socket) }
+            isCounted(socket) && (path == nil || !socket.isLocal) && listeners.contains { $0.accepts(socket) }
         }.count
     }
 

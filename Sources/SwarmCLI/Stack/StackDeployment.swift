@@ -349,7 +349,7 @@ struct StackRequest: Sendable {
     }
 
     private func update(_ old: Service) async throws(SwarmError) {
-        var seen = old
+        var (seen, spec) = (old, spec)
         for attempt in 1... {
             do throws(SwarmError) {
                 let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
@@ -365,7 +365,10 @@ struct StackRequest: Sendable {
                 }
                 let now = try await client.service(old.id)
                 // The engine notes how an update goes in the same object; a change by a user is another matter.
-                guard now.spec == old.spec else {
+                var expected = old.spec
+                expected.keepAutoscaledCount(of: now.spec)
+                spec.keepAutoscaledCount(of: now.spec)
+                guard now.spec == expected else {
                     throw SwarmError(
                         .conflict, "another client has changed it; deploy again to overwrite that change")
                 }

@@ -62,6 +62,7 @@ struct ChangeAuthorPacker: Sendable {
         case .resource(.create(let spec)) where spec.kind == Quarantine.kind: "quarantine.create"
         case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind:
             PlacementRequest(request)?.auditAction
+        case .resource(.create(let spec)) where spec.kind == ScalingStep.kind: "service.autoscale"
         case .resource(.remove(Quarantine.kind, _)): "quarantine.remove"
         default: nil
         }

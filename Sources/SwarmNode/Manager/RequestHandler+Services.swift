@@ -81,6 +81,7 @@ extension RequestHandler {
     private func rollBack(_ old: Service, to spec: ServiceSpec, _ auth: String?, revision: Int?) -> Outcome {
         var service = old
         (service.spec, service.previousSpec, service.canary) = (spec, old.spec, nil)
+        service.spec.keepAutoscaledCount(of: old.spec)
         (service.registryAuth, service.previousRegistryAuth) = (auth, old.registryAuth)
         let message = "manually requested rollback" + (revision.map { " to revision \($0)" } ?? "")
         // No updater would ever end a job's.

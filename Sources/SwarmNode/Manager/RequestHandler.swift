@@ -44,12 +44,16 @@ package struct RequestHandler {
         }
         let jobs = JobRequests(store: store, time: time, principal: principal)
         if let outcome = try jobs.outcome(of: request) { return outcome }
+        if let actions = try ScalingChange(store: store, principal: principal).actions(for: request) {
+            return Outcome(actions: actions, response: .done)
+        }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
         let features = request.requiredFeatures(in: store)
         for feature in features { try store.require(feature) }
-        var outcome = try self.outcome(of: request, using: &generator)
-        outcome.warn(warnings)
+        let counted = AutoscaledCount.settle(request, in: store)
+        var outcome = try self.outcome(of: counted.request, using: &generator)
+        outcome.warn(warnings + counted.warnings)
         try jobs.complete(&outcome, of: request)
         try admission.admit(&outcome)
         for action in outcome.actions { try LimitCheck(store: store).check(action) }

@@ -1,0 +1,103 @@
+import AsyncHTTPClient
+import Glibc
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+package import SwarmCore
+
+/// Runs instant queries against one Prometheus server.
+package final class PrometheusClient: Sendable {
+    package static let maximumResponseBytes: Int = 256 << 10
+    /// For one call of ``totals(of:)``.
+    private static let maximumConcurrentQueries: Int = 8
+
+    private let http: HTTPClient
+    private let request: HTTPClientRequest
+    private let timeout: Duration
+
+    package init(_ settings: PrometheusSettings) throws(SwarmError) {
+        guard let endpoint = settings.endpoint else {
+            throw SwarmError(
+                .failedPrecondition, "the leader has no Prometheus server: start every manager with --prometheus-url")
+        }
+        var request = HTTPClientRequest(url: endpoint)
+        request.method = .POST
+        request.headers = ["User-Agent": "swarmd"]
+        for (name, value) in settings.headers { request.headers.replaceOrAdd(name: name, value: value) }
+        request.headers.replaceOrAdd(name: "Content-Type", value: "application/x-www-form-urlencoded")
+        var configuration = HTTPClient.Configuration()
+        configuration.tlsConfiguration = try settings.tls()
+        configuration.tracing.tracer = nil
+        // The headers may hold a key, which no other host must get.
+        configuration.redirectConfiguration = .disallow
+        configuration.connectionPool.retryConnectionEstablishment = false
+        (self.request, timeout) = (request, settings.timeout)
+        http = HTTPClient(eventLoopGroup: HTTPClient.defaultEventLoopGroup, configuration: configuration)
+    }
+
+    deinit { http.shutdown { _ in } }
+
+    /// The sum of each query's values. All queries together take at most twice the timeout.
+    package func totals(of queries: Set<String>) async -> [String: Result<Double, SwarmError>] {
+        let lastStart: ContinuousClock.Instant = .now + timeout
+        let skipped = SwarmError(.deadlineExceeded, "other queries took too long, so this one did not run")
+        return await withTaskGroup(of: (String, Result<Double, SwarmError>).self) { group in
+            var results: [String: Result<Double, SwarmError>] = [:]
+            // Slow queries must not hold back the same others in every round.
+            for (index, query) in queries.shuffled().enumerated() {
+                if index >= Self.maximumConcurrentQueries, let (done, result) = await group.next() {
+                    results[done] = result
+                }
+                group.addTask { (query, .now < lastStart ? await self.total(of: query) : .failure(skipped)) }
+            }
+            for await (query, result) in group { results[query] = result }
+            return results
+        }
+    }
+
+    /// The HTTP client's own deadline would end with the response's head.
+    private func total(of query: String) async -> Result<Double, SwarmError> {
+        let late = SwarmError(
+            .deadlineExceeded, "Prometheus did not answer within \(GoDuration.format(timeout.wholeNanoseconds))")
+        return await withTaskGroup(of: Result<Double, SwarmError>.self) { [timeout] group in
+            group.addTask { await self.post(query) }
+            group.addTask {
+                try? await Task.sleep(for: timeout)
+                return .failure(late)
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? .failure(late)
+        }
+    }
+
+    private func post(_ query: String) async -> Result<Double, SwarmError> {
+        var request: HTTPClientRequest = request
+        request.body = .bytes(ByteBuffer(string: "timeout=\(timeout / .seconds(1))&query=\(Self.escaped(query))"))
+        do {
+            let response: HTTPClientResponse = try await http.execute(request, deadline: .distantFuture)
+            let body: ByteBuffer = try await response.body.collect(upTo: Self.maximumResponseBytes)
+            return .success(try QueryResponse.total(status: response.status.code, body: Array(buffer: body)))
+        } catch let error as SwarmError {
+            return .failure(error)
+        } catch is NIOTooManyBytesError {
+            let text: String =
+                "the result is larger than \(Self.maximumResponseBytes >> 10) KiB: wrap the query in sum()"
+            return .failure(SwarmError(.resourceExhausted, text))
+        } catch { return .failure(SwarmError(.unavailable, "cannot reach Prometheus: \(Self.describe(error))")) }
+    }
+
+    private static func escaped(_ text: String) -> String {
+        text.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
+    }
+
+    private static func describe(_ error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.first.map { describe($0.error) } ?? "its name does not resolve"
+        case let error as IOError: unsafe String(cString: strerror(error.errnoCode)).lowercased()
+        case is NIOSSLError, is NIOSSLExtraError: "the TLS handshake failed; check swarmd's --prometheus-ca"
+        default: "\(error)"
+        }
+    }
+}
