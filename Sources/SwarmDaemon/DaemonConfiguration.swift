@@ -2,6 +2,7 @@ import Backup
 import DaemonLog
 import FoundationEssentials
 package import Logging
+import PrometheusQuery
 package import SwarmCore
 package import SwarmModel
 import TraceExport
@@ -35,6 +36,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     var dashboard = DashboardSettings()
     var wireGuard = WireGuardSettings()
     var traces = TraceSettings()
+    var prometheus = PrometheusSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.

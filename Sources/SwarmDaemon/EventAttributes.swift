@@ -1,3 +1,4 @@
+import Autoscaling
 import Store
 import SwarmCore
 import SwarmModel
@@ -43,6 +44,7 @@ enum EventAttributes {
         if let before = old.spec.mode.replicated, let after = new.spec.mode.replicated {
             note("replicas", before.replicas.map(String.init), after.replicas.map(String.init), in: &attributes)
         }
+        attributes.merge(new.scalingDecision(since: old)?.attributes ?? [:]) { $1 }
         note("updatestate", old.updateStatus?.state, new.updateStatus?.state, in: &attributes)
         return attributes
     }

@@ -23,7 +23,8 @@ struct APIServer: Service {
         ]
         let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)
-        let metrics = try configured.metrics(MetricsScraper(api.node.context, api.node.driver).router, logger)
+        let scraper = MetricsScraper(api.node.context, api.node.driver, autoscaling: api.node.autoscaling)
+        let metrics = try configured.metrics(scraper.router, logger)
         let access = NodeAccess(api.node.context, api.node.driver)
         let protect = { @Sendable [router] in access.authenticator.protect(router, $0) }
         let listen = { @Sendable in Listener($0, router: protect($1), commonHeaders: headers, logger: logger) }
@@ -51,6 +52,7 @@ struct APIServer: Service {
         CISRoute.add(to: &router, api)
         ImagePolicyRoutes.add(to: &router, api)
         ExplainRoute.add(to: &router, api)
+        AutoscaleRoutes.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)

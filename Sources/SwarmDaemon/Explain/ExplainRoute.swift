@@ -4,6 +4,7 @@ import Explaining
 import Explanations
 import FoundationEssentials
 import NIOHTTP1
+import Store
 import SwarmCore
 import SwarmModel
 
@@ -21,6 +22,11 @@ enum ExplainRoute {
             let loads = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
             var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
                 .explain(request.capture("name"), kind: kind)
+            if explanation.kind == .service, let service = store.services[explanation.id],
+                let status = await api.node.autoscaling.statuses(of: [service]).first
+            {
+                explanation.add(status, at: api.now())
+            }
             if lines == 0 {
                 explanation.removeOutput()
             } else {

@@ -17,11 +17,14 @@ actor MetricsScraper {
 
     private let context: NodeContext
     private let driver: NodeDriver
+    private let autoscaling: AutoscaleDriver?
     /// The newest collection, until it ends.
     private var newest: Task<MetricsPage, Never>?
     private var hasNewestBegun = false
 
-    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+    init(_ context: NodeContext, _ driver: NodeDriver, autoscaling: AutoscaleDriver? = nil) {
+        (self.context, self.driver, self.autoscaling) = (context, driver, autoscaling)
+    }
 
     nonisolated var router: Router {
         var router = Router(versions: EngineRoutes.minimumVersion...EngineRoutes.maximumVersion)
@@ -40,7 +43,9 @@ actor MetricsScraper {
         let collection = Task { [earlier = newest] in
             _ = await earlier?.value
             hasNewestBegun = true
-            return await Self.collect(context, driver)
+            var page = await Self.collect(context, driver)
+            AutoscaleMetrics.add(await autoscaling?.localStatuses() ?? [], to: &page)
+            return page
         }
         (newest, hasNewestBegun) = (collection, false)
         defer { if newest == collection { newest = nil } }

@@ -27,6 +27,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let nodeCalls: NodeCalls
     let streams: PeerStreams
     let dashboard: DashboardServer
+    let autoscaling: AutoscaleDriver
     let backups: Backups
     let scheduledBackups: ScheduledBackups
     let overlayKeys: OverlayKeyServer
@@ -58,6 +59,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         nodeCalls = NodeCalls(context, driver)
         streams = PeerStreams(nodeCalls, driver)
         dashboard = DashboardServer(context, driver, nodeCalls)
+        autoscaling = AutoscaleDriver(context, driver, nodeCalls)
         announcer = NodeAnnouncer(context, driver)
         let imageChecker = ImageChecker(context)
         serviceImages = ServiceImageGate(driver: driver, checker: imageChecker)
@@ -131,6 +133,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             }
             announcer.announce()
             gossipKeys.check()
+            autoscaling.check()
             repair.restartIfNeeded()
         }
     }
@@ -164,6 +167,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         clusterLog.log(commit)
         logs.notifyWatchers(of: commit)
         context.events.publishMoves(in: commit, driver)
+        autoscaling.didCommit(commit)
         for change in commit.changes {
             switch change.after ?? change.before {
             case .cluster: autolock.check()

@@ -10,6 +10,7 @@ import SwarmModel
 enum DaemonSettings {
     static let all: [DaemonSetting] =
         node + WireGuardSettings.rows + api + DashboardSettings.rows + registries + backups + TraceSettingRows.rows
+        + PrometheusSettingRows.rows
         + commands
 
     private static let standard = DaemonConfiguration()
