@@ -109,6 +109,16 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations: {summary: "The update of service {{ $labels.service }} is paused."}
+      - alert: AutoscalerAtMaximum
+        expr: max by (stack, service) (swarmd_autoscale_state{state="at-max"})
+        for: 15m
+        labels: {severity: warn}
+        annotations: {summary: "Service {{ $labels.service }} needs more replicas than its maximum."}
+      - alert: AutoscalerStuck
+        expr: max by (stack, service) (swarmd_autoscale_state{state=~"blocked|unreadable"})
+        for: 10m
+        labels: {severity: warn}
+        annotations: {summary: "Service {{ $labels.service }} is not being autoscaled. swarmctl explain shows why."}
       - alert: TasksFailing
         expr: sum by (stack, service) (increase(swarmd_task_failures_total[15m])) > 5
         labels: {severity: warn}

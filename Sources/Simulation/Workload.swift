@@ -26,6 +26,7 @@ package enum Workloads {
     static var all: [String: any Workload] {
         var all: [String: any Workload] = [:]
         all["jobs"] = JobWorkload()
+        all["autoscaling"] = AutoscalingWorkload()
         return all
     }
 }

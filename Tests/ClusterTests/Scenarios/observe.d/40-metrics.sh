@@ -24,6 +24,7 @@ ALERT_URL=http://198.18.0.200:9094/ ALERT_WAIT=1s PROMETHEUS_ADDRESS=198.18.0.0/
 ctl network create -d overlay watched >/dev/null
 stack=(--label com.docker.stack.namespace=watched --container-label com.docker.stack.namespace=watched --network watched)
 create watched_web "${stack[@]}" --constraint node.hostname==node2 --limit-cpu 0.5 --limit-memory 64M -p 8040:80 \
+  --autoscale-max 1 --autoscale-connections 100 --autoscale-interval 1s \
   --container-label $'a.b=<b>"one"\\\n\e[31m' --container-label a_b=two --container-label $'bytes=\xff' \
   busybox:latest sh -c 'dd if=/dev/zero of=/file bs=64k count=16 conv=fsync; httpd -p 80 -h /www
     while :; do nslookup watched_web; sleep 1; done >/dev/null 2>&1'

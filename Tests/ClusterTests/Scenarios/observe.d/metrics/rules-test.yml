@@ -164,6 +164,24 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warn, service: short}
             exp_annotations: {summary: "The update of service short is paused."}
+  - name: autoscaling is at its maximum or stuck
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_autoscale_state{service="busy",state="at-max"}', values: 1x30}
+      - {series: 'swarmd_autoscale_state{service="blind",state="unreadable"}', values: 1x30}
+      - {series: 'swarmd_autoscale_state{service="fine",state="steady"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: AutoscalerAtMaximum}
+      - eval_time: 16m
+        alertname: AutoscalerAtMaximum
+        exp_alerts:
+          - exp_labels: {severity: warn, service: busy}
+            exp_annotations: {summary: "Service busy needs more replicas than its maximum."}
+      - eval_time: 16m
+        alertname: AutoscalerStuck
+        exp_alerts:
+          - exp_labels: {severity: warn, service: blind}
+            exp_annotations: {summary: "Service blind is not being autoscaled. swarmctl explain shows why."}
   - name: tasks fail and run out of memory
     interval: 1m
     input_series:
