@@ -15,6 +15,27 @@ package struct Webhook: Sendable {
         (self.url, self.bearerToken, exchange) = (url, bearerToken, HTTPExchange(settings))
     }
 
+    package struct Answer: Sendable {
+        package var status: UInt
+        package var retryAfter: Duration?
+    }
+
+    /// Returns the status of any response, and discards its body.
+    package func notify(
+        _ json: [UInt8], headers: [(String, String)], at time: Timestamp
+    ) async throws(SwarmError) -> Answer {
+        do throws(TransferFailure) {
+            let response = try await exchange.sendWithoutRedirects(
+                .POST, url, headers: HTTPHeaders(headers), content: .document(json, type: "application/json"))
+            // A connection can be used again only after its response has been read.
+            _ = try? await HTTPExchange.collect(response, limit: 64 << 10, what: "")
+            let wait = RetryAfter.demanded(by: response.headers, now: time)
+            return Answer(status: response.status.code, retryAfter: wait)
+        } catch {
+            throw error.error
+        }
+    }
+
     /// Returns the body of a response with status 200. Errors contain neither the token nor the URL's query.
     package func post(_ json: [UInt8], responseLimit: Int) async throws(SwarmError) -> [UInt8] {
         var headers: HTTPHeaders = ["accept": "application/json"]

@@ -37,6 +37,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     var wireGuard = WireGuardSettings()
     var traces = TraceSettings()
     var prometheus = PrometheusSettings()
+    var webhook = WebhookSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.

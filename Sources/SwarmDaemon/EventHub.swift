@@ -87,6 +87,7 @@ final class EventHub: Sendable {
         }
     }
     private let audience = Audience()
+    private let observer = Mutex<(@Sendable (SwarmEvent) -> Void)?>(nil)
     private let bell: AsyncStream<Void>.Continuation
 
     init() {
@@ -100,7 +101,13 @@ final class EventHub: Sendable {
 
     func publish(_ event: SwarmEvent) { publish(.event(event)) }
 
+    /// Unlike a listener, the observer is called by the publisher and misses nothing.
+    func observeClusterEvents(_ observer: @escaping @Sendable (SwarmEvent) -> Void) {
+        self.observer.withLock { $0 = observer }
+    }
+
     func publish(_ news: News) {
+        if let observer = observer.withLock({ $0 }), let event = news.event, event.scope == "swarm" { observer(event) }
         let missed: [Listener]? = audience.state.withLock { state in
             if state.history.count == Self.historyMax { state.history.removeFirst() }
             state.history.append(news)

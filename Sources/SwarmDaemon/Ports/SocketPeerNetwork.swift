@@ -26,7 +26,7 @@ struct SocketPeerNetwork: PeerNetwork {
         var settings = PeerTransport.Configuration()
         (settings.listenHost, settings.listenPort) = (listener.host, listener.port)
         settings.strangerCalls = ClusterCall.open
-        settings.patientCalls = [ClusterCall.logs, PeerStreams.call]
+        settings.patientCalls = [ImageCalls.read, ClusterCall.logs, PeerStreams.call]
         let links = Links(
             peers: PeerTransport(
                 configuration: settings, identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger,

@@ -12,6 +12,7 @@ enum DaemonSettings {
         node + WireGuardSettings.rows + api + DashboardSettings.rows + registries + backups + TraceSettingRows.rows
         + PrometheusSettingRows.rows
         + commands
+        + WebhookSettings.rows + commands
 
     private static let standard = DaemonConfiguration()
 

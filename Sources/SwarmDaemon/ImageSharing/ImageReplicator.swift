@@ -1,0 +1,104 @@
+import CoreMetrics
+import ImageSharing
+import Logging
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Telemetry
+
+/// On the leader, has a second node fetch each shared image that a service or revision needs, one image at a time.
+@NodeLoop
+final class ImageReplicator {
+    private static let checkInterval: Duration = .seconds(2)
+    /// Removals and new builds change no stored object, so only a survey finds them.
+    private static let surveyInterval: Duration = .seconds(60)
+    private static let retryInterval: Duration = .seconds(10)
+    private static let copyTimeout: Duration = .seconds(1800)
+    private static let maximumTargets: Int = 3
+    private static let uncopied: Meter = Meter(
+        "swarmd_images_without_second_copy",
+        help: "Built or loaded images that services need, and that the leader failed to copy to a second node.")
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let nodeCalls: NodeCalls
+    private let directory: ImageDirectory
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls, _ directory: ImageDirectory) {
+        (self.context, self.driver, self.nodeCalls, self.directory) = (context, driver, nodeCalls, directory)
+    }
+
+    func run() async {
+        var (images, nodes): (Set<ImageKey>, Set<ObjectID>) = ([], [])
+        var (index, nextSurvey): (UInt64, Instant) = (0, context.clock.now())
+        while await context.clock.sleep(for: Self.checkInterval) {
+            guard driver.machine?.isLeader == true else {
+                if index != 0 { Self.uncopied.set(0) }
+                (images, nodes, index) = ([], [], 0)
+                continue
+            }
+            let store: ObjectStore = driver.store
+            var added: Set<ImageKey> = []
+            if store.index != index {
+                let needed: Set<ImageKey> = Set(await directory.needs.images(in: store) { _ in true }.keys)
+                var ready: Set<ObjectID> = []
+                store.nodes.forEach { if $0.status.state == "ready" { ready.insert($0.id) } }
+                if ready != nodes { nextSurvey = context.clock.now() }
+                (added, images, nodes, index) = (needed.subtracting(images), needed, ready, store.index)
+            }
+            // Images are built on managers. Asking them first spares the other nodes a call for each registry image.
+            guard nextSurvey <= context.clock.now() ? true : await isAnyOnOneManager(added) else { continue }
+            let failures: Int = await replicate(images)
+            Self.uncopied.set(failures)
+            nextSurvey = context.clock.now() + (failures == 0 ? Self.surveyInterval : Self.retryInterval)
+        }
+    }
+
+    private func isAnyOnOneManager(_ keys: Set<ImageKey>) async -> Bool {
+        guard !keys.isEmpty else { return false }
+        let survey: ImageSurvey = await directory.survey(nil, managersOnly: true)
+        return await Self.underReplicated(keys, in: survey).isEmpty == false
+    }
+
+    /// Returns the number of images that no node could copy.
+    private func replicate(_ keys: Set<ImageKey>) async -> Int {
+        guard !keys.isEmpty else { return 0 }
+        let survey: ImageSurvey = await directory.survey(nil, managersOnly: keys.allSatisfy(\.isTag))
+        var failures: Int = 0
+        images: for key in await Self.underReplicated(keys, in: survey) {
+            let targets: [ImageHolder] = survey.copyTargets(for: key)
+            for target in targets.prefix(Self.maximumTargets) {
+                if await copy(key, to: target) { continue images }
+            }
+            if !targets.isEmpty { failures += 1 }
+        }
+        return failures
+    }
+
+    @concurrent private nonisolated static func underReplicated(
+        _ keys: Set<ImageKey>, in survey: ImageSurvey
+    ) async -> [ImageKey] {
+        keys.filter { (1..<ImageSurvey.copies).contains(survey.keepers(of: $0).count) }.sorted()
+    }
+
+    private func copy(_ key: ImageKey, to node: ImageHolder) async -> Bool {
+        directory.orderedCopy = (node.nodeID, key)
+        defer { directory.orderedCopy = nil }
+        let deadline: Instant = context.clock.now() + Self.copyTimeout
+        var metadata: Logger.Metadata = ["image": "\(key)", "node.id": "\(node.nodeID)"]
+        while driver.machine?.isLeader == true, context.clock.now() < deadline, !Task.isCancelled {
+            switch await nodeCalls.call(ImageCalls.copy, on: node.nodeID, key.name, timeout: OrderedCopies.wait * 2) {
+            case .success(false): continue
+            case .success(true):
+                context.logger.info("copied an image to a second node", metadata: metadata)
+                return true
+            case .failure(let error):
+                metadata["error"] = "\(error)"
+                context.logger.warning("failed to copy an image to a second node", metadata: metadata)
+                return false
+            }
+        }
+        return false
+    }
+}

@@ -1,0 +1,138 @@
+import ClusterSecurity
+import CoreMetrics
+import EventWebhook
+import Logging
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Telemetry
+
+/// Queues the cluster's events on every manager, and posts them while this one leads.
+@NodeLoop
+final class WebhookSender {
+    private struct Progress: Codable, Sendable, Equatable {
+        var epoch: UInt64
+        var index: UInt64
+    }
+
+    private static let progress: NodeCall<Progress, Bool> = NodeCall("webhook-progress")
+    private static let idleInterval: Duration = .milliseconds(200)
+    private static let reportInterval: Duration = .milliseconds(500)
+    /// An unchanged report is repeated for managers that have restarted or joined.
+    private static let repeatInterval: Duration = .seconds(5)
+
+    private let context: NodeContext
+    private let driver: NodeDriver
+    private let nodeCalls: NodeCalls
+    private var queue: WebhookQueue = WebhookQueue()
+    /// The log to which the queue's indexes belong.
+    private var log: (cluster: String, epoch: UInt64) = ("", 0)
+    private var lastCommit: UInt64 = 0
+    private var isInCommit: Bool = false
+
+    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls) {
+        (self.context, self.driver, self.nodeCalls) = (context, driver, nodeCalls)
+        nodeCalls.register(Self.progress) { [weak self] progress throws(SwarmError) in
+            await self?.follow(progress)
+            return true
+        }
+        guard context.configuration.webhook.url != nil else { return }
+        context.events.observeClusterEvents { [weak self] event in NodeLoop.enter { self?.add(event) } }
+    }
+
+    // MARK: Queueing
+
+    /// Events that are published until ``commitEnded()`` belong to this commit.
+    func commitBegan(_ commit: Commit) { (lastCommit, isInCommit) = (commit.index, true) }
+    func commitEnded() { isInCommit = false }
+
+    private func add(_ event: SwarmEvent) {
+        let filters: [WebhookFilter] = context.configuration.webhook.filters
+        let isWanted: Bool = filters.contains {
+            $0.matches(type: event.type, action: event.action, attributes: event.attributes)
+        }
+        guard isWanted || filters.isEmpty else { return }
+        followLog()
+        let index: UInt64 = isInCommit ? lastCommit : driver.store.index + 1
+        guard let message = WebhookPayload.message(for: event, in: log.cluster, index: index) else { return }
+        queue.append(message, at: context.clock.now())
+    }
+
+    private func follow(_ progress: Progress) {
+        followLog()
+        if progress.epoch == log.epoch { queue.discard(through: progress.index) }
+    }
+
+    private func followLog() {
+        let current: (String, UInt64) = (driver.session?.identity.principal.clusterID ?? "", driver.machine?.epoch ?? 0)
+        if current != log { (log, queue) = (current, WebhookQueue()) }
+    }
+
+    // MARK: Sending
+
+    func run(_ client: WebhookClient?) async {
+        guard let client else { return }
+        let reporter: Task<Void, Never> = Task { await reportProgress() }
+        defer { reporter.cancel() }
+        let metrics: WebhookMetrics = WebhookMetrics()
+        var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        while !Task.isCancelled {
+            let isLeader: Bool = driver.machine?.isLeader == true
+            let message: WebhookMessage? = isLeader ? queue.next(at: context.clock.now()) : nil
+            metrics.queued.set(queue.count)
+            for (reason, count) in queue.takeDrops() where isLeader {
+                metrics.dropped[reason]?.increment(by: count)
+                context.logger.warning(
+                    "dropped webhook events", metadata: ["count": "\(count)", "reason": "\(reason)"])
+            }
+            guard let message else {
+                await context.clock.sleep(for: Self.idleInterval)
+                continue
+            }
+            let (outcome, text) = await client.send(message, at: context.clock.timestamp())
+            queue.finish(message, outcome, at: context.clock.now(), using: &random)
+            (outcome == .delivered ? metrics.delivered : metrics.failed).increment()
+            guard outcome != .delivered else { continue }
+            context.logger.warning(
+                "failed to post an event to the webhook", metadata: ["webhook.id": "\(message.id)", "error": "\(text)"])
+        }
+    }
+
+    /// Tells the other managers which events they no longer need to keep.
+    private func reportProgress() async {
+        var (last, repeatAt): (Progress?, Instant) = (nil, context.clock.now())
+        while await context.clock.sleep(for: Self.reportInterval) {
+            guard driver.machine?.isLeader == true, let epoch = driver.machine?.epoch else { continue }
+            let progress: Progress = Progress(epoch: epoch, index: queue.finishedIndex(lastCommit: lastCommit))
+            guard progress != last || repeatAt <= context.clock.now() else { continue }
+            (last, repeatAt) = (progress, context.clock.now() + Self.repeatInterval)
+            var managers: [ObjectID] = []
+            driver.store.nodes.forEach { node in
+                guard node.spec.role == "manager", node.status.state != "down", node.id != driver.machine?.nodeID,
+                    node.description.featureLevel >= .automation
+                else { return }
+                managers.append(node.id)
+            }
+            _ = await nodeCalls.callAll(Self.progress, on: managers, timeout: .seconds(1), totalTimeout: .seconds(1)) {
+                _ in progress
+            }
+        }
+    }
+}
+
+/// They exist from the start, so that a first failure is a rise.
+private struct WebhookMetrics {
+    let queued: Meter = Meter("swarmd_webhook_queued_events", help: "Events that are not delivered yet.")
+    let delivered: Counter = Self.attempts("delivered")
+    let failed: Counter = Self.attempts("failed")
+    let dropped: [WebhookQueue.DropReason: Counter] = Dictionary(
+        uniqueKeysWithValues: WebhookQueue.DropReason.allCases.map {
+            let help: String = "Events that the leader gave up."
+            return ($0, Counter("swarmd_webhook_dropped_events_total", help: help, labels: [("reason", $0.rawValue)]))
+        })
+
+    private static func attempts(_ result: String) -> Counter {
+        Counter("swarmd_webhook_attempts_total", help: "Posts to the webhook.", labels: [("result", result)])
+    }
+}
