@@ -13,6 +13,17 @@ extension ContainerdClient {
         }
     }
 
+    /// The identifier of the process of a task that has been created.
+    func waitingProcess(of id: String) async throws(SwarmError) -> UInt32 {
+        let process = try await containerd("Tasks.Get") {
+            try await tasks.get(.with { $0.containerID = id }, options: Self.quick).process
+        }
+        guard process.pid > 0, process.status != .stopped else {
+            throw SwarmError(.failedPrecondition, "the process of container \(id) has exited")
+        }
+        return process.pid
+    }
+
     /// Kills all of a task's processes and waits for it. A failure is ignored: deleting the task then fails too.
     func killTask(_ id: String) async {
         try? await containerdOnce("Tasks.Kill") {

@@ -19,6 +19,10 @@ extension ContainerdRuntimeService {
             if let pid = table[id].pid {
                 return try await body(ContainerTree(root: "/proc/\(pid)/root"))
             }
+            // A task's container has its process and its mounts, read-only ones too, before it is started.
+            if table[id].state == .created, record.standalone == nil {
+                return try await body(ContainerTree(root: "/proc/\(client.waitingProcess(of: id))/root"))
+            }
             await pluginVolumes.pin(id)
             defer { Task { await pluginVolumes.unpin(id) } }
             let root = try await mountTree(of: record)

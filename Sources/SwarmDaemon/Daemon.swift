@@ -120,7 +120,7 @@ package enum Daemon {
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
-                { await refusals.run() },
+                { await refusals.run() }, { await node.followPersistedFiles() },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),
             StopAction { await node.lifecycle.transferLeadership() },

@@ -16,6 +16,7 @@ final class TaskRunner {
     private static let operationTimeout: Duration = .seconds(60)
     private static let operationPollInterval: Duration = .milliseconds(20)
 
+    let files: PersistedFiles
     private let context: NodeContext
     private let driver: NodeDriver
     private let events: ContainerEvents
@@ -23,6 +24,7 @@ final class TaskRunner {
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ events: ContainerEvents) {
         (self.context, self.driver, self.events) = (context, driver, events)
+        files = PersistedFiles(context, driver)
     }
 
     func perform(_ effect: AgentEffect) {
@@ -43,8 +45,9 @@ final class TaskRunner {
                 return .created
             }
         case .startContainer(let task, let id):
-            run(task, .startContainer, in: .start) { () throws(SwarmError) in .started(pid: try await runtime.start(id))
-            }
+            guard files.hasFile(id) else { return start(task, id) }
+            // Not queued: waiting for a manager must not delay other tasks.
+            Task { [generation = driver.generation] in await restoreAndStart(task, id, of: generation) }
         case .stopContainer(let task, let id, let grace):
             // Not queued: a grace period must not delay other tasks.
             Task { [generation = driver.generation] in await stop(task, id, grace, of: generation) }
@@ -73,6 +76,19 @@ final class TaskRunner {
             // In a task of its own, so that the wait continues if the client has disconnected.
             _ = await Task { await context.clock.sleep(for: Self.operationPollInterval) }.value
         }
+    }
+
+    private func start(_ task: ObjectID, _ id: String) {
+        run(task, .startContainer, in: .start) { [runtime = context.runtime] () throws(SwarmError) in
+            .started(pid: try await runtime.start(id))
+        }
+    }
+
+    private func restoreAndStart(_ task: ObjectID, _ id: String, of generation: Int) async {
+        do throws(SwarmError) { try await files.restore(id) } catch {
+            return driver.step(.agent(.task(task, .failed(.startContainer, error.description))), of: generation)
+        }
+        if generation == driver.generation { start(task, id) }
     }
 
     /// Retries until it succeeds, because nothing else would stop the container.

@@ -98,6 +98,8 @@ final class ClusterCallServer {
         case ClusterCall.announce:
             try await driver.register(NodeJoin(node.id, ClusterCall.decode(NodeAnnouncement.self, call.body)))
             return []
+        case PersistedFileCalls.name:
+            return try await PersistedFileCalls(driver: driver).answer(call.body, from: node.id, in: store)
         case NodeAccess.call: return try NodeAccess.answer(call.body, from: store)
         case ClusterCall.gossipKeys: return try ClusterCall.encode(cluster.gossipKeys ?? [])
         default: throw SwarmError(.unimplemented, "\(call.name): this version of swarmd does not support the call")

@@ -111,7 +111,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     func follow(_ events: AsyncStream<ContainerEvent>) async {
         for await event in events {
             let published = containerEvents.publish(event)
-            driver.step(.agent(.container(event)))
+            tasks.files.forward(event) { self.driver.step(.agent(.container(event))) }
             guard case .exited(let id, let code, _, let time) = event else { continue }
             Task {
                 // A container that removes itself has no name to publish afterwards.
@@ -138,6 +138,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         }
     }
 
+    func followPersistedFiles() async { await tasks.files.run() }
     func followVolumePlugins() async { await announcer.followVolumePlugins() }
 
     // MARK: The driver's events

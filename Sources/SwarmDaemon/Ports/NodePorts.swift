@@ -149,4 +149,11 @@ protocol NodeRuntime: TaskLogs {
     func processes(_ containerID: String) async throws(SwarmError) -> [ProcessInfo]
     func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult
     func volumePlugins() async -> [String]
+    func pathStatus(_ containerID: String, _ path: String) async throws(SwarmError) -> PathStatus
+    func readArchive(
+        _ containerID: String, _ path: String, to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
+    ) async throws(SwarmError)
+    func writeArchive(
+        _ containerID: String, _ path: String, keepsKinds: Bool, _ archive: AsyncThrowingStream<[UInt8], any Error>
+    ) async throws(SwarmError)
 }

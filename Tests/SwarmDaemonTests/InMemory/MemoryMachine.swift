@@ -99,6 +99,18 @@ final class MemoryRuntime: NodeRuntime {
         throw SwarmError(.unimplemented, "containers in memory run no commands")
     }
 
+    private var noFiles: SwarmError { SwarmError(.unimplemented, "containers in memory have no files") }
+
+    func pathStatus(_ id: String, _ path: String) throws(SwarmError) -> PathStatus { throw noFiles }
+
+    func readArchive(
+        _ id: String, _ path: String, to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
+    ) throws(SwarmError) { throw noFiles }
+
+    func writeArchive(
+        _ id: String, _ path: String, keepsKinds: Bool, _ archive: AsyncThrowingStream<[UInt8], any Error>
+    ) throws(SwarmError) { throw noFiles }
+
     func readLog(
         _ id: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
     ) throws(SwarmError) -> LogPiece {

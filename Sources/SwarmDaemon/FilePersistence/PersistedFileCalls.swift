@@ -1,0 +1,71 @@
+import FilePersistence
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// Loads and saves the files of `persist.file` in the swarm's store. A worker calls a manager for that.
+@NodeLoop
+struct PersistedFileCalls {
+    nonisolated static let name: String = "task.file"
+    private static let timeout: Duration = .seconds(5)
+
+    private struct Query: Codable, Sendable {
+        var task: ObjectID
+        /// The file to save; nil to load it.
+        var file: PersistedFile?
+    }
+
+    private struct Response: Codable, Sendable {
+        var file: PersistedFile?
+    }
+
+    let driver: NodeDriver
+
+    func load(forTask task: ObjectID) async throws(SwarmError) -> PersistedFile? {
+        try await send(Query(task: task)).file
+    }
+
+    func save(_ file: PersistedFile, ofTask task: ObjectID) async throws(SwarmError) {
+        _ = try await send(Query(task: task, file: file))
+    }
+
+    /// `node` is the name in the caller's certificate.
+    func answer(_ body: [UInt8], from node: ObjectID, in store: ObjectStore) async throws(SwarmError) -> [UInt8] {
+        try ClusterCall.encode(await perform(ClusterCall.decode(Query.self, body), for: node, in: store))
+    }
+
+    /// Does nothing except on the leader.
+    func removeUnusedFiles() async throws(SwarmError) {
+        guard driver.machine?.isLeader == true, !PersistedFileRules(driver.store).unusedFiles.isEmpty else { return }
+        for id in PersistedFileRules(try await driver.read()).unusedFiles {
+            try await submit(.remove(kind: PersistedFile.kind, id: id))
+        }
+    }
+
+    private func send(_ query: Query) async throws(SwarmError) -> Response {
+        if driver.isManager, let node = driver.machine?.nodeID {
+            return try await perform(query, for: node, in: driver.read())
+        }
+        let body: [UInt8] = try await ManagerClient(driver: driver).call(
+            Self.name, body: ClusterCall.encode(query), timeout: Self.timeout)
+        return try ClusterCall.decode(Response.self, body)
+    }
+
+    private func perform(_ query: Query, for node: ObjectID, in store: ObjectStore) async throws(SwarmError) -> Response
+    {
+        let rules: PersistedFileRules = PersistedFileRules(store)
+        guard let file = query.file else { return Response(file: try rules.file(forTask: query.task, on: node)) }
+        switch try rules.change(saving: file, ofTask: query.task, on: node) {
+        case .create(let spec): try await submit(.create(spec))
+        case .update(let id, let version, let spec): try await submit(.update(id: id, version: version, spec))
+        case nil: break
+        }
+        return Response()
+    }
+
+    private func submit(_ request: ResourceRequest) async throws(SwarmError) {
+        _ = try await driver.write(needsManager: true) { .request(ticket: $0, .resource(request), freshTokens: nil) }
+    }
+}
