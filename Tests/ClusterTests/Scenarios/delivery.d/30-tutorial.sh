@@ -1,0 +1,31 @@
+# Runs the `sh` blocks of "From source to HTTPS" on the outside client, with real Traefik and an ACME test server.
+# shellcheck shell=bash disable=SC2154  # common.sh sets $root
+command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no Traefik"; exit 0; }
+# shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh
+source "$root/Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh"
+blocks source-to-https.md sh
+is "the page's blocks" 6 "$(find "$work/sh" -type f | wc -l)"
+
+# step NUMBER: runs that block in the directory and the environment that the one before left.
+step() {
+  # shellcheck disable=SC2016
+  HOME=$work DOCKER_HOST=$(cluster sock 1) cluster client timeout 300 bash -ec \
+    'cd; [ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1" </dev/null
+}
+answers() { [ "$(step 5)" = "$1" ]; }
+
+step 1
+step 2 >"$work/output" 2>&1 || fail "the first deployment: $(cat "$work/output")"
+is "the first answer" "Hello, 198.18.0.200" "$(step 3)"
+is "the nodes that run the application" 2 "$(ctl service ps --format '{{.Node}}' hello_web | sort -u | wc -l)"
+edge=$(ctl service ps -q hello_traefik)
+
+start_load hello.example.com
+step 4 >"$work/output" 2>&1 || fail "the second deployment: $(cat "$work/output")"
+old_tasks_stopped() { [ "$(ctl service ps --format '{{.CurrentState}}' hello_web | grep -c ^Running)" = 2 ]; }
+eventually 60 "the old tasks stop" old_tasks_stopped
+eventually 30 "the new version answers" answers "Welcome, 198.18.0.200"
+is "the results during the update" $'200 Hello, 198.18.0.200\n200 Welcome, 198.18.0.200' "$(stop_load)"
+is "the edge's tasks" "$edge" "$(ctl service ps -q hello_traefik)"
+is "the certificates issued" 1 "$(orders)"
+step 6 >/dev/null

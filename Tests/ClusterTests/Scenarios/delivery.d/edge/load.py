@@ -1,0 +1,45 @@
+"""load.py HOST DIR sends HTTPS requests for HOST to node 1 until DIR/load.stop exists, for ten minutes at most.
+
+One client keeps its connection, and one connects for each request. Neither retries. DIR/load.json counts the results.
+"""
+
+import json
+import socket
+import ssl
+import sys
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPException, HTTPSConnection
+from pathlib import Path
+
+host, directory = sys.argv[1], Path(sys.argv[2])
+context = ssl.create_default_context(cafile=directory / "root.pem")
+deadline = time.monotonic() + 600
+
+
+class Connection(HTTPSConnection):
+    def connect(self):
+        self.sock = context.wrap_socket(socket.create_connection(("198.18.0.11", 443), 20), server_hostname=host)
+
+
+def client(keeps_connection):
+    results, connection = Counter(), Connection(host, context=context)
+    while time.monotonic() < deadline and not (directory / "load.stop").exists():
+        try:
+            connection.request("GET", "/")
+            response = connection.getresponse()
+            results[f"{response.status} {response.read().decode().strip()}"] += 1
+        except (OSError, HTTPException) as error:
+            results[repr(error)] += 1
+            connection.close()
+        if not keeps_connection:
+            connection.close()
+        (directory / "load.started").touch()
+        time.sleep(0.03)
+    return results
+
+
+with ThreadPoolExecutor() as pool:
+    total = sum(pool.map(client, [True, False]), Counter())
+(directory / "load.json").write_text(json.dumps(total))
