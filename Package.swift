@@ -72,6 +72,7 @@ let modules: [Module] = [
     Module("NetworkPolicy", .pure, ["SwarmCore", "Overlay"]),
     Module("OverlayEncryption", .pure, ["SwarmCore"]),
     Module("NameService", .pure, ["SwarmCore"]),
+    Module("Peering", .pure, ["SwarmCore", "SwarmModel", "NameService"]),
     Module("Diagnosis", .pure, ["SwarmCore"]),
     Module(
         "ClusterDiagnosis", .pure,
@@ -116,6 +117,7 @@ let modules: [Module] = [
     Module("Threading", .adapter, ["SwarmCore", "CLinux"]),
     Module("LogOutput", .adapter, ["SwarmCore", "DaemonLog", "Threading"], [logging]),
     Module("Listening", .adapter, [], nio),
+    Module("PeerRelay", .adapter, ["SwarmCore", "Listening"], nio + [nioTLS, nioSSL]),
     Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
     Module("Backup", .adapter, ["SwarmCore", "LibCrypto", "ClusterSecurity"]),
     Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
@@ -209,6 +211,7 @@ let modules: [Module] = [
             "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
             "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
             "ImageSharing", "EventWebhook",
+            "Peering", "PeerRelay",
             "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
             "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
             "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",

@@ -1,0 +1,42 @@
+import Glibc
+import NIOCore
+import SwarmCore
+
+/// The options of the relay's sockets. Call these on the channel's event loop.
+enum SocketSettings {
+    private static let soOriginalDestination: SocketOptionName = 80
+    private static let maximumReadSize: Int = 256 << 10
+
+    /// An idle connection to a machine that has vanished ends after 30 s.
+    static func prepare(_ channel: any Channel, isLink: Bool) throws {
+        guard let options = channel.syncOptions else { return }
+        try options.setOption(.allowRemoteHalfClosure, value: !isLink)
+        try options.setOption(
+            .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2048, maximum: maximumReadSize)
+        )
+        try options.setOption(.maxMessagesPerRead, value: 2)
+        try options.setOption(.socketOption(.so_keepalive), value: 1)
+        for (name, value) in [(TCP_NODELAY, 1), (TCP_KEEPIDLE, 15), (TCP_KEEPINTVL, 5), (TCP_KEEPCNT, 3)] {
+            try options.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: SocketOptionValue(value))
+        }
+    }
+
+    /// Sets `SO_LINGER` to on, with no time.
+    static func resetOnClose(_ channel: any Channel) {
+        let linger: (Int32, Int32) = (1, 0)
+        _ = (channel as? any SocketOptionProvider)?
+            .unsafeSetSocketOption(level: SOL_SOCKET, name: SO_LINGER, value: linger)
+    }
+
+    /// The destination of a connection before nftables redirected it.
+    static func originalDestination(of channel: any Channel) async -> (address: IPv4Address, port: UInt16)? {
+        /// The layout of `sockaddr_in`.
+        struct Address: Sendable {
+            var family: UInt16, port: UInt16, address: UInt32, padding: UInt64
+        }
+        let found: EventLoopFuture<Address>? = (channel as? any SocketOptionProvider)?
+            .unsafeGetSocketOption(level: SocketOptionLevel(IPPROTO_IP), name: soOriginalDestination)
+        guard let raw = try? await found?.get() else { return nil }
+        return (IPv4Address(UInt32(bigEndian: raw.address)), UInt16(bigEndian: raw.port))
+    }
+}
