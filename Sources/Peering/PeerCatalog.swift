@@ -21,6 +21,7 @@ package struct PeerCatalog: Sendable, Equatable, Codable {
     /// Only these nodes may connect, because a removed node keeps its certificate.
     package var nodes: [ObjectID]
     package var exports: [Export]
+    package var revision: PeerDirectory.Revision = PeerDirectory.Revision()
 
     package init(
         clusterID: String, roots: String, gateways: [GatewayAddress], nodes: [ObjectID] = [], exports: [Export] = []

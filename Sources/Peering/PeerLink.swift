@@ -18,6 +18,8 @@ package struct PeerLink: Sendable, Equatable, Codable {
     package internal(set) var isWithdrawn: Bool = false
     /// Numbers count up, so that a client's cached address does not lead to another service.
     private var lastNumber: UInt16 = 0
+    /// Of the catalog that last changed something.
+    var revision: PeerDirectory.Revision = PeerDirectory.Revision()
 
     init(clusterID: String) { self.clusterID = clusterID }
 
@@ -26,6 +28,10 @@ package struct PeerLink: Sendable, Equatable, Codable {
         guard catalog.clusterID == clusterID, !isWithdrawn else {
             throw SwarmError(.permissionDenied, "swarm \(catalog.clusterID) is not linked to this one")
         }
+        // Both swarms start exchanges, so an older catalog may arrive after a newer one.
+        guard catalog.revision >= revision else { return }
+        let before: PeerLink = self
+        defer { if self != before { revision = catalog.revision } }
         (roots, gateways, nodes) = (catalog.roots, catalog.gateways, catalog.nodes)
         let known: [String: UInt16] = Dictionary(imports.map { ($0.name, $0.number) }) { first, _ in first }
         let taken: Set<UInt16> = Set(known.values)

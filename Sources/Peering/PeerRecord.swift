@@ -87,7 +87,7 @@ package struct PeerRecord: ResourcePayload, Equatable {
     /// Links the record, or renews its link. Imports that stay keep their addresses.
     package mutating func establish(_ catalog: PeerCatalog) throws(SwarmError) {
         var renewed: PeerLink = link ?? PeerLink(clusterID: catalog.clusterID)
-        renewed.isWithdrawn = false
+        (renewed.isWithdrawn, renewed.revision) = (false, PeerDirectory.Revision())
         try renewed.follow(catalog)
         link = renewed
     }

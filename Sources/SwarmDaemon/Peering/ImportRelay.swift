@@ -1,0 +1,153 @@
+import ClusterSecurity
+import Dispatching
+import LinuxNetwork
+import Logging
+import NameService
+import Overlay
+import PeerRelay
+import Peering
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// Takes the connections of this node's containers to the peers' gateways.
+///
+/// While the swarm has imports, each network's namespace has a socket of the daemon and rules that redirect to it.
+@NodeLoop
+final class ImportRelay {
+    private struct Redirect {
+        var namespace: UInt64
+        var listener: RelayListener
+        /// Nil unless they are known to be loaded.
+        var rules: RedirectRules?
+    }
+
+    /// Nil where the networks are not the kernel's.
+    var kernel: KernelNetwork?
+    /// The DNS records of the imports.
+    private(set) var zone: NetworkZone?
+    /// What the node's networks were last made to match.
+    private(set) var networking: DesiredNetworking = DesiredNetworking()
+    private let logger: Logger
+    private let driver: NodeDriver
+    private let keeper: PeerDirectoryKeeper
+    private let sessions: PeerSessions
+    private let dialer: PeerDialer
+    /// By network, like `failover`.
+    private var redirects: [String: Redirect] = [:]
+    /// The services that fail over, by their virtual IP.
+    private var failover: [String: [IPv4Address: ObjectID]] = [:]
+
+    init(
+        _ logger: Logger, _ driver: NodeDriver, _ keeper: PeerDirectoryKeeper, _ sessions: PeerSessions,
+        _ dialer: PeerDialer
+    ) {
+        (self.logger, self.driver, self.keeper, self.sessions, self.dialer) = (logger, driver, keeper, sessions, dialer)
+    }
+
+    func directoryChanged() { zone = keeper.directory.zone }
+
+    /// The next update loads all rules again, which repairs them.
+    func suspectRules() { for id in redirects.keys { redirects[id]?.rules = nil } }
+
+    /// Makes the sockets and rules match the networks that exist. One call at a time.
+    func update(_ new: DesiredNetworking) async {
+        networking = new
+        guard let kernel, zone != nil || !redirects.isEmpty else { return }
+        findFailovers()
+        let existing: [String: UInt64] = zone == nil ? [:] : await kernel.namespaceIdentities()
+        let wanted: [String: UInt64] = existing.filter { new.networks[$0.key] != nil }
+        for (id, redirect) in redirects where wanted[id] != redirect.namespace {
+            redirects[id] = nil
+            // The namespace may be gone, and the rules with it.
+            try? await kernel.load(rules: RedirectRules.removal, inNetwork: id)
+            await redirect.listener.close()
+        }
+        for (id, namespace) in wanted {
+            do throws(SwarmError) { try await redirect(id, namespace, kernel) } catch {
+                logger.error(
+                    "failed to connect a network to the peers", metadata: ["network.id": "\(id)", "error": "\(error)"])
+            }
+        }
+    }
+
+    private func redirect(_ id: String, _ namespace: UInt64, _ kernel: KernelNetwork) async throws(SwarmError) {
+        if redirects[id] == nil {
+            let descriptor: Int32 = try await kernel.openBoundSocket(inNetwork: id)
+            let listener: RelayListener = try await RelayListener(descriptor: descriptor) { [weak self] client in
+                guard let self else { return client.abort() }
+                await serve(client, on: id)
+            }
+            redirects[id] = Redirect(namespace: namespace, listener: listener)
+        }
+        guard let redirect = redirects[id] else { return }
+        let rules: RedirectRules = RedirectRules(port: redirect.listener.port, failover: Set((failover[id] ?? [:]).keys))
+        guard rules != redirect.rules else { return }
+        try await kernel.load(rules: rules.replacement, inNetwork: id)
+        redirects[id]?.rules = rules
+    }
+
+    private func findFailovers() {
+        failover = [:]
+        for service in driver.machine?.agent.assignment?.services ?? [] where service.optionLabels != nil {
+            guard !keeper.directory.twins(of: service.name, in: service.options.failover).isEmpty else { continue }
+            for (network, address) in service.virtualIPs { failover[network, default: [:]][address] = service.id }
+        }
+    }
+
+    private func serve(_ client: RelayConnection, on network: String) async {
+        guard let (address, port) = await client.originalDestination() else { return client.abort() }
+        let source: IPv4Address? = IPv4Address(client.remoteAddress)
+        let sandbox: DesiredSandbox? = networking.sandboxes.values.first { sandbox in
+            sandbox.interfaces.contains { $0.networkID == network && $0.address == source }
+        }
+        guard let sandbox, let agent = driver.machine?.agent else { return client.abort() }
+        let task: SwarmTask? = agent.task(inContainer: sandbox.id)
+        let caller: PeerCaller? = task?.serviceName.map { name in
+            let service: ServiceEndpoints? = task?.serviceID.flatMap { agent.assignment?.services[id: $0] }
+            return PeerCaller(service: name, stack: service.map(\.stack) ?? task?.serviceLabels?[StackLabel.namespace])
+        }
+        let local: ServiceEndpoints? = failover[network]?[address].flatMap { agent.assignment?.services[id: $0] }
+        var targets: [PeerDirectory.Target] = []
+        if let local {
+            targets = keeper.directory.twins(of: local.name, in: local.options.failover)
+        } else if networking.networks[network]?.isInternal == false, let target = keeper.directory.target(of: address) {
+            targets = [target]
+        }
+        for target in targets {
+            let request: ConnectRequest = ConnectRequest(service: target.service, port: port, caller: caller)
+            do throws(SwarmError) {
+                try await relay(client, request, to: target.peerID, failoverOf: local?.id)
+                return PeerSessions.count("out", nil)
+            } catch {
+                PeerSessions.count("out", error)
+                logger.notice(
+                    "a connection to a peer's service failed",
+                    metadata: [
+                        "peer.name": "\(keeper.directory[id: target.peerID]?.name ?? "")",
+                        "service.name": "\(target.service)", "error": "\(error)",
+                    ])
+            }
+        }
+        client.abort()
+    }
+
+    private func relay(
+        _ client: RelayConnection, _ request: ConnectRequest, to peerID: ObjectID, failoverOf service: ObjectID?
+    ) async throws(SwarmError) {
+        let grant: PeerSessions.Grant = .outgoing(peerID: peerID, request, failoverOf: service)
+        try sessions.check(grant)
+        let credentials: PeerCredentials = try keeper.credentials()
+        guard let trust = credentials.peers[peerID], let gateways = keeper.directory[id: peerID]?.link.gateways else {
+            throw PeerCredentials.stranger
+        }
+        let link: RelayConnection = try await dialer.open(
+            .connect(request: request), gateways: gateways, of: trust, tls: credentials.tls, beside: client
+        ).connection
+        do throws(SwarmError) { try sessions.admit(link, grant) } catch {
+            link.abort()
+            throw error
+        }
+        link.join(client)
+    }
+}

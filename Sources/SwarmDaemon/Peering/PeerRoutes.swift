@@ -1,0 +1,58 @@
+import DockerAPI
+import EngineHTTP
+import FoundationEssentials
+import NIOCore
+import NIOHTTP1
+import Peering
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// `/swarmd/peers`: links this swarm to others, lists the links and removes them.
+enum PeerRoutes {
+    private static let maximumBodySize: Int = 64 << 10
+
+    private struct Body: Decodable {
+        var token: String?
+        var expires: String?
+        var gateways: [String]?
+
+        enum CodingKeys: String, CodingKey { case token = "Token", expires = "Expires", gateways = "Gateways" }
+    }
+
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try json(await PeerStatus.list(api)) }
+        router.on(.POST, "/swarmd/peers/{id}/token", access: .admin) { request in
+            let body: Body = try await body(of: request)
+            let token: PeerToken = try await PeerLinking(api, as: request.principal).makeToken(
+                for: request.capture("id"), lifetime: PeerToken.lifetime(body.expires), gateways: body.gateways ?? [])
+            return try json(["Token": token.text(), "ExpiresAt": token.expiresAt.description], .created)
+        }
+        router.on(.POST, "/swarmd/peers/{id}", access: .admin) { request in
+            let (name, body) = (request.capture("id"), try await body(of: request))
+            try await PeerLinking(api, as: request.principal)
+                .add(name, token: PeerToken(text: body.token ?? ""), gateways: body.gateways ?? [])
+            return try json(["Name": name], .created)
+        }
+        router.on(.DELETE, "/swarmd/peers/{id}", access: .admin) { request in
+            try json(["Warnings": await PeerLinking(api, as: request.principal).remove(request.capture("id"))])
+        }
+    }
+
+    private static func body(of request: Request) async throws -> Body {
+        let buffer: ByteBuffer = try await request.body.collect(upTo: maximumBodySize)
+        guard buffer.readableBytes > 0 else { return Body() }
+        guard let body = try? JSONDecoder().decode(Body.self, from: Data(buffer.readableBytesView)) else {
+            throw SwarmError(
+                .invalidArgument, "the body must be a JSON object: Token and Expires are strings, Gateways is a list")
+        }
+        return body
+    }
+
+    private static func json(_ value: some Encodable, _ status: HTTPResponseStatus = .ok) throws -> Response {
+        let encoder: JSONEncoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return .json(status, bytes: Array(try encoder.encode(value)))
+    }
+}
