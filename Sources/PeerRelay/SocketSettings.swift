@@ -25,7 +25,7 @@ enum SocketSettings {
     static func resetOnClose(_ channel: any Channel) {
         let linger: (Int32, Int32) = (1, 0)
         _ = (channel as? any SocketOptionProvider)?
-            .unsafeSetSocketOption(level: SOL_SOCKET, name: SO_LINGER, value: linger)
+            .unsafeSetSocketOption(level: SocketOptionLevel(SOL_SOCKET), name: SO_LINGER, value: linger)
     }
 
     /// The destination of a connection before nftables redirected it.

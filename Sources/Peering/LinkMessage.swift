@@ -1,4 +1,5 @@
 package import SwarmCore
+package import SwarmModel
 
 /// The first message on a connection to a node's peering port.
 package enum LinkRequest: Sendable, Equatable, Codable {

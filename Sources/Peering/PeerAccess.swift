@@ -1,5 +1,5 @@
 package import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// The service whose task opened a connection, as its own swarm reports it.
 package struct PeerCaller: Sendable, Hashable, Codable {

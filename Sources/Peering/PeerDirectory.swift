@@ -1,5 +1,6 @@
 package import NameService
 package import SwarmCore
+package import SwarmModel
 
 /// What a node knows of its swarm's peers. Managers derive it from their store, and send it to the workers.
 package struct PeerDirectory: Sendable, Equatable, Codable {

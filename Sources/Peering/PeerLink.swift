@@ -1,4 +1,5 @@
 package import SwarmCore
+package import SwarmModel
 
 /// The last catalog of a peer, which stays in force while the peer is unreachable.
 package struct PeerLink: Sendable, Equatable, Codable {

@@ -1,5 +1,5 @@
 package import SwarmCore
-package import SwarmModel
+import SwarmModel
 
 /// What a swarm stores about one peer. A token and its link share the record, so one write uses the token up.
 package struct PeerRecord: ResourcePayload, Equatable {

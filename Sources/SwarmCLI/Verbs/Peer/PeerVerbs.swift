@@ -28,7 +28,7 @@ enum PeerVerbs {
         ]
     ) { invocation in
         let name: String = invocation.arguments[0]
-        let body: Body = Body(expires: invocation.flag("expires"), gateways: invocation.flags.values("gateway"))
+        let body: Body = Body(expires: invocation.flag("expires"), gateways: invocation.list("gateway"))
         let created: JSONValue = try JSONValue(
             parsing: try await invocation.client.post(path(of: name) + "/token", body: body))
         guard let token = created["Token"]?.text else { throw CommandFailure("the daemon's answer has no token") }
@@ -46,9 +46,9 @@ enum PeerVerbs {
         var (name, token): (String, String) = (invocation.arguments[0], invocation.arguments[1])
         let target: String = try path(of: name)
         if token == "-" {
-            token = String(decoding: try LocalFile.readInput(atMost: maximumTokenLength), as: UTF8.self)
+            token = String(decoding: try StackDisk().read("-", atMost: maximumTokenLength), as: UTF8.self)
         }
-        let body: Body = Body(token: token.filter { !$0.isWhitespace }, gateways: invocation.flags.values("gateway"))
+        let body: Body = Body(token: token.filter { !$0.isWhitespace }, gateways: invocation.list("gateway"))
         try await invocation.client.post(target, body: body)
         invocation.console.print(name)
     }
