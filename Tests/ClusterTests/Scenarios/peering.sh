@@ -1,0 +1,158 @@
+#!/usr/bin/env bash
+# Two swarms with the same subnets on one LAN: west has nodes 1 and 2, east has nodes 3 and 4. They are linked, call
+# each other, lose the link while a root CA rotates, fail over, and are separated again.
+# shellcheck source=Tests/ClusterTests/Scenarios/common.sh
+source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+client=$root/Tests/ClusterTests/Scenarios/peering.d/client.py
+
+west() { cluster ctl 1 "$@"; }
+east() { cluster ctl 3 "$@"; }
+step() { echo "[$SECONDS s] $*"; }
+listens() { cluster run "$1" ss -Hltn 'sport = :2378' | finds .; }
+is_closed() { ! listens "$1"; }
+# state_is SWARM STATE: of its only peer.
+state_is() { [ "$("$1" peer ls --format '{{.State}}')" = "$2" ]; }
+# refuses MESSAGE CMD...
+refuses() {
+  local output
+  if output=$("${@:2}" 2>&1); then fail "expected the error '$1', but the command succeeded"; fi
+  [[ $output == *"$1"* ]] || fail "expected the error '$1', found '$output'"
+}
+# serve SWARM NAME NODE HOSTNAME FLAGS...: a web server that says its host name, and an echo server on port 7.
+serve() {
+  "$1" service create -d -q --name "$2" --constraint "node.hostname==node$3" --hostname "$4" --network app \
+    --no-resolve-image --stop-grace-period 1s "${@:5}" busybox:latest sh -c "nc -ll -p 7 -e cat & $who" >/dev/null
+}
+# The callers: `near` runs on west's manager, and `far` on its worker.
+declare -A namespace
+from() { nsenter "--net=${namespace[$1]}" "${@:2}"; }
+address() { from "$1" dig +short +time=2 +tries=1 "$2" @127.0.0.11 | grep -E '^[0-9.]+$'; }
+has_no_address() { ! address "$@"; }
+# get CALLER ADDRESS: the host name of the server that answers.
+get() { from "$1" curl -fsS --max-time 20 "http://$2/cgi-bin/who" | cut -d' ' -f1; }
+answers() { [ "$(get "$1" "$2")" = "$3" ]; }
+# is_reset CALLER ADDRESS: the request fails, and not by its timeout.
+is_reset() {
+  local status=0
+  get "$@" >/dev/null 2>&1 || status=$?
+  [ $status != 0 ] && [ $status != 28 ]
+}
+# hold CALLER ADDRESS: opens a connection in the background. `was_reset` waits for its end.
+hold() {
+  from "$1" python3 "$client" hold "$2" >"$CLUSTER_DIR/held" &
+  holder=$!
+  eventually 20 "an open connection" finds open "$CLUSTER_DIR/held"
+}
+was_reset() {
+  eventually "$1" "$2" finds reset "$CLUSTER_DIR/held"
+  wait "$holder"
+  rm "$CLUSTER_DIR/held"
+}
+between_swarms() { for one in 1 2; do for other in 3 4; do cluster "$1" $one $other; done; done; }
+
+cluster up 2 --managers 1 >/dev/null
+cluster add 3 >/dev/null
+cluster add 4 >/dev/null
+east swarm init --advertise-addr 198.18.0.13 >/dev/null
+cluster ctl 4 swarm join --token "$(east swarm join-token -q worker)" 198.18.0.13:2377 >/dev/null
+for swarm in west east; do $swarm network create --driver overlay --subnet 10.7.0.0/24 app >/dev/null; done
+serve west near 1 near
+serve west far 2 far
+serve west web 1 west-web --export east --failover east
+serve east api 4 east-api --label com.swarmd.export=west
+serve east web 3 east-web --export west --failover west
+serve east private 4 east-private
+for node in 1 2 3 4; do is_closed $node || fail "node $node listens on the peering port before it is needed"; done
+
+step "bad labels and tokens"
+refuses "cannot be the name of a peer" west service update -d --export true far
+refuses "needs a virtual IP" west service update -d --endpoint-mode dnsrr web
+expired=$(east peer token -q --expires 1s west)
+eventually 10 "the token's expiry" state_is east expired
+refuses "expired at" west peer add east "$expired"
+replaced=$(east peer token -q west)
+token=$(east peer token -q west)
+eventually 10 "the gateway's port" listens 3
+refuses "is unknown to the other swarm" west peer add east "$replaced"
+refuses "made by this swarm" east peer add east "$token"
+refuses "a join token" west peer add east "$(east swarm join-token -q manager)"
+refuses "damaged or incomplete" west peer add east "${token:0:300}"
+is "peers after refused tokens" "" "$(west peer ls -q)"
+
+step "calls across the link"
+west peer add east - <<<"$token" >/dev/null
+refuses "used already" west peer add east "$token"
+for swarm in west east; do eventually 20 "the link of $swarm" state_is $swarm up; done
+for caller in near:1 far:2; do
+  name=${caller%:*} node=${caller#*:}
+  eventually 30 "service $name" runs "$name" 1
+  container=$(cluster ctl "$node" ps -q --filter "name=$name")
+  namespace[$name]=/proc/$(cluster ctl "$node" container inspect --format '{{.State.Pid}}' "$container")/ns/net
+  eventually 20 "the import at $name" address "$name" api.east
+  api=$(address "$name" api.east)
+  eventually 30 "a call from $name" answers "$name" "$api" east-api
+done
+is "a call by name" "hello from busybox" "$(cluster ctl 2 exec "$container" timeout 20 wget -qO- http://api.east/)"
+eventually 30 "a task on the gateway's node" answers far "$(address far web.east)" east-web
+from far python3 "$client" echo "$api" || fail "8 MiB did not come back intact after a half-close"
+has_no_address far private.east || fail "an unexported service resolves"
+is "west's imports" "api,web" "$(west peer ls --format '{{.Imports}}')"
+
+step "the doctor knows the port"
+cluster run 3 nft -f - <<<'table inet test { chain input { type filter hook input priority 0; tcp dport 2378 drop; }; }'
+refuses "2378/tcp" east doctor
+cluster run 3 nft delete table inet test
+
+step "allow lists and exports apply to open connections"
+hold far "$api"
+east service update -d --allow-from far,near@west:80 api >/dev/null
+was_reset 10 "the end of a connection that the list no longer allows"
+is_reset far "$api" || fail "a rule for a local service admits a peer's service of that name"
+is "a listed caller" east-api "$(get near "$api")"
+east service update -d --label-rm com.swarmd.allow.from --label-rm com.swarmd.export api >/dev/null
+is_reset near "$api" || fail "a service that is no longer exported is reachable"
+eventually 10 "the end of the import" has_no_address near api.east
+east service update -d --export '*' api >/dev/null
+eventually 10 "the import's return" address far api.east
+api=$(address far api.east)
+
+step "a lost link, during which east replaces its root CA"
+web=$(address far web)
+before=$(pids)
+between_swarms cut
+east swarm ca --rotate -q >/dev/null
+eventually 30 "the link's failure" state_is west down
+refuses "the link to peer east is down" west doctor
+is "the import's address without a link" "$api" "$(address far api.east)"
+is "a local call without a link" west-web "$(get far "$web")"
+is "west's containers" "$before" "$(pids)"
+is "east's nodes" "Ready Ready" "$(east node ls --format '{{.Status}}' | xargs)"
+between_swarms heal
+for swarm in west east; do eventually 30 "the return of $swarm's link" state_is $swarm up; done
+eventually 20 "a call under the new root" answers far "$api" east-api
+
+step "a restarted worker"
+cluster stop 2
+cluster start 2 >/dev/null
+eventually 30 "a call from the restarted worker" answers far "$api" east-api
+
+step "failover"
+west service scale -d web=0 >/dev/null
+eventually 20 "the twin's answer" answers far "$web" east-web
+east service scale -d web=0 >/dev/null
+eventually 20 "the refusal when both are empty" is_reset far "$web"
+west service scale -d web=1 >/dev/null
+eventually 30 "the local task's answer" answers far "$web" west-web
+
+step "removal"
+hold far "$api"
+is "the output of peer rm" west "$(east peer rm west 2>&1)"
+is_reset near "$api" || fail "a removed peer still reaches the service"
+was_reset 3 "the end of the removed peer's connection"
+state_is west removed || fail "west was not told of its removal"
+eventually 10 "the end of the imports" has_no_address far api.east
+west peer rm east >/dev/null
+for node in 1 2 3 4; do eventually 10 "the closing of node $node's port" is_closed $node; done
+is "a local call afterwards" west-web "$(get far "$web")"
+east audit | finds 'peer.remove' || fail "the audit log lacks the removal"
+step "done"
