@@ -10,7 +10,8 @@ package import SwarmCore
 /// Its owner must end it with ``join(_:)``, ``close()`` or ``abort()``.
 package struct RelayConnection: Sendable {
     /// The relay's own threads, which start with their first use. Traffic must not delay the API or DNS.
-    static let group: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: min(System.coreCount, 4))
+    static let group: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(
+        numberOfThreads: min(System.coreCount, 4))
 
     private let channel: any Channel
     private let handler: NIOLoopBound<RelayHandler>

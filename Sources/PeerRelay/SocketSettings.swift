@@ -12,7 +12,8 @@ enum SocketSettings {
         guard let options = channel.syncOptions else { return }
         try options.setOption(.allowRemoteHalfClosure, value: !isLink)
         try options.setOption(
-            .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2048, maximum: maximumReadSize)
+            .recvAllocator,
+            value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2048, maximum: maximumReadSize)
         )
         try options.setOption(.maxMessagesPerRead, value: 2)
         try options.setOption(.socketOption(.so_keepalive), value: 1)

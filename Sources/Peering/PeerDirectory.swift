@@ -39,7 +39,9 @@ package struct PeerDirectory: Sendable, Equatable, Codable {
     /// See ``PeerCrossSignature``.
     package var crossSigned: String?
 
-    package init(peers: [Peer] = [], crossSigned: String? = nil) { (self.peers, self.crossSigned) = (peers, crossSigned) }
+    package init(peers: [Peer] = [], crossSigned: String? = nil) {
+        (self.peers, self.crossSigned) = (peers, crossSigned)
+    }
 
     package subscript(id id: ObjectID) -> Peer? { peers.first { $0.id == id } }
 

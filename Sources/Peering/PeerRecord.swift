@@ -54,7 +54,8 @@ package struct PeerRecord: ResourcePayload, Equatable {
         guard let (name, record) = records.first(where: { $0.value.invitation?.digest == digest }) else {
             let isUsed: Bool = records.values.contains { $0.usedDigest == digest }
             throw PeerToken.refusal(
-                isUsed ? "has been used already" : "is unknown to the other swarm, which may have replaced or removed it"
+                isUsed
+                    ? "has been used already" : "is unknown to the other swarm, which may have replaced or removed it"
             )
         }
         if let expiry = record.invitation?.expiresAt, time >= expiry { throw PeerToken.expired(at: expiry) }

@@ -96,6 +96,8 @@ import Testing
         #expect(refusal { _ = try PeerRecord(beside: records, using: &generator) }.contains("at most 32"))
     }
 
-    @Test(arguments: ["", ":1", "a:0", "a:65536", "a:1:2", "0.0.0.0", "169.254.1.1", "224.0.0.1", "a b", "12345", "a..b"])
+    @Test(arguments: [
+        "", ":1", "a:0", "a:65536", "a:1:2", "0.0.0.0", "169.254.1.1", "224.0.0.1", "a b", "12345", "a..b",
+    ])
     func `a bad gateway address is refused`(text: String) { #expect(GatewayAddress(text) == nil) }
 }

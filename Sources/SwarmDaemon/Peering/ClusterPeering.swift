@@ -108,7 +108,9 @@ final class ClusterPeering {
             let labels: [String: String]? = machine.store.services.named(request.service)?.spec.labels
             try PeerAccess.check(request, from: node, of: peer, labels: labels)
         case .outgoing(let peerID, let request, let serviceID):
-            guard keeper.directory[id: peerID] != nil else { throw SwarmError(.permissionDenied, "the peer was removed") }
+            guard keeper.directory[id: peerID] != nil else {
+                throw SwarmError(.permissionDenied, "the peer was removed")
+            }
             guard let service = serviceID.flatMap({ machine.agent.assignment?.services[id: $0] }) else { return }
             let list: String? = service.optionLabels?[AllowRule.label]
             guard PeerAccess.allows(request, from: nil, list: list, stack: service.stack) else {

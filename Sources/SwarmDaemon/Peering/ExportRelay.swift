@@ -34,7 +34,9 @@ final class ExportRelay {
         _ store: PeerStore, _ keeper: PeerDirectoryKeeper, _ sessions: PeerSessions, _ importer: ImportRelay,
         _ dialer: PeerDialer
     ) {
-        (self.store, self.keeper, self.sessions, self.importer, self.dialer) = (store, keeper, sessions, importer, dialer)
+        (self.store, self.keeper, self.sessions, self.importer, self.dialer) = (
+            store, keeper, sessions, importer, dialer
+        )
     }
 
     /// On a gateway. Returns the connection that leads to the task.
@@ -93,7 +95,9 @@ final class ExportRelay {
     private func open(
         _ candidate: Candidate, port: UInt16, beside link: RelayConnection
     ) async throws(SwarmError) -> RelayConnection {
-        guard let address = candidate.address else { return try await openLocal(candidate.task, port: port, beside: link) }
+        guard let address = candidate.address else {
+            return try await openLocal(candidate.task, port: port, beside: link)
+        }
         let credentials: PeerCredentials = try keeper.credentials()
         let verifier: PeerVerifier = PeerVerifier(trust: credentials.ownTrust, expecting: .node(candidate.node))
         return try await dialer.open(

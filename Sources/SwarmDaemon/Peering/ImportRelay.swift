@@ -81,7 +81,8 @@ final class ImportRelay {
             redirects[id] = Redirect(namespace: namespace, listener: listener)
         }
         guard let redirect = redirects[id] else { return }
-        let rules: RedirectRules = RedirectRules(port: redirect.listener.port, failover: Set((failover[id] ?? [:]).keys))
+        let rules: RedirectRules = RedirectRules(
+            port: redirect.listener.port, failover: Set((failover[id] ?? [:]).keys))
         guard rules != redirect.rules else { return }
         try await kernel.load(rules: rules.replacement, inNetwork: id)
         redirects[id]?.rules = rules

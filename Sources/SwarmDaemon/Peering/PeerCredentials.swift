@@ -3,6 +3,7 @@ import LibCrypto
 import PeerRelay
 import Peering
 import SwarmCore
+import SwarmModel
 
 /// What a node presents on links, and the roots with which it verifies the other side.
 ///

@@ -2,6 +2,7 @@ import CoreMetrics
 import PeerRelay
 import Peering
 import SwarmCore
+import SwarmModel
 import Telemetry
 
 /// The relayed connections of this node, each with the reason why it was allowed.
