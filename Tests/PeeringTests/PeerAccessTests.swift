@@ -8,7 +8,7 @@ import Testing
     private static let cron = PeerCaller(service: "cron")
 
     private func verdict(_ labels: [String: String]?, node: String = "n1") throws -> String {
-        let east = peer("east", try record(linkedTo: catalog()))
+        let east = try peer("east", record(linkedTo: catalog()))
         let request = ConnectRequest(service: "shop_db", port: 80, caller: Self.web)
         return refusal { try PeerAccess.check(request, from: node, of: east, labels: labels) }
     }

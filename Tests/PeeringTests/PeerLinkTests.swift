@@ -5,14 +5,15 @@ import Testing
 
 @Suite struct PeerLinkTests {
     private func addresses(_ directory: PeerDirectory) -> [String: IPv4Address] {
-        Dictionary(uniqueKeysWithValues: (directory.zone?.services ?? []).map { ($0.name, $0.virtualIP!) })
+        Dictionary(uniqueKeysWithValues: (directory.zone?.services ?? []).compactMap { record in record.virtualIP.map { (record.name, $0) } })
     }
 
     /// The address in the answer to an A query; nil if the query is not answered with one.
     private func resolve(_ name: String, in directory: PeerDirectory, scope: ResolverScope) -> [UInt8]? {
         let labels = name.split(separator: ".").flatMap { [UInt8($0.count)] + Array($0.utf8) }
         let query: [UInt8] = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0] + labels + [0, 0, 1, 0, 1]
-        let index = DirectoryIndex(ServiceDirectory(networks: [ServiceDirectory.importsZone: directory.zone!]))
+        guard let zone = directory.zone else { return nil }
+        let index = DirectoryIndex(ServiceDirectory(networks: [ServiceDirectory.importsZone: zone]))
         var generator = SeededGenerator(seed: 1)
         let resolution = ServiceResolver.resolve(query, isStream: false, in: index, scope: scope, using: &generator)
         guard case .answer(let bytes) = resolution, bytes[7] == 1 else { return nil }
@@ -27,7 +28,7 @@ import Testing
         for _ in 0..<50 {
             let names = (0..<12).filter { _ in Bool.random(using: &generator) }.map { "s\($0)" }
             try east.link?.follow(catalog(exports: names))
-            let directory = PeerDirectory(peers: [peer("east", east)])
+            let directory = try PeerDirectory(peers: [peer("east", east)])
             let current = addresses(directory)
             #expect(current.count == names.count)
             for (name, address) in current {
@@ -68,7 +69,7 @@ import Testing
     }
 
     @Test func `imports resolve under the peer's name, and short names only within their stack`() throws {
-        let directory = PeerDirectory(peers: [peer("east", try record(linkedTo: catalog(exports: ["shop_db"])))])
+        let directory = try PeerDirectory(peers: [peer("east", try record(linkedTo: catalog(exports: ["shop_db"])))])
         let address = try #require(addresses(directory)["shop_db.east"]).bytes
         var scope = ResolverScope(networks: [])
         #expect(resolve("SHOP_db.east", in: directory, scope: scope) == address)
@@ -83,7 +84,7 @@ import Testing
 
     @Test func `twins follow the label's order, and need an export`() throws {
         let exporting = try record(linkedTo: catalog(exports: ["web"]))
-        let directory = PeerDirectory(peers: [
+        let directory = try PeerDirectory(peers: [
             peer("a", exporting), peer("b", try record(linkedTo: catalog())), peer("c", exporting),
         ])
         #expect(directory.twins(of: "web", in: ["c", "b", "gone", "a"]).map(\.peerID) == ["c-id", "a-id"])
@@ -109,7 +110,7 @@ import Testing
     }
 
     @Test func `addresses that have failed come last for a while`() {
-        let all = ["a", "b", "c"].map { GatewayAddress($0)! }
+        let all = ["a", "b", "c"].compactMap { GatewayAddress($0) }
         var failures = RecentFailures()
         func order(after seconds: Int) -> [String] {
             failures.ordered(all, at: .zero + .seconds(seconds)) { $0 }.map(\.host)
