@@ -1,5 +1,6 @@
 import Dispatching
 import Logging
+import NodeLifecycle
 import PeerRelay
 import Peering
 import Store

@@ -1,6 +1,7 @@
 import Dispatching
 import LibCrypto
 import ClusterSecurity
+import NodeLifecycle
 import Peering
 import Store
 import SwarmCore
