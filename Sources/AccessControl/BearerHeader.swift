@@ -1,8 +1,13 @@
 import EngineHTTP
 import NIOHTTP1
+import SwarmCore
 
 /// The `Authorization: Bearer` headers of a request (RFC 6750).
+///
+/// Clients that can only send a Basic login, such as Terraform, give the token as the password of `swarmd-token`.
 struct BearerHeader {
+    private static let basicScheme = Array("basic ".utf8)
+    private static let basicUser = Array("swarmd-token:".utf8)
     private static let scheme = Array("bearer".utf8)
 
     private var tokens: [ArraySlice<UInt8>] = []
@@ -11,11 +16,20 @@ struct BearerHeader {
     init?(_ headers: HTTPHeaders) {
         for value in headers["authorization"] {
             let bytes = Array(value.utf8)
+            if let password = Self.basicPassword(bytes) { tokens.append(password) }
             // `Bearer:` and `Bearer=` count too. A mistyped header must not leave its client an admin.
             guard bytes.starts(with: Self.scheme, by: { $0 | 0x20 == $1 }) else { continue }
             tokens.append(bytes.dropFirst(Self.scheme.count).drop { $0 == 0x20 || $0 == 0x09 })
         }
         if tokens.isEmpty { return nil }
+    }
+
+    private static func basicPassword(_ header: [UInt8]) -> ArraySlice<UInt8>? {
+        guard header.starts(with: basicScheme, by: { $0 | 0x20 == $1 }),
+            let login = Base64.decode(Array(header.dropFirst(basicScheme.count).drop { $0 == 0x20 })),
+            login.starts(with: basicUser)
+        else { return nil }
+        return login.dropFirst(basicUser.count)
     }
 
     func secret() throws(APIError) -> TokenSecret {

@@ -30,6 +30,7 @@ package struct EngineRoutes: Sendable {
         routes.addSwarm(&router)
         routes.addServices(&router)
         RolloutRoutes(node: node).add(to: &router)
+        BaselineRoutes(node: node).add(to: &router)
         PolicyRoutes(node: node).add(to: &router)
         routes.addTasks(&router)
         routes.addNetworks(&router)

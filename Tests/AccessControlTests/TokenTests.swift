@@ -25,6 +25,14 @@ import Testing
         #expect(await authenticator.verdict("bEARER  " + token.dropFirst(7)) == "deployer")
     }
 
+    @Test func `a token can be the password of the user swarmd-token`() async {
+        let secret = swarm.addToken("ci", .viewer).dropFirst(7)
+        func login(_ text: String) -> String { "Basic " + Base64.string(Array(text.utf8)) }
+        #expect(await authenticator.verdict(login("swarmd-token:\(secret)")) == "viewer")
+        #expect(await authenticator.verdict(login("swarmd-token:")) == "401")
+        #expect(await authenticator.verdict(login("proxy:\(secret)"), from: remote, on: .needsToken) == "401")
+    }
+
     @Test func `without a token the listener decides, and no manager is asked`() async throws {
         #expect(await authenticator.verdict() == "admin")
         #expect(await authenticator.verdict("Basic YTpi") == "admin")

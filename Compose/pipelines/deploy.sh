@@ -1,0 +1,59 @@
+#!/bin/sh
+# Builds, plans and deploys a stack, waits for it, and rolls it back if it fails.
+#   deploy.sh [--plan] STACK FILE...      --plan stops after the plan, and changes no service
+# Environment:
+#   SWARM_HOST       a manager: tcp://HOST:2376 or ssh://USER@HOST
+#   SWARMCTL_TOKEN   a deployer's token for STACK
+#   SWARM_CA         for tcp://, the certificate of the manager's CA: its text, or its file's path
+#   DEPLOY_TIMEOUT   for the deployment, and again for a rollback (10m)
+# Exit status: 0 deployed; 1 failed, and the stack is as before; 2 usage; 3 failed, and the stack needs attention.
+set -eu
+
+stop() { echo "deploy.sh: $2" >&2; exit "$1"; }
+plan_only=false
+if [ "${1:-}" = --plan ]; then plan_only=true; shift; fi
+[ $# -ge 2 ] || stop 2 "usage: deploy.sh [--plan] STACK FILE..."
+stack=$1 timeout=${DEPLOY_TIMEOUT:-10m}
+shift
+for file; do set -- "$@" --compose-file "$file"; shift; done
+[ -n "${SWARM_HOST:-}" ] || stop 2 "SWARM_HOST is not set. Set it to a manager's address, such as tcp://manager1:2376."
+[ -n "${SWARMCTL_TOKEN:-}" ] ||
+  stop 2 "SWARMCTL_TOKEN is not set. Make one with 'swarmctl token create --role deployer --stack $stack NAME'."
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+ca=${SWARM_CA:-}
+case $ca in *-----BEGIN*) printf '%s\n' "$ca" >"$work/ca.pem"; ca=$work/ca.pem ;; esac
+ctl() {
+  case $SWARM_HOST in
+    tcp://*) swarmctl --tlsverify ${ca:+--tlscacert "$ca"} "$@" ;;
+    *) swarmctl "$@" ;;
+  esac
+}
+# Prints nothing for a stack without revisions, and fails if the manager cannot be asked.
+newest_revision() {
+  if ctl stack history --quiet "$stack" >"$work/history" 2>"$work/error"; then
+    head -n 1 "$work/history"
+  elif ! grep -q 'no stored revisions' "$work/error"; then
+    cat "$work/error" >&2
+    return 1
+  fi
+}
+
+echo "== Build and plan"
+status=0
+ctl stack plan --build --prune "$@" "$stack" || status=$?
+[ $status = 0 ] || [ $status = 2 ] || stop 1 "stack $stack could not be built or planned. Nothing was changed."
+if $plan_only; then exit 0; fi
+
+echo "== Deploy"
+before=$(newest_revision) || stop 1 "the revisions of stack $stack could not be read. Nothing was changed."
+if ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack"; then exit 0; fi
+
+after=$(newest_revision) || stop 3 "the deployment of stack $stack failed, and the manager does not answer."
+[ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
+[ -n "$before" ] || stop 3 "the first deployment of stack $stack failed. It is left in place for 'swarmctl explain'."
+echo "== Roll back to revision $before"
+ctl stack rollback --to "$before" --wait --timeout "$timeout" "$stack" ||
+  stop 3 "the deployment of stack $stack failed, and so did the rollback to revision $before."
+stop 1 "the deployment of stack $stack failed, and was rolled back to revision $before."

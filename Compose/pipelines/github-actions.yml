@@ -1,0 +1,20 @@
+# Save as .github/workflows/deploy.yml, with deploy.sh and stack.yml at the top. The runner needs swarmctl.
+# Define the secret SWARMCTL_TOKEN and the variable SWARM_CA.
+name: deploy
+on:
+  push:
+    branches: [main]
+concurrency: shop
+permissions:
+  contents: read
+jobs:
+  deploy:
+    runs-on: self-hosted
+    environment: production
+    steps:
+      - uses: actions/checkout@v4
+      - run: sh deploy.sh shop stack.yml
+        env:
+          SWARM_HOST: tcp://manager1.example.com:2376
+          SWARM_CA: ${{ vars.SWARM_CA }}
+          SWARMCTL_TOKEN: ${{ secrets.SWARMCTL_TOKEN }}
