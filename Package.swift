@@ -166,7 +166,7 @@ let modules: [Module] = [
     Module(
         "DockerAPI", .adapter,
         [
-            "JobRuns",
+            "JobRuns", "LibCrypto",
             "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
             "Dispatching", "EngineHTTP", "Telemetry", "Admission", "Explanations",
         ],

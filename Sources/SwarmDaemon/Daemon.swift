@@ -47,6 +47,7 @@ package enum Daemon {
                 containerdSocket: configuration.containerdSocket)
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
+        let webhook = try WebhookClient(configuration, logger: logger)
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
         formats.stamp(logger: logger)
@@ -89,6 +90,7 @@ package enum Daemon {
                 configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger,
                 tracer: tracing?.tracer))
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
+        await node.imageExchange.share(SharedImageStore(service.images))
         await NodeInspector.register(api, network)
         await PathProber.register(node, network)
         await CISRoute.register(api)
@@ -97,6 +99,7 @@ package enum Daemon {
         let refusals = await RefusalMonitor(node, network)
         await TrafficObserver.register(node, network, refusals)
         await encryptor.connect(to: node)
+        await node.peering.importer.use(network)
         let events = try await node.start()
         let server = try APIServer(
             api, sockets: sockets, containerSocket: containerSocket, dashboardFiles: dashboardFiles
@@ -120,7 +123,8 @@ package enum Daemon {
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
-                { await refusals.run() }, { await node.followPersistedFiles() },
+                { await refusals.run() }, { await node.peering.run() }, { await node.followPersistedFiles() },
+                { await node.imageExchange.replicate() }, { await node.webhook.run(webhook) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),
             StopAction { await node.lifecycle.transferLeadership() },

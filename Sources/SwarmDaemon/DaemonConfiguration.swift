@@ -34,6 +34,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var registries = RegistryOptions()
     var backups = BackupSettings()
     var dashboard = DashboardSettings()
+    var peerPort: UInt16 = 2378
     var wireGuard = WireGuardSettings()
     var traces = TraceSettings()
     var prometheus = PrometheusSettings()

@@ -34,13 +34,15 @@ enum DoctorRoute {
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
         }
-        return DoctorReport(host, daemon).adding(encryption?.findings ?? [])
+        let peering = await PeerStatus.findings(api)
+        return DoctorReport(host, daemon).adding((encryption?.findings ?? []) + peering)
     }
 
     @NodeLoop private static func state(of api: NodeAPI, encryptionPorts: [HostPort]) async -> DaemonState {
         let (node, driver) = (api.node, api.node.driver)
         var state = DaemonState()
         state.encryptionPorts = encryptionPorts
+        if node.peering.isInUse { state.peeringPorts = [HostPort(node.context.configuration.peerPort, "tcp")] }
         let local = api.localState()
         state.isLocked = node.isLocked
         state.isInSwarm = local.state != .inactive

@@ -36,6 +36,7 @@ struct APIServer: Service {
         jobs = [
             { await sockets.services.serve(logger: logger) { grant, address in listen(address, .service(grant)) } },
             { await api.node.dashboard.recordUsage() },
+            { await JobZones(api: api).refreshPeriodically() },
             { if acceptsCertificates { await access.refreshPeriodically() } },
         ]
         self.onReady = onReady
@@ -52,10 +53,12 @@ struct APIServer: Service {
         CISRoute.add(to: &router, api)
         ImagePolicyRoutes.add(to: &router, api)
         ExplainRoute.add(to: &router, api)
+        SchedulePreviewRoute.add(to: &router, api)
         AutoscaleRoutes.add(to: &router, api)
         FeatureRoute.add(to: &router, api)
         ExternalEndpointsRoute.add(to: &router, api)
         QuarantineRoutes.add(to: &router, api)
+        PeerRoutes.add(to: &router, api)
         RefusalRoute.add(to: &router, api)
         RemoteTaskRoutes.add(to: &router, api)
         BackupRoutes(api.node.backups, api.node.scheduledBackups).add(to: &router)

@@ -6,6 +6,7 @@ import SwarmNode
 @NodeLoop
 final class NetworkUpdater {
     weak var standalone: StandaloneDriver?
+    weak var imports: ImportRelay?
     private let context: NodeContext
     private let driver: NodeDriver
     /// Nil until the agent knows what it needs. Until then the kernel stays as it was found.
@@ -14,6 +15,7 @@ final class NetworkUpdater {
     private var taskVersion: UInt64?
     private var standaloneVersion: UInt64?
     private var isApplying = false
+    private var haveImportsChanged = false
 
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
@@ -25,6 +27,12 @@ final class NetworkUpdater {
 
     func setStandaloneVersion(_ version: UInt64) {
         standaloneVersion = version
+        applyChanges()
+    }
+
+    /// The names or the rules for the peers' services have changed.
+    func applyImports() {
+        haveImportsChanged = true
         applyChanges()
     }
 
@@ -44,17 +52,23 @@ final class NetworkUpdater {
     /// Waits until both sides are known, because whatever neither of them names is removed. Changes that arrive while
     /// one is applied are applied together afterwards.
     func applyChanges() {
-        guard !isApplying, taskVersion != nil || standaloneVersion != nil, let standalone, standalone.machine.isReady,
-            let tasks
+        guard !isApplying, taskVersion != nil || standaloneVersion != nil || haveImportsChanged, let standalone,
+            standalone.machine.isReady, let tasks
         else { return }
         let (forTasks, forStandalone) = (taskVersion, standaloneVersion)
         (taskVersion, standaloneVersion, isApplying) = (nil, nil, true)
-        let (networking, names) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
+        let (networking, localNames) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
+        var names = localNames
+        if let zone = imports?.zone { names.directory.networks[zone.id] = zone }
+        let needsImportRules = exchange(&haveImportsChanged, with: false)
         let endSpans = driver.tracer?.willApply(tasks.networking)
-        Task { [generation = driver.generation] in
+        Task { [generation = driver.generation, names] in
+            // A name must not resolve before its rules exist, nor a container start before them.
+            if needsImportRules { await imports?.update(networking) }
             let (failures, ports) = await context.ports.network.apply(networking, names) { [driver] id in
                 driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
             }
+            await imports?.update(networking)
             endSpans?(ports)
             isApplying = false
             if let forTasks {

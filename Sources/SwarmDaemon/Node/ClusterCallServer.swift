@@ -11,9 +11,11 @@ import Transport
 @NodeLoop
 final class ClusterCallServer {
     weak var overlayKeys: OverlayKeyServer?
+    weak var peers: PeerDirectoryKeeper?
     weak var certificates: Certificates?
     weak var nodeCalls: NodeCalls?
     weak var audit: Audit?
+    weak var imageExchange: ImageExchange?
     weak var containerImages: ContainerImageGate?
     private let context: NodeContext
     private let driver: NodeDriver
@@ -67,6 +69,9 @@ final class ClusterCallServer {
             try caller.require(.manager)
             return try await nodeCalls.answer(call)
         }
+        if ImageCalls.names.contains(call.name), let imageExchange {
+            return try await imageExchange.answer(call, from: caller)
+        }
         if AuditReplication.calls.contains(call.name), let audit {
             return try await audit.replication.answer(call, from: caller)
         }
@@ -100,6 +105,7 @@ final class ClusterCallServer {
             return []
         case PersistedFileCalls.name:
             return try await PersistedFileCalls(driver: driver).answer(call.body, from: node.id, in: store)
+        case PeerDirectoryKeeper.query: return try ClusterCall.encode(peers?.update(from: store))
         case NodeAccess.call: return try NodeAccess.answer(call.body, from: store)
         case ClusterCall.gossipKeys: return try ClusterCall.encode(cluster.gossipKeys ?? [])
         default: throw SwarmError(.unimplemented, "\(call.name): this version of swarmd does not support the call")

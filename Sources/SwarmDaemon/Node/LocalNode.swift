@@ -26,11 +26,14 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let audit: Audit
     let nodeCalls: NodeCalls
     let streams: PeerStreams
+    let imageExchange: ImageExchange
+    let webhook: WebhookSender
     let dashboard: DashboardServer
     let autoscaling: AutoscaleDriver
     let backups: Backups
     let scheduledBackups: ScheduledBackups
     let overlayKeys: OverlayKeyServer
+    let peering: ClusterPeering
     private let announcer: NodeAnnouncer
     private let rotator: RootRotator
     private let autolock: Autolock
@@ -58,6 +61,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         audit = Audit(context, driver)
         nodeCalls = NodeCalls(context, driver)
         streams = PeerStreams(nodeCalls, driver)
+        imageExchange = ImageExchange(context, driver, nodeCalls)
+        webhook = WebhookSender(context, driver, nodeCalls)
         dashboard = DashboardServer(context, driver, nodeCalls)
         autoscaling = AutoscaleDriver(context, driver, nodeCalls)
         announcer = NodeAnnouncer(context, driver)
@@ -75,6 +80,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         autolock = Autolock(context, driver, lifecycle)
         gossipKeys = GossipKeyUpdater(context, driver)
         overlayKeys = OverlayKeyServer(context, driver)
+        peering = ClusterPeering(context, driver, nodeCalls, networkUpdater)
         settings = SwarmSettings(context, driver, autolock)
         backups = Backups(context, driver, lifecycle)
         scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
@@ -82,11 +88,13 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         opener.calls.certificates = certificates
         opener.calls.nodeCalls = nodeCalls
         opener.calls.audit = audit
+        opener.calls.imageExchange = imageExchange
         CanaryCounts.answer(nodeCalls, from: context.ports.network)
         TaskEvidenceCall.answer(nodeCalls, driver, from: context.runtime)
         NodeLoadExchange.answer(nodeCalls, driver)
         ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
         opener.calls.overlayKeys = overlayKeys
+        opener.calls.peers = peering.keeper
         EncryptionRoutes.answer(nodeCalls, from: overlayKeys)
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
@@ -159,13 +167,17 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         standalone.follow(attachments)
         audit.followSession()
         clusterLog.followLeader()
+        peering.didStep()
     }
 
     func didReplay(_ commit: Commit) { audit.note(commit) }
 
     func didCommit(_ commit: Commit) {
+        webhook.commitBegan(commit)
+        defer { webhook.commitEnded() }
         audit.note(commit)
         clusterLog.log(commit)
+        peering.didCommit(commit)
         logs.notifyWatchers(of: commit)
         context.events.publishMoves(in: commit, driver)
         autoscaling.didCommit(commit)
@@ -173,7 +185,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             switch change.after ?? change.before {
             case .cluster: autolock.check()
             case .task, .resource, nil: break
-            case .service, .node, .network, .secret, .config: context.events.publish(.change(change, commit.time))
+            case .service: for news in JobEvents.news(of: change, at: commit.time) { context.events.publish(news) }
+            case .node, .network, .secret, .config: context.events.publish(.change(change, commit.time))
             }
         }
     }
@@ -203,6 +216,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         clusterLog.sessionClosed()
         tasks.cancelQueued()
         readiness.removeAll()
+        peering.keeper.reset()
         networkUpdater.forgetTaskVersion()
     }
 

@@ -23,7 +23,7 @@ final class ImportRelay {
     }
 
     /// Nil where the networks are not the kernel's.
-    var kernel: KernelNetwork?
+    private(set) var kernel: KernelNetwork?
     /// The DNS records of the imports.
     private(set) var zone: NetworkZone?
     /// What the node's networks were last made to match.
@@ -44,6 +44,8 @@ final class ImportRelay {
     ) {
         (self.logger, self.driver, self.keeper, self.sessions, self.dialer) = (logger, driver, keeper, sessions, dialer)
     }
+
+    func use(_ kernel: KernelNetwork) { self.kernel = kernel }
 
     func directoryChanged() { zone = keeper.directory.zone }
 

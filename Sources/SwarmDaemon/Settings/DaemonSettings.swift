@@ -11,7 +11,6 @@ enum DaemonSettings {
     static let all: [DaemonSetting] =
         node + WireGuardSettings.rows + api + DashboardSettings.rows + registries + backups + TraceSettingRows.rows
         + PrometheusSettingRows.rows
-        + commands
         + WebhookSettings.rows + commands
 
     private static let standard = DaemonConfiguration()
@@ -58,6 +57,12 @@ enum DaemonSettings {
             "gossip-port", .value("PORT"), "UDP and TCP port for failure detection", default: "\(standard.gossipPort)"
         ) {
             $0.gossipPort = try $1.require(UInt16($1.text).flatMap { $0 > 0 ? $0 : nil }, "gossip port", "1 to 65535")
+        },
+        DaemonSetting(
+            "peer-port", .value("PORT"), "TCP port for peered swarms; the same on all nodes",
+            default: "\(standard.peerPort)"
+        ) {
+            $0.peerPort = try $1.require(UInt16($1.text).flatMap { $0 > 0 ? $0 : nil }, "peer port", "1 to 65535")
         },
         DaemonSetting(
             "gossip-profile", .value("NAME"), "Failure-detection and leader-election timeouts: lan, wan or local",

@@ -51,12 +51,12 @@ who='mkdir -p /www/cgi-bin; printf "#!/bin/sh\necho; a=\${REMOTE_ADDR##*:}; echo
 ask() { local task=$1; shift; cluster enter 1 "$task" dig +short +time=2 +tries=1 "$@" @127.0.0.11; }
 # on_host NODE CMD...: CMD with the node's own /run and network.
 on_host() { nsenter -t "$(cat "$CLUSTER_DIR/n$1/holder.pid")" -m -n -- "${@:2}"; }
-# conda_program NAME: prints the path of a program from conda-forge, which is installed on first use.
+# conda_program NAME [PACKAGE]: prints the path of a program from conda-forge, which is installed on first use.
 conda_program() {
   local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-$1
   mkdir -p "${prefix%/*}"
   [ -x "$prefix/bin/$1" ] ||
-    flock "${prefix%/*}/conda.lock" micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$1" >&2 ||
+    flock "${prefix%/*}/conda.lock" micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "${2:-$1}" >&2 ||
     fail "micromamba could not install $1"
   echo "$prefix/bin/$1"
 }

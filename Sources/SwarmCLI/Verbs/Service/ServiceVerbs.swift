@@ -9,7 +9,7 @@ enum ServiceVerbs {
         children: [
             create, RolloutVerbs.history, inspect, list, logs, RolloutVerbs.promote, processes, remove, rollback, scale,
             update, TaskAccessVerbs.exec, TaskAccessVerbs.copy, ServiceStats.command, PortForward.command,
-            PlacementVerbs.rebalance, PlacementVerbs.reassign,
+            PlacementVerbs.rebalance, PlacementVerbs.reassign, JobVerbs.runs, JobVerbs.trigger, JobVerbs.retry,
         ])
 
     static let list = Command(
