@@ -22,7 +22,9 @@ struct CronExpression: Sendable, Equatable {
                 "it has \(fields.count) field\(fields.count == 1 ? "" : "s"), and needs 5: minute, hour, day of "
                     + "month, month and day of week" + (fields.count == 6 ? ". For seconds, use @every 30s" : ""))
         }
-        func isAny(_ field: Substring) -> Bool { field.split(separator: ",").contains { ["*", "?", "*/1"].contains($0) } }
+        func isAny(_ field: Substring) -> Bool {
+            field.split(separator: ",").contains { ["*", "?", "*/1"].contains($0) }
+        }
         minutes = try CronField.minute.parse(fields[0])
         hours = try CronField.hour.parse(fields[1])
         days = try CronField.day.parse(fields[2])

@@ -57,7 +57,8 @@ struct CronField {
         if let index = words.firstIndex(of: text.lowercased()) { return range.lowerBound + index }
         if let number = Self.number(text), range.contains(number) { return number }
         let names = words.first.map { " or a name such as \($0)" } ?? ""
-        throw invalid("\(text.debugDescription) is not a number from \(range.lowerBound) to \(range.upperBound)\(names)")
+        throw invalid(
+            "\(text.debugDescription) is not a number from \(range.lowerBound) to \(range.upperBound)\(names)")
     }
 
     private static func number(_ text: Substring) -> Int? { text.first?.isNumber == true ? Int(text) : nil }

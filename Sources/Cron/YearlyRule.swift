@@ -64,7 +64,8 @@ struct YearlyRuleParser {
     static func parse(_ text: String) throws(SwarmError) -> YearlyRule? {
         var parser = YearlyRuleParser(rest: text[...])
         guard !text.isEmpty else { return nil }
-        let malformed = SwarmError(.invalidArgument, "its rule \(String(text.prefix(80)).debugDescription) is malformed")
+        let malformed = SwarmError(
+            .invalidArgument, "its rule \(String(text.prefix(80)).debugDescription) is malformed")
         guard parser.skipName(), let west = parser.time() else { throw malformed }
         guard !parser.rest.isEmpty else { return nil }
         guard parser.skipName(), let daylightWest = parser.rest.first == "," ? west - 3600 : parser.time(),

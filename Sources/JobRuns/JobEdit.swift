@@ -70,7 +70,9 @@ package struct JobEdit {
         let open = log.runs.filter { log.run(scheduledAt: $0.scheduledAt)?.number == $0.number }
         let fallback = open.last { $0.state == .failed || $0.state == .missed } ?? open.last { $0.state == .skipped }
         guard let run = number == nil ? fallback : log.runs.first(where: { $0.number == number }) else {
-            guard let number else { throw refusal("no run in its history has failed. Use `service trigger` for a new one") }
+            guard let number else {
+                throw refusal("no run in its history has failed. Use `service trigger` for a new one")
+            }
             throw SwarmError(.notFound, "run \(number) of job \(name) not found: see `service runs \(name)`")
         }
         if let later = log.run(scheduledAt: run.scheduledAt), later.number != run.number {

@@ -84,7 +84,8 @@ struct ParentRuns {
         if let known = outlooks[key] { return known }
         outlooks[key] = .pending
         guard depth < Self.maximumDepth else { return .pending }
-        for parent in job.service.spec.parentJobNames where outlook(of: parent, for: instant, depth: depth + 1) == .absent {
+        for parent in job.service.spec.parentJobNames
+        where outlook(of: parent, for: instant, depth: depth + 1) == .absent {
             outlooks[key] = .absent
             return .absent
         }

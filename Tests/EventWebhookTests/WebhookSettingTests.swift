@@ -33,7 +33,9 @@ import Testing
     ])
     func filters(text: String, matches: Bool) throws {
         let attributes = ["name": "web", "image.new": "app:2"]
-        #expect(try #require(WebhookFilter(text)).matches(type: "service", action: "update", attributes: attributes) == matches)
+        #expect(
+            try #require(WebhookFilter(text)).matches(type: "service", action: "update", attributes: attributes)
+                == matches)
     }
 
     @Test(arguments: ["", "container", "service.", "service.updated", "node.run", "service:name", "service:"])

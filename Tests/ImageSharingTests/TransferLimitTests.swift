@@ -7,7 +7,8 @@ import Testing
     private func transfer(bytesPerSecond: Int, roundTrip: Duration) -> (TransferWindow, Duration) {
         var (window, longest) = (TransferWindow(), Duration.zero)
         for _ in 0..<200 {
-            let queued = Duration.seconds(Double(window.readBytes * TransferWindow.readsInFlight) / Double(bytesPerSecond))
+            let queued = Duration.seconds(
+                Double(window.readBytes * TransferWindow.readsInFlight) / Double(bytesPerSecond))
             longest = max(longest, queued)
             window.record(bytes: window.readBytes, elapsed: roundTrip + queued)
         }

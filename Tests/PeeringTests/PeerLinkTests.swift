@@ -5,7 +5,10 @@ import Testing
 
 @Suite struct PeerLinkTests {
     private func addresses(_ directory: PeerDirectory) -> [String: IPv4Address] {
-        Dictionary(uniqueKeysWithValues: (directory.zone?.services ?? []).compactMap { record in record.virtualIP.map { (record.name, $0) } })
+        Dictionary(
+            uniqueKeysWithValues: (directory.zone?.services ?? []).compactMap { record in
+                record.virtualIP.map { (record.name, $0) }
+            })
     }
 
     /// The address in the answer to an A query; nil if the query is not answered with one.

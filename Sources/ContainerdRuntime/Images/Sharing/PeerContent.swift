@@ -119,7 +119,8 @@ actor PeerContent: ImageContentSource {
     private func stream(
         _ blob: BlobDescriptor, from source: Source, to deliver: @Sendable ([UInt8]) async throws -> Void
     ) async throws {
-        var request: BlobRead = BlobRead(image: key.name, target: target, holder: source.holder.nodeID, blob: blob.digest)
+        var request: BlobRead = BlobRead(
+            image: key.name, target: target, holder: source.holder.nodeID, blob: blob.digest)
         var reads: [Task<[UInt8], any Error>] = []
         defer { for read in reads { read.cancel() } }
         while request.offset < blob.size || !reads.isEmpty {

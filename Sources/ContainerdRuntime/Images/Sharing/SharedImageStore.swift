@@ -45,7 +45,8 @@ package struct SharedImageStore: Sendable {
                     namedAt: Timestamp(nanoseconds: namedAt), tagOwner: image.origin.tagOwner))
         }
         shared.sort { ($1.namedAt, $0.name) < ($0.namedAt, $1.name) }
-        return ImageInventory(architecture: Self.architecture, images: Array(shared.prefix(ImageInventory.maximumImages)))
+        return ImageInventory(
+            architecture: Self.architecture, images: Array(shared.prefix(ImageInventory.maximumImages)))
     }
 
     /// The sizes of the blobs of an offered image, by digest. Nil if this node does not offer it.
