@@ -1,5 +1,5 @@
 import Execution
-package import SwarmCore
+import SwarmCore
 package import SwarmModel
 
 /// What the peering gateway asks about this node's tasks.
