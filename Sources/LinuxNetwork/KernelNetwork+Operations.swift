@@ -112,7 +112,7 @@ extension KernelNetwork {
         networkHandles[id] = nil
         nftables.close(networkPath(id))
         portLinks = portLinks.filter { $0.value.networkID != id }
-        departing[id] = nil
+        (departing[id], redirectRules[id]) = (nil, nil)
         // The host's end of the door dies with the namespace, but only some milliseconds later: remove its
         // name now.
         try? closeUplink(id)

@@ -1,6 +1,7 @@
 import CLinux
 import CNetlink
 import Glibc
+import Logging
 package import SwarmCore
 
 /// What a part of the daemon needs to receive connections inside a network's namespace.
@@ -24,9 +25,19 @@ extension KernelNetwork {
         }
     }
 
-    package func load(rules: String, inNetwork id: String) throws(SwarmError) {
+    /// Runs `rules` now, and again whenever another program changes the namespace's rules.
+    package func setRedirects(_ rules: String, inNetwork id: String) throws(SwarmError) {
         _ = try handles(id)
         try nftables.run(rules, in: networkPath(id))
+        redirectRules[id] = rules
+    }
+
+    func restoreRedirects(inNetwork id: String) {
+        guard let rules = redirectRules[id] else { return }
+        do throws(SwarmError) { try setRedirects(rules, inNetwork: id) } catch {
+            logger.warning(
+                "failed to restore the rules for peers", metadata: ["network.id": "\(id)", "error": "\(error)"])
+        }
     }
 
     package nonisolated func namespacePath(ofNetwork id: String) -> String { networkPath(id) }

@@ -82,6 +82,8 @@ package actor KernelNetwork {
     var firewall: HostFirewall
     var ipv6: KernelIPv6
     var policy: KernelPolicy
+    /// By network: the table that hands connections to the daemon.
+    var redirectRules: [String: String] = [:]
     /// What notifications have pointed to since the last repair.
     private var damage = SuspectedDamage()
     /// The failures of the last plan, which are not logged again.
@@ -193,6 +195,7 @@ package actor KernelNetwork {
             observed.networks[id]?.balancer = nil
             observed.networks[id]?.gatewayTable = nil
             policy.suspect(id)
+            restoreRedirects(inNetwork: id)
         }
         do throws(SwarmError) {
             if isThorough {

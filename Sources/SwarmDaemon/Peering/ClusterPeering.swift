@@ -16,6 +16,7 @@ final class ClusterPeering {
     private static let idleInterval: Duration = .seconds(5)
     /// The least time between two passes.
     private static let pause: Duration = .milliseconds(50)
+    /// Between attempts to connect the networks whose socket or rules are missing.
     private static let repairInterval: Duration = .seconds(30)
 
     nonisolated let keeper: PeerDirectoryKeeper
@@ -83,7 +84,6 @@ final class ClusterPeering {
             exchange.check()
             if importer.zone != nil, context.clock.now() >= nextRepair {
                 nextRepair = context.clock.now() + Self.repairInterval
-                importer.suspectRules()
                 networks.applyImports()
             }
             cancelTimer = context.clock.schedule(after: isInUse ? Self.busyInterval : Self.idleInterval) {

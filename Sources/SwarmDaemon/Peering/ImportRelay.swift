@@ -18,7 +18,7 @@ final class ImportRelay {
     private struct Redirect {
         var namespace: UInt64
         var listener: RelayListener
-        /// Nil unless they are known to be loaded.
+        /// Nil until they are loaded.
         var rules: RedirectRules?
     }
 
@@ -26,7 +26,7 @@ final class ImportRelay {
     private(set) var kernel: KernelNetwork?
     /// The DNS records of the imports.
     private(set) var zone: NetworkZone?
-    /// What the node's networks were last made to match.
+    /// What the node's networks were last made to match. Empty while the swarm has no peer.
     private(set) var networking: DesiredNetworking = DesiredNetworking()
     private let logger: Logger
     private let driver: NodeDriver
@@ -49,11 +49,9 @@ final class ImportRelay {
 
     func directoryChanged() { zone = keeper.directory.zone }
 
-    /// The next update loads all rules again, which repairs them.
-    func suspectRules() { for id in redirects.keys { redirects[id]?.rules = nil } }
-
     /// Makes the sockets and rules match the networks that exist. One call at a time.
     func update(_ new: DesiredNetworking) async {
+        guard !keeper.directory.peers.isEmpty || !redirects.isEmpty else { return networking = DesiredNetworking() }
         networking = new
         guard let kernel, zone != nil || !redirects.isEmpty else { return }
         findFailovers()
@@ -62,7 +60,7 @@ final class ImportRelay {
         for (id, redirect) in redirects where wanted[id] != redirect.namespace {
             redirects[id] = nil
             // The namespace may be gone, and the rules with it.
-            try? await kernel.load(rules: RedirectRules.removal, inNetwork: id)
+            try? await kernel.setRedirects(RedirectRules.removal, inNetwork: id)
             await redirect.listener.close()
         }
         for (id, namespace) in wanted {
@@ -86,7 +84,7 @@ final class ImportRelay {
         let rules: RedirectRules = RedirectRules(
             port: redirect.listener.port, failover: Set((failover[id] ?? [:]).keys))
         guard rules != redirect.rules else { return }
-        try await kernel.load(rules: rules.replacement, inNetwork: id)
+        try await kernel.setRedirects(rules.replacement, inNetwork: id)
         redirects[id]?.rules = rules
     }
 
