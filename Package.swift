@@ -284,6 +284,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
             [tracing]
         ),
         ("PrometheusQueryTests", ["PrometheusQuery", "SwarmCore"], nio),
+        ("PeerRelayTests", ["PeerRelay", "ClusterSecurity", "LibCrypto", "SwarmCore"], []),
         ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
         (
             "ImageVerificationTests",

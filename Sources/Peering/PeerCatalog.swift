@@ -11,7 +11,8 @@ package struct PeerCatalog: Sendable, Equatable, Codable {
     }
 
     package static let maximumExports: Int = 1000
-    package static let maximumNodes: Int = 5000
+    /// With the most exports of the longest names, a peer's record still fits into one resource.
+    package static let maximumNodes: Int = 2500
     package static let maximumRootBytes: Int = 16 << 10
 
     package var clusterID: String

@@ -1,6 +1,7 @@
 import NameService
 import Peering
 import SwarmCore
+import SwarmModel
 import Testing
 
 @Suite struct PeerLinkTests {
@@ -69,6 +70,18 @@ import Testing
         ] {
             #expect(refusal { try east.link?.follow(bad) } != "" && east == stored)
         }
+    }
+
+    @Test func `the largest catalog can be stored`() throws {
+        func padded(_ number: Int, to length: Int) -> String {
+            String(repeating: "a", count: length - "\(number)".count) + "\(number)"
+        }
+        var largest = catalog(nodes: (0..<PeerCatalog.maximumNodes).map { padded($0, to: 25) })
+        largest.roots = padded(0, to: PeerCatalog.maximumRootBytes)
+        largest.exports = (0..<PeerCatalog.maximumExports).map {
+            .init(name: padded($0, to: 63), stack: padded($0, to: 64))
+        }
+        #expect(try refusal(CustomResourceSpec(name: "east", record(linkedTo: largest)).validate) == "")
     }
 
     @Test func `imports resolve under the peer's name, and short names only within their stack`() throws {
