@@ -48,6 +48,12 @@ was_reset() {
   wait "$holder"
   rm "$CLUSTER_DIR/held"
 }
+# in_app NODE CMD...: in the namespace of west's network.
+in_app() { on_host "$1" nsenter "--net=/run/swarmd/networks/$app" "${@:2}"; }
+has_no_rules() {
+  local tables
+  tables=$(in_app "$1" nft list tables) && [[ $tables != *swarm_peering* ]]
+}
 between_swarms() { for one in 1 2; do for other in 3 4; do cluster "$1" $one $other; done; done; }
 
 cluster up 2 --managers 1 >/dev/null
@@ -56,6 +62,7 @@ cluster add 4 >/dev/null
 east swarm init --advertise-addr 198.18.0.13 >/dev/null
 cluster ctl 4 swarm join --token "$(east swarm join-token -q worker)" 198.18.0.13:2377 >/dev/null
 for swarm in west east; do $swarm network create --driver overlay --subnet 10.7.0.0/24 app >/dev/null; done
+app=$(west network inspect --format '{{.Id}}' app)
 serve west near 1 near
 serve west far 2 far
 serve west web 1 west-web --export east --failover east
@@ -77,11 +84,16 @@ refuses "is unknown to the other swarm" west peer add east "$replaced"
 refuses "made by this swarm" east peer add east "$token"
 refuses "a join token" west peer add east "$(east swarm join-token -q manager)"
 refuses "damaged or incomplete" west peer add east "${token:0:300}"
+eventually 30 "west's network, without rules for peers" has_no_rules 2
 is "peers after refused tokens" "" "$(west peer ls -q)"
 
 step "calls across the link"
 west peer add east - <<<"$token" >/dev/null
 refuses "used already" west peer add east "$token"
+foreign=$(east peer token -q --gateway 198.18.0.11 other)
+eventually 10 "west's port" listens 1
+refuses "another swarm has that address" west peer add east "$foreign"
+east peer rm other >/dev/null
 for swarm in west east; do eventually 20 "the link of $swarm" state_is $swarm up; done
 for caller in near:1 far:2; do
   name=${caller%:*} node=${caller#*:}
@@ -98,7 +110,9 @@ from far python3 "$client" echo "$api" || fail "8 MiB did not come back intact a
 has_no_address far private.east || fail "an unexported service resolves"
 is "west's imports" "api,web" "$(west peer ls --format '{{.Imports}}')"
 
-step "the doctor knows the port"
+step "repair, and the doctor"
+in_app 2 nft delete table ip swarm_peering
+eventually 10 "the repair of the rules" in_app 2 nft list table ip swarm_peering
 cluster run 3 nft -f - <<<'table inet test { chain input { type filter hook input priority 0; tcp dport 2378 drop; }; }'
 refuses "2378/tcp" east doctor
 cluster run 3 nft delete table inet test
@@ -124,6 +138,7 @@ east swarm ca --rotate -q >/dev/null
 eventually 30 "the link's failure" state_is west down
 refuses "the link to peer east is down" west doctor
 is "the import's address without a link" "$api" "$(address far api.east)"
+is_reset far "$api" || fail "a call over the lost link was not reset"
 is "a local call without a link" west-web "$(get far "$web")"
 is "west's containers" "$before" "$(pids)"
 is "east's nodes" "Ready Ready" "$(east node ls --format '{{.Status}}' | xargs)"
@@ -153,6 +168,7 @@ state_is west removed || fail "west was not told of its removal"
 eventually 10 "the end of the imports" has_no_address far api.east
 west peer rm east >/dev/null
 for node in 1 2 3 4; do eventually 10 "the closing of node $node's port" is_closed $node; done
+eventually 10 "the removal of the rules" has_no_rules 2
 is "a local call afterwards" west-web "$(get far "$web")"
 east audit | finds 'peer.remove' || fail "the audit log lacks the removal"
 step "done"
