@@ -17,7 +17,7 @@ install_packages() {
     case $metric in dns) wanted+=(dnsperf unbound) ;; vip) wanted+=(wrk nginx-light) ;;
       balancer) wanted+=(python3 wrk nginx-light haproxy bind9-dnsutils) ;;
       schedules | backup | dashboard) wanted+=(python3) ;;
-      encryption) wanted+=(iperf3 wireguard-go wireguard-tools) ;;
+      encryption | peering) wanted+=(iperf3 wireguard-go wireguard-tools) ;;
       pull) wanted+=(python3 docker-registry skopeo) ;;
       scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac
   done
