@@ -119,6 +119,10 @@ groups:
         for: 10m
         labels: {severity: warn}
         annotations: {summary: "Service {{ $labels.service }} is not being autoscaled. swarmctl explain shows why."}
+      - alert: ScheduledJobFailing
+        expr: max by (stack, service) (swarmd_job_failing and on (instance) swarmd_raft_has_leader == 1) == 1
+        labels: {severity: warn}
+        annotations: {summary: "The latest run of job {{ $labels.service }} failed or was missed."}
       - alert: TasksFailing
         expr: sum by (stack, service) (increase(swarmd_task_failures_total[15m])) > 5
         labels: {severity: warn}

@@ -61,7 +61,9 @@ struct RunProgress {
 
     private static func reason(_ history: [SwarmTask], nodes: Table<Node>) -> String {
         guard let last = history.last else { return "" }
-        let cause = isLost(last, nodes: nodes) ? "its node went down" : last.status.err ?? last.status.state.name
+        var cause = isLost(last, nodes: nodes) ? "its node went down" : last.status.err ?? last.status.state.name
+        // Such an error quotes the check's output, which viewers and webhooks must not get.
+        if cause.hasSuffix(TaskStatus.unhealthy) { cause = "its health check failed" }
         return history.count > 1 ? "\(cause), in the last of \(history.count) attempts" : cause
     }
 }

@@ -83,8 +83,8 @@ struct JobSwarm {
     }
 
     /// Reports that state for all live tasks of the job.
-    mutating func report(_ name: String, _ state: TaskState) {
-        let status = TaskStatus(timestamp: time, state: state, err: state == .failed ? "exit 1" : nil)
+    mutating func report(_ name: String, _ state: TaskState, error: String = "exit 1") {
+        let status = TaskStatus(timestamp: time, state: state, err: state == .failed ? error : nil)
         commit(StatusUpdate.statusActions(store, updates: live(name).map { ($0.id, status) }, at: time))
         advance(0)
     }

@@ -72,6 +72,13 @@ import Testing
         #expect(try swarm.states("slow") == [.failed] && swarm.live("slow").map(\.desiredState) == [.shutdown])
     }
 
+    @Test mutating func `a run's reason does not quote the output of a health check`() throws {
+        try swarm.create("j", ["schedule": "@hourly"])
+        swarm.advance(3600)
+        swarm.report("j", .failed, error: "task: non-zero exit (137): password: dockerexec: unhealthy container")
+        #expect(try swarm.job("j").log.runs.map(\.reason) == ["its health check failed"])
+    }
+
     @Test(arguments: [TaskState.assigned, .running])
     mutating func `a lost node costs an attempt only if it had accepted the task`(state: TaskState) throws {
         try swarm.create("j", ["schedule": "@hourly"])

@@ -52,6 +52,12 @@ function serviceFindings(service) {
     if (!model.isUpdating(service) || !task || !model.taskProblem(task)) return [];
     return [{ ...base, tone: "warn", title: `${service.Name} has problems in its update`, detail: cause ?? "", task }];
   }
+  if (service.FailedRun && ["Failed", "Missed"].includes(label)) {
+    const { Number: run, Missed, Reason } = service.FailedRun;
+    const title = `Run ${run} of ${service.Name} ${Missed ? "was missed" : "has failed"}`;
+    const isCause = task?.Err && Reason?.startsWith(task.Err);
+    return [{ ...base, tone, title, detail: Reason ?? "", task: isCause ? task : undefined }];
+  }
   const replicas = service.Running - model.extraCanaries(service);
   const running = `${replicas} of ${count(service.Desired, "task")} running`;
   const summary = model.isPaused(service) && tone !== "bad" ? `has a paused ${label.split(" ")[0].toLowerCase()}`

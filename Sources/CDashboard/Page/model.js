@@ -157,6 +157,9 @@ function jobState(service) {
     return { tone: "warn", label: "Restarting" };
   }
   if (current.length) return { tone: "busy", label: "Running" };
+  if (service.FailedRun?.Missed) return { tone: "warn", label: "Missed" };
+  if (service.FailedRun) return { tone: "bad", label: "Failed" };
+  if (service.Scheduled) return { tone: "idle", label: "Scheduled" };
   const last = tasks.toSorted(newestFirst)[0];
   if (last && hasFailed(last)) return { tone: "bad", label: "Failed" };
   return service.Completed ? { tone: "ok", label: "Completed" } : { tone: "idle", label: "Idle" };

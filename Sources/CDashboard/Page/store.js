@@ -39,6 +39,7 @@ import { setServerTime } from "./format.js";
  * @property {string} [PreviousImage] Present if the service can be rolled back.
  * @property {boolean} [Quarantined]
  * @property {boolean} [Scheduled] Whether it is a scheduled job.
+ * @property {{Number: number, Missed?: boolean, Reason?: string}} [FailedRun] Its latest run, unless that succeeded.
  * @property {boolean} [Autoscaled]
  * @property {{State: string, Step: number, Steps: string[], Share: string, StepEndsAt?: string}} [Canary]
  * @property {string} CreatedAt

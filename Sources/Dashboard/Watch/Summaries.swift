@@ -89,11 +89,20 @@ enum Summaries {
         object.add("PreviousImage", service.previousSpec.map { $0.taskTemplate.containerSpec?.image ?? "" })
         object.add("Quarantined", ifTrue: service.quarantine != nil)
         object.add("Scheduled", ifTrue: service.spec.isScheduledJob)
+        object.add("FailedRun", JobFailure(of: service).map(failedRun))
         object.add("Autoscaled", ifTrue: service.spec.autoscaleBounds != nil)
         object.add("Canary", CanaryMeasurement().report(on: service, in: store).map(canary))
         object.add("CreatedAt", service.createdAt)
         object.add("UpdatedAt", service.updatedAt)
         return RawJSON(json: object.json)
+    }
+
+    private static func failedRun(_ failure: JobFailure) -> JSONObject {
+        var object = JSONObject()
+        object.add("Number", failure.run)
+        object.add("Missed", ifTrue: failure.isMissed)
+        object.add("Reason", failure.reason)
+        return object
     }
 
     private static func port(_ port: PortConfig) -> JSONObject {

@@ -219,7 +219,7 @@ package struct MigrationPlanner {
             "it needs volume \($0) with the driver and options that it has in the source"
         }
         reasons += portConflicts(of: spec)
-        if spec.isJob, !options.services.contains(spec.name) {
+        if spec.isJob, !spec.isScheduledJob, !options.services.contains(spec.name) {
             reasons.append("creating a job runs it again. If you want that, use --service \(spec.name)")
         }
         if options.isSourceLive, !options.allowsSharedData,

@@ -1,3 +1,4 @@
+import DockerAPI
 import JobRuns
 import SwarmCore
 import SwarmModel
@@ -15,6 +16,8 @@ enum JobMetrics {
                 page.gauge("swarmd_job_active_runs", "Runs that wait or run.", job.log.runs(state).count, labels, more)
             }
         }
+        let isFailing = JobFailure(of: service) != nil
+        page.gauge("swarmd_job_failing", "Whether the latest run failed or was missed.", isFailing ? 1 : 0, labels)
         if let time = job.nextRun {
             page.gauge("swarmd_job_next_run_timestamp_seconds", "When the next run is due.", time.seconds, labels)
         }

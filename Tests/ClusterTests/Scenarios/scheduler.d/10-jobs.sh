@@ -5,14 +5,16 @@
 job_runs() { api "$via" "/swarmd/services/$1/runs" | jq -r ".Runs | $2"; }
 has_runs() { [ "$(job_runs "$1" "map(select($2)) | length")" -ge "$3" ]; }
 is_idle() { api "$via" /swarmd/jobs | jq -e 'all(.[].Runs[]; .EndedAt)'; }
+has_metric() { cluster run "$via" curl -s -m 10 http://127.0.0.1:9323/metrics | finds "^swarmd_job_$1$"; }
+# stock ARGS...: the stock client, which must not wait for a run.
+stock() { timeout 60 "$root/Scripts/cluster" docker 1 "$@" >/dev/null || fail "docker $*: status $?"; }
 via=1
 
 test_python "$parts/compare-croniter.py" "$CLUSTER_DIR/n1/swarmd.sock" 400 || fail "croniter disagrees"
 
 # Neither client waits for a run, and a deployment starts none.
 for _ in 1 2; do
-  timeout 60 "$root/Scripts/cluster" docker 1 stack deploy --detach=false --resolve-image never \
-    -c "$root/Compose/pipeline.yml" nightly >/dev/null || fail "the stock client did not deploy the pipeline"
+  stock stack deploy --detach=false --resolve-image never -c "$root/Compose/pipeline.yml" nightly
 done
 ctl stack deploy --wait --timeout 30s --resolve-image never -c "$root/Compose/pipeline.yml" nightly >/dev/null
 ctl service runs nightly_extract | finds 'Next run: .*T0[01]:30:00Z.*Europe/Berlin' || fail "no next run"
@@ -23,6 +25,15 @@ eventually 40 "the pipeline's last job" has_runs nightly_report '.State == "succ
 ctl service runs --logs last nightly_report | finds -F "nightly_report for $(job_runs nightly_report '.[0].ScheduledAt')" ||
   fail "the log of the last job lacks the run's time"
 ctl stack rm nightly >/dev/null
+
+stock service create --name slow --mode replicated-job --no-resolve-image --stop-grace-period 1s \
+  --label 'com.swarmd.cron.schedule=0 0 29 2 *' busybox:latest sleep 600
+stock service update --label-add com.swarmd.cron.timeout=1s slow
+is "runs after a creation and an update" 0 "$(job_runs slow length)"
+refused "timed out after 1s" ctl service trigger --wait slow
+has_metric 'failing{service="slow".*} 1' || fail "the timeout is not in the metrics"
+ctl audit | finds 'service.trigger .*slow' || fail "the trigger has no audit entry"
+ctl service rm slow >/dev/null
 
 file=$CLUSTER_DIR/jobs.yml
 for change in 's/after: extract/after: report/;cycle' 's/after: extract/after: nobody/;does not exist' \
@@ -73,8 +84,8 @@ docker service update --env-rm CODE g_second >/dev/null
 ctl service retry --wait g_second >/dev/null
 eventually 40 "the descendant after the retry" has_runs g_third \
   ".State == \"succeeded\" and .ScheduledAt == \"$(job_runs g_first '.[0].ScheduledAt')\"" 1
-cluster run "$via" curl -s -m 10 http://127.0.0.1:9323/metrics |
-  finds '^swarmd_job_runs_total{.*g_second.*state="failed".*} 1$' || fail "the failed run is not counted"
+has_metric 'runs_total{.*g_second.*state="failed".*} 1' || fail "the failed run is not counted"
+has_metric 'failing{service="g_second".*} 0' || fail "the job still counts as failing after its retry"
 cluster ctl "$via" events --since "$since" --until 0s | finds 'service run .*name=g_second.*state=failed' ||
   fail "the failed run has no event"
 ctl stack rm g >/dev/null

@@ -68,6 +68,14 @@ export default {
     equal(judge({ ...job, Completed: 1 }, [exited(10), failed(20)]), ["Completed"]);
     equal(judge(job, [failed(10)]), ["Failed", "bad: web has failed"]);
   },
+  "a scheduled job is judged by its latest run"() {
+    const job = { Mode: "replicated-job", Running: 0, Scheduled: true };
+    equal(judge(job, [failed(10)]), ["Scheduled"]);
+    const FailedRun = { Number: 7, Reason: "timed out after 1h0m0s" };
+    equal(judge({ ...job, FailedRun }, [exited(10)]), ["Failed", "bad: Run 7 of web has failed"]);
+    equal(findings()[0].detail, FailedRun.Reason);
+    equal(judge({ ...job, FailedRun: { Number: 8, Missed: true } }, []), ["Missed", "warn: Run 8 of web was missed"]);
+  },
   "a paused update and a waiting canary need attention"() {
     equal(judge({ UpdateStatus: { State: "paused" } }, [{}]), ["Update paused", "warn: web has a paused update"]);
     const canary = { UpdateStatus: { State: "updating" }, Canary: { State: "waiting for promotion", Share: "5%" } };

@@ -164,6 +164,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warn, service: short}
             exp_annotations: {summary: "The update of service short is paused."}
+  - name: a scheduled job fails until it is retried
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_raft_has_leader{instance="cut-off"}', values: 0x30}
+      - {series: 'swarmd_job_failing{instance="a",service="dump"}', values: 1x9 0x20}
+      - {series: 'swarmd_job_failing{instance="cut-off",service="dump"}', values: 1x30}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: ScheduledJobFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, service: dump}
+            exp_annotations: {summary: "The latest run of job dump failed or was missed."}
+      - {eval_time: 15m, alertname: ScheduledJobFailing}
   - name: autoscaling is at its maximum or stuck
     interval: 1m
     input_series:
