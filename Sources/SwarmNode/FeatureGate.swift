@@ -1,3 +1,4 @@
+import Admission
 package import Store
 package import SwarmModel
 
@@ -14,10 +15,7 @@ extension ControlRequest {
                 .requiredFeatures(replacing: store.services[id]?.spec) ?? []
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
-        case .resource(let request) where request.kind == "peer": [Feature("cluster peering", level: .automation)]
-        case .resource(let request) where request.kind == PlacementRequest.kind:
-            [Feature("moving tasks", level: .automation)]
-        case .resource(let request): [Feature(request.subject, level: request.featureLevel)]
+        case .resource(let request): [request.feature]
         default: []
         }
     }
@@ -29,8 +27,27 @@ extension ResourceRequest {
         "token", "certificate-role", "stack-policy", "image-policy", "quarantine",
     ]
 
-    fileprivate var featureLevel: FeatureLevel {
-        Self.securityKinds.contains(kind.lowercased()) ? .security : .extensions
+    /// With the names that errors give them. An older leader would store these kinds and do nothing else.
+    private static let automationKinds: [String: String] = [
+        "peer": "cluster peering", "peer-cross-signature": "cluster peering", PlacementRequest.kind: "moving tasks",
+        JobCommand.kind: "a scheduled job", ScalingStep.kind: "autoscaling", PersistOption.kind: "a persisted file",
+    ]
+
+    fileprivate var feature: Feature {
+        let kind: String = kind.lowercased()
+        if let name = Self.automationKinds[kind] { return Feature(name, level: .automation) }
+        // An older manager could not read this policy, and would enforce `restricted` instead.
+        if kind == StackPolicy.kind, policy?.allowed?.contains(.metricsQuery) == true {
+            return Feature("the rule \(AdmissionRule.metricsQuery.rawValue)", level: .automation)
+        }
+        return Feature(subject, level: Self.securityKinds.contains(kind) ? .security : .extensions)
+    }
+
+    private var policy: StackPolicy? {
+        switch self {
+        case .create(let spec), .update(_, _, let spec): try? spec.payload(as: StackPolicy.self)
+        case .remove: nil
+        }
     }
 }
 

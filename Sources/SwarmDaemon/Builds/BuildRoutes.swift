@@ -30,6 +30,8 @@ enum BuildRoutes {
             labels: options.stack.map { [StackLabel.namespace: $0] } ?? [:],
             image: options.remote.flatMap { try? GitSource($0).shown } ?? "")
         let store = try await store(for: request.principal, api)
+        // Older nodes could not fetch the image, so its tasks would fail there.
+        try store?.require(Feature("building an image", level: .automation))
         let policy = try store.map { try self.policy(of: options.stack, for: request.principal, in: $0) }
         let permit = try BuildPermit(options, for: request.principal, under: policy ?? .init())
         guard let runtime = api.runtime as? ContainerdRuntimeService else {
