@@ -53,13 +53,20 @@ import Testing
         #expect(web.service.spec.replicas == 7)
         try web.update { $0.mode = ServiceMode(replicated: ReplicatedMode()) }
         #expect(web.service.spec.replicas == 7)
-        try web.update { spec in
-            spec.scale(to: 3)
-            spec.taskTemplate.runtime = nil
-        }
-        #expect(web.service.spec.replicas == 7)
         try web.update { $0.set("autoscale.max", "4") }
         #expect(web.service.spec.replicas == 4)
+    }
+
+    @Test(arguments: [true, false]) func `a file that resets the count gets a warning`(isFile: Bool) throws {
+        var web = try autoscaled()
+        try web.node.demand(web.step(to: 7))
+        var spec = web.service.spec
+        spec.scale(to: 3)
+        if isFile { spec.taskTemplate.runtime = nil }
+        let version = web.service.version.index
+        let response = try web.node.request(.updateService(id: web.id, version: version, spec, .init()))?.get()
+        #expect(web.service.spec.replicas == 3)
+        #expect("\(response ?? .done)".contains("resets its count from 7 to 3") == isFile)
     }
 
     @Test func `a count by hand applies within the bounds`() throws {

@@ -284,7 +284,7 @@ extension ServiceSpec {
     /// same image, and the platforms that were found out with it.
     package func reconciled(with old: ServiceSpec, networks: [Network]) -> ServiceSpec {
         var new = self
-        new.keepAutoscaledCount(of: old)
+        if mode.replicated?.replicas == nil { new.keepAutoscaledCount(of: old) } else { new.clampAutoscaledCount() }
         new.taskTemplate.forceUpdate = old.taskTemplate.forceUpdate
         if let pinned = old.taskTemplate.containerSpec?.image,
             let image = new.taskTemplate.containerSpec?.image,

@@ -15,6 +15,11 @@ extension Translation {
         spec.rollbackConfig = update(key, deploy?["rollback_config"], "rollback_config")
         spec.endpointSpec = endpoint(value)
         spec.taskTemplate = task(entry, image: image.isEmpty && spec.isExternal && !isDocker ? nil : image)
+        if let count = deploy?["replicas"], spec.replicas > 0, spec.autoscaleBounds != nil {
+            findings.warn(
+                at: count.position, path: "services.\(key).deploy.replicas",
+                "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
+        }
         return StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
     }
 

@@ -367,7 +367,7 @@ struct StackRequest: Sendable {
                 // The engine notes how an update goes in the same object; a change by a user is another matter.
                 var expected = old.spec
                 expected.keepAutoscaledCount(of: now.spec)
-                spec.keepAutoscaledCount(of: now.spec)
+                if spec.replicas == seen.spec.replicas { spec.keepAutoscaledCount(of: now.spec) }
                 guard now.spec == expected else {
                     throw SwarmError(
                         .conflict, "another client has changed it; deploy again to overwrite that change")

@@ -56,13 +56,14 @@ extension ServiceSpec {
         mode.replicated = ReplicatedMode(replicas: min(max(replicas, bounds.lowerBound), bounds.upperBound))
     }
 
-    /// Makes a redeployment or a rollback keep the count that the autoscaler has chosen for `old`.
+    /// Makes a rollback, or an update that states no count, keep the count that the autoscaler has chosen for `old`.
     ///
-    /// The autoscaler never chooses 0, so this spec's own count applies if either count is 0.
+    /// The autoscaler never chooses 0, so a rollback to or from 0 restores this spec's own count.
     package mutating func keepAutoscaledCount(of old: ServiceSpec) {
         guard autoscaleBounds != nil else { return }
         let stated: UInt64? = mode.replicated?.replicas
-        if old.replicas > 0, stated != 0, stated == nil || old.autoscaleBounds != nil {
+        let (wasAutoscaled, wasRunning): (Bool, Bool) = (old.autoscaleBounds != nil, old.replicas > 0)
+        if stated == nil ? wasAutoscaled || wasRunning : wasAutoscaled && wasRunning && stated != 0 {
             mode.replicated = ReplicatedMode(replicas: old.replicas)
         }
         clampAutoscaledCount()

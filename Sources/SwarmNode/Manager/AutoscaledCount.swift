@@ -19,25 +19,29 @@ enum AutoscaledCount {
         }
     }
 
+    /// An absent count means the present one. A stated count is brought within the bounds.
     private static func settle(_ asked: ServiceSpec, replacing old: ServiceSpec?) -> (ServiceSpec, [String]) {
         guard let bounds = asked.autoscaleBounds else { return (asked, []) }
         var spec: ServiceSpec = asked
         let stated: UInt64? = asked.mode.replicated?.replicas
-        if let old, stated == nil || isFromStackFile(asked) {
-            spec.keepAutoscaledCount(of: old)
-            return (spec, [])
+        if let old, stated == nil { spec.keepAutoscaledCount(of: old) } else { spec.clampAutoscaledCount() }
+        guard let stated, stated != old?.replicas else { return (spec, []) }
+        var warnings: [String] = []
+        if stated != spec.replicas {
+            warnings.append(
+                "service \(spec.name) is autoscaled from \(bounds.lowerBound) to \(bounds.upperBound) replicas, so it "
+                    + "gets \(spec.replicas) instead of \(stated). Change \(ServiceOptionTable.prefix)autoscale.min or "
+                    + ".max")
         }
-        spec.clampAutoscaledCount()
-        guard let stated, stated != spec.replicas, stated != old?.replicas else { return (spec, []) }
-        let warning: String =
-            "service \(spec.name) is autoscaled from \(bounds.lowerBound) to \(bounds.upperBound) replicas, so it gets "
-            + "\(spec.replicas) instead of \(stated). Change \(ServiceOptionTable.prefix)autoscale.min or .max"
-        return (spec, [warning])
+        if let old, old.autoscaleBounds != nil, spec.replicas != old.replicas, stated > 0, isFromFile(asked) {
+            warnings.append(
+                "service \(spec.name) is autoscaled, and this deployment resets its count from \(old.replicas) to "
+                    + "\(spec.replicas). Remove `replicas` to keep the autoscaler's count")
+        }
+        return (spec, warnings)
     }
 
     /// `service scale` and `service update` send back the stored spec, which always names its runtime. A stack file
-    /// cannot name one, so this tells `docker stack deploy` from a count that somebody sets by hand.
-    private static func isFromStackFile(_ spec: ServiceSpec) -> Bool {
-        spec.labels?[StackLabel.namespace] != nil && (spec.taskTemplate.runtime ?? "").isEmpty
-    }
+    /// cannot name one. Only a warning depends on this guess.
+    private static func isFromFile(_ spec: ServiceSpec) -> Bool { (spec.taskTemplate.runtime ?? "").isEmpty }
 }

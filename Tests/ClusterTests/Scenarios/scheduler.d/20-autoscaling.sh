@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Compose/autoscaled.yml under CPU load, a service with open connections, and one that follows a Prometheus query.
+# Compose/autoscaled.yml under CPU load, and services that follow connections, memory and a Prometheus query.
 files=(-c "$root/Compose/autoscaled.yml" -c "$parts/autoscaling/quick.yml" --resolve-image never)
 quick=(--autoscale-max 3 --autoscale-interval 1s --autoscale-down-window 2s)
 asked=$(follower) since=$(date +%s)
@@ -22,6 +22,10 @@ create follows "${quick[@]}" --replicas 2 --autoscale-query-target 1 --init \
   --autoscale-query 'max(swarmd_service_desired_replicas{service="scaled_web"}) + 0' busybox:latest sleep 1000
 create mistyped "${quick[@]}" --replicas 1 --constraint node.hostname==none --autoscale-query-target 1 \
   --autoscale-query 'sum(' busybox:latest
+create heavy "${quick[@]}" --autoscale-max 2 --autoscale-memory 4m --init busybox:latest \
+  sh -c 'head -c 8m /dev/zero >/dev/shm/held; exec sleep 1000'
+await heavy '[.Replicas, .Decisions[0].Metric, .Metrics[0].Value >= 8388608] | join(" ")' "2 memory true"
+ctl service rm heavy >/dev/null
 await follows .State unreadable
 eventually 60 "the example to answer" serves 1
 eventually 60 "the published port" cluster client curl -fsS -m 2 http://198.18.0.11:8085/hostname
@@ -89,6 +93,15 @@ for request in "${requests[@]}"; do wait "$request" || fail "a request was lost 
 await follows .Replicas 1
 await held .Replicas 1
 ctl service scale --detach held=9 2>&1 | finds 'gets 3 instead of 9' || fail "no warning for a count above the maximum"
+
+echo "a stated count is the new starting point"
+counted=("${files[@]}" -c "$parts/autoscaling/counted.yml")
+{ ctl stack plan "${counted[@]}" scaled 2>&1 || true; } >"$CLUSTER_DIR/plan"
+[ "$(grep -cE 'Replicas: 1 -> 2|each deployment resets' "$CLUSTER_DIR/plan")" = 2 ] || fail "$(cat "$CLUSTER_DIR/plan")"
+docker stack deploy "${counted[@]}" scaled 2>&1 | finds 'resets its count from 1 to 2' || fail "no warning for a reset"
+is "the warnings of docker service scale" "" "$(docker service scale --detach scaled_web=0 2>&1 >/dev/null)"
+docker stack deploy "${files[@]}" scaled >/dev/null 2>&1
+await scaled_web '[.Replicas, .State] | join(" ")' "0 paused"
 
 kill $prometheus
 ctl stack rm scaled >/dev/null

@@ -1,8 +1,7 @@
-# Compose/autoscaled.yml with short times, and with a count that a redeployment must not restore.
+# Compose/autoscaled.yml with short times.
 services:
   web:
     deploy:
-      replicas: 1
       resources:
         reservations: {cpus: "0.05"}
       labels:

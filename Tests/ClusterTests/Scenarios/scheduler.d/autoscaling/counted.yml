@@ -1,0 +1,4 @@
+# A count that resets the autoscaler's.
+services:
+  web:
+    deploy: {replicas: 2}
