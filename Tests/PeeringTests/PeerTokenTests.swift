@@ -82,7 +82,8 @@ import Testing
     @Test func `a new token restores a withdrawn link`() throws {
         var withdrawn = try record(linkedTo: catalog("westid", exports: ["web"]))
         withdrawn.link?.withdraw()
-        #expect(refusal { try withdrawn.link?.follow(catalog("westid")) }.contains("not linked"))
+        let message = refusal { try withdrawn.link?.follow(catalog("westid")) }
+        #expect(message.contains("not linked"))
         #expect(withdrawn.activeLink == nil)
         var records = ["west": try invited("d1", withdrawn)]
         _ = try PeerRecord.redeem("d1", by: catalog("westid", exports: ["web"]), in: &records, at: start)
