@@ -1,0 +1,159 @@
+import Allocation
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import SwarmNode
+
+/// The leader's request handler and planner on nodes `n1`, `n2` and so on, with 4 CPUs each. Agents obey at once.
+struct PlacementSwarm {
+    private(set) var store = ObjectStore()
+    private(set) var time = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
+    var principal = Principal.daemon
+    var loads: [ObjectID: NodeLoad] = [:]
+    /// The state that a node reports for its new tasks, if it is not `running`.
+    var outcomes: [ObjectID: TaskState] = [:]
+    /// The attributes of all `rebalance` events.
+    private(set) var events: [[String: String]] = []
+    private var generator = SeededGenerator(seed: 1)
+    private var revisitAt: Timestamp?
+
+    init(nodes: Int) {
+        commit([.create(.cluster(Cluster(id: "c1")))])
+        for _ in 0..<nodes { addNode() }
+    }
+
+    mutating func addNode(labels: [String: String] = [:]) {
+        let id = "n\(store.nodes.count + 1)"
+        var node = Node(id: id, spec: NodeSpec(labels: labels, role: "worker", availability: "active"))
+        (node.status.state, node.description.featureLevel, node.description.hostname) = ("ready", .newest, id)
+        node.description.resources = Resources(nanoCPUs: 4_000_000_000, memoryBytes: 8 << 30)
+        commit([.create(.node(node))])
+        settle()
+    }
+
+    mutating func changeNode(_ id: ObjectID, _ change: (inout Node) -> Void) throws {
+        var node = try #require(store.nodes[id])
+        change(&node)
+        commit([.update(.node(node))])
+        settle()
+    }
+
+    mutating func removeNode(_ id: ObjectID) throws {
+        try changeNode(id) { $0.status.state = "down" }
+        commit([.remove(.node, id)])
+        settle()
+    }
+
+    /// Returns the warnings.
+    @discardableResult
+    mutating func create(
+        _ name: String, _ replicas: UInt64, _ options: [String: String] = [:], cpus: Int64 = 0,
+        _ change: (inout ServiceSpec) -> Void = { _ in }
+    ) throws -> String {
+        var spec = ServiceSpec(name: name)
+        spec.scale(to: replicas)
+        for (key, value) in options { spec.set(key, value) }
+        spec.taskTemplate.containerSpec = ContainerSpec(image: "v1")
+        spec.taskTemplate.resources = ResourceRequirements(reservations: Resources(nanoCPUs: cpus * 1_000_000_000))
+        change(&spec)
+        return String(describing: try submit(.createService(spec, registryAuth: nil)))
+    }
+
+    mutating func update(_ name: String, _ change: (inout ServiceSpec) -> Void) throws {
+        var service = try service(name)
+        change(&service.spec)
+        try submit(.updateService(id: service.id, version: service.version.index, service.spec, .init()))
+    }
+
+    mutating func request(_ request: PlacementRequest, of name: String) throws {
+        try submit(.resource(.create(try CustomResourceSpec(name: try service(name).id, request))))
+    }
+
+    @discardableResult
+    mutating func submit(_ request: ControlRequest) throws -> ControlResponse {
+        var handler = RequestHandler(store: store, time: time, nodeID: "n1")
+        handler.principal = principal
+        let outcome = try handler.handle(request, using: &generator)
+        commit(outcome.actions)
+        settle()
+        return outcome.response
+    }
+
+    /// The message of the error that a request gets.
+    mutating func refusal(_ request: (inout PlacementSwarm) throws -> Void) -> String {
+        do { try request(&self) } catch { return (error as? SwarmError)?.message ?? "\(error)" }
+        return "accepted"
+    }
+
+    mutating func crash(_ task: SwarmTask) {
+        report([(task.id, .failed)])
+        settle()
+    }
+
+    /// Plans only at the times that the planner has asked for, as the leader does.
+    mutating func advance(_ seconds: Int) {
+        let end = time + .seconds(seconds)
+        while let next = revisitAt, next <= end, next > time {
+            time = next
+            settle()
+        }
+        time = end
+    }
+
+    func service(_ name: String) throws -> Service { try #require(store.services.named(name)) }
+
+    /// The tasks that are meant to run, by slot and then by age.
+    func wanted(_ name: String) -> [SwarmTask] {
+        store.tasks(ofService: store.services.named(name)?.id ?? "").filter { $0.desiredState <= .running }
+            .sorted { ($0.slot ?? 0, $0.createdAt) < ($1.slot ?? 0, $1.createdAt) }
+    }
+
+    /// The node of each of those tasks; `-` for none.
+    func nodes(_ name: String) -> [String] { wanted(name).map { $0.nodeID ?? "-" } }
+
+    /// The running tasks on each node.
+    func counts(_ name: String) -> [Int] {
+        let running = wanted(name).filter { $0.status.state == .running }
+        return store.nodes.sorted.map { node in running.count { $0.nodeID == node.id } }
+    }
+
+    func moves(_ state: String) -> Int { events.count { $0["state"] == state } }
+
+    private mutating func commit(_ actions: [StoreAction]) {
+        let result = store.apply(Transaction(actions: actions, time: time), at: store.index + 1)
+        #expect(result.rejected.isEmpty)
+        events += result.changes.compactMap { SwarmEvent(moveIn: $0, at: time) { $0 }?.attributes }
+    }
+
+    private mutating func report(_ states: [(ObjectID, TaskState)]) {
+        let updates = states.map { ($0, TaskStatus(timestamp: time, state: $1, err: $1 == .failed ? "exit 1" : nil)) }
+        commit(StatusUpdate.statusActions(store, updates: updates, at: time))
+    }
+
+    private func nextState(of task: SwarmTask) -> TaskState? {
+        guard let node = store.nodes[task.nodeID ?? ""], node.status.state == "ready", task.status.state >= .assigned,
+            !task.status.state.isTerminal
+        else { return nil }
+        if task.desiredState >= .shutdown { return .shutdown }
+        return task.desiredState == .running && task.status.state == .assigned ? outcomes[node.id] ?? .running : nil
+    }
+
+    private mutating func settle() {
+        for _ in 0..<200 {
+            time = time + .microseconds(1)
+            let plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: generator.next(), loads: loads)
+            (store.settled, revisitAt) = (plan.settled, plan.revisitAt)
+            guard plan.actions.isEmpty, plan.revisitAt != time else {
+                commit(plan.actions)
+                continue
+            }
+            let states = store.tasks.sorted.compactMap { task in nextState(of: task).map { (task.id, $0) } }
+            guard !states.isEmpty else { return }
+            report(states)
+        }
+        Issue.record("the planner does not come to rest")
+    }
+}
