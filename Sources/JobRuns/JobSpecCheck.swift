@@ -30,11 +30,10 @@ package enum JobSpecCheck {
         do { _ = try Schedule(text) } catch { throw invalid(value: text, of: "schedule", error.message) }
     }
 
-    /// Refuses a cycle through this job, and parents that are missing or have no runs.
+    /// Refuses a cycle through this job, and parents that are missing or have no runs. Returns the warnings.
     ///
-    /// - Parameter isStackComplete: false if more services of the job's stack may follow. Docker's client sends a
-    ///   stack's services one by one in random order, so a parent that is missing there is only a warning.
-    /// - Returns: the warnings.
+    /// `isStackComplete` is false if more services of the job's stack may follow. Docker's client sends a stack's
+    /// services one by one in random order, so a parent that is missing there is only a warning.
     package static func checkParents(
         of spec: ServiceSpec, isStackComplete: Bool, findSpec: (String) -> ServiceSpec?
     ) throws(SwarmError) -> [String] {

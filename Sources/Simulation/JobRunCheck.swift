@@ -18,12 +18,14 @@ struct JobRunCheck {
 
     init(period: Duration) { self.period = period }
 
-    /// Each job must come after its parents.
-    mutating func observe(_ jobs: [ScheduledJob], in store: ObjectStore) throws(Violation) {
+    /// Each job must come after its parents. Returns a line for each run that has changed.
+    mutating func observe(_ jobs: [ScheduledJob], in store: ObjectStore) throws(Violation) -> [String] {
+        var changes: [String] = []
         for job in jobs {
             for run in job.log.runs where runs[job.name]?[run.number] != run {
                 try check(run, of: job)
                 runs[job.name, default: [:]][run.number] = run
+                changes.append("run \(run.number) of \(job.name), \(run.scheduledAt): \(run.state) \(run.reason ?? "")")
             }
             guard job.log.runs(.running).count <= job.options.cronOverlap.maximumActiveRuns else {
                 throw Violation(text: "runs of \(job.name) overlap")
@@ -31,16 +33,17 @@ struct JobRunCheck {
             try checkTasks(of: job, store.tasks(ofService: job.service.id))
         }
         wasComplete = jobs.count == 4
+        return changes
     }
 
     mutating func forgetStreak() { troubled = runs.mapValues { $0.keys.max() ?? 0 } }
 
-    /// For how many of its last instants in a row the job has succeeded since the faults.
-    func streak(of name: String) -> Int {
+    /// Whether the job has succeeded for so many instants in a row since the faults. They need not be its latest,
+    /// because a run may be left over from a clock that was ahead.
+    func hasStreak(of name: String, length: Int) -> Bool {
         let late = (runs[name] ?? [:]).filter { $0.key > troubled[name] ?? 0 && $0.value.state == .succeeded }
         let instants = Set(late.values.map(\.scheduledAt))
-        guard let last = instants.max() else { return 0 }
-        return (0...).first { !instants.contains(last + period * -$0) } ?? 0
+        return instants.contains { first in (0..<length).allSatisfy { instants.contains(first + period * $0) } }
     }
 
     /// At rest, every job has an outcome for every instant of the root, and ran if its parents let it.

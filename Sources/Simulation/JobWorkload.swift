@@ -40,9 +40,9 @@ struct JobWorkload: Workload {
     }
 
     mutating func observe(_ before: ObjectStore, _ after: ObjectStore, in world: inout World) throws(Violation) {
-        try check.observe(jobs(in: after), in: after)
+        for change in try check.observe(jobs(in: after), in: after) { world.note(change) }
         if !world.isCalm { check.forgetStreak() }
-        if check.streak(of: Self.stack + "_d") >= Self.cleanRuns { hasRecovered = true }
+        if check.hasStreak(of: Self.stack + "_d", length: Self.cleanRuns) { hasRecovered = true }
     }
 
     mutating func windDown(in world: inout World, through leader: Int) throws(Violation) {

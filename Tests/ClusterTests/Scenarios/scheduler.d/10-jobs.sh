@@ -63,6 +63,7 @@ eventually 60 "two runs under the new leader" has_runs g_third \
 cluster start "$victim" >/dev/null
 cluster docker "$via" service update --label-add com.swarmd.cron.suspend=true g_first >/dev/null
 eventually 40 "the graph is idle" is_idle
+# shellcheck disable=SC2016 # The variable is jq's.
 is "instants that are doubled, or lost without a trace" "" "$(job_runs g_first 'reverse | . as $runs | range(1; length) |
   select(($runs[.] | .MissedSince // .ScheduledAt | fromdate) != ($runs[. - 1].ScheduledAt | fromdate) + 5)')"
 for job in g_first g_second g_third; do
