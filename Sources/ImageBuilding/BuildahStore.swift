@@ -31,7 +31,7 @@ struct BuildahStore: Sendable {
                 }
             }
             try await command(["rm", "--all"]).output(
-                orFail: "cannot clean the build cache; run `docker builder prune`")
+                orFail: "cannot clean the build cache; run `swarmctl builder prune`")
         }
         try Files.write([], to: busyFile)
     }

@@ -59,7 +59,8 @@ struct Subprocess: Sendable {
     private var command: [String] {
         var words = ["sh", "-c", "exec \"$@\" 2>&1", "sh", "setpriv", "--pdeathsig", "KILL"]
         if let network { words += ["nsenter", "--net=" + network.namespace] }
-        words += ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        // With private mounts, a long build would hold the volumes and namespaces of containers that have ended.
+        words += ["unshare", "--mount", "--propagation", "slave", "--pid", "--fork", "--kill-child", "--mount-proc"]
         if let network {
             let script = "{ [ ! -e /etc/resolv.conf ] || mount -n --bind \"$0\" /etc/resolv.conf; } && exec \"$@\""
             words += ["sh", "-c", script, network.resolverFile]

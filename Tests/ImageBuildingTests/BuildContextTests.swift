@@ -1,0 +1,71 @@
+import BuildPlanning
+import Foundation
+import SwarmCore
+import Tar
+import Testing
+
+@testable import ImageBuilding
+
+/// Each test has a folder that holds the context and, beside it, the folder `outside`.
+final class BuildContextTests {
+    private let folder = NSTemporaryDirectory() + "/build-context-" + UUID().uuidString
+    private var root: String { folder + "/context" }
+
+    init() throws { for name in ["context", "outside"] { try Files.makeFolder(folder + "/" + name) } }
+    deinit { Files.remove(folder) }
+
+    private func file(_ name: String, _ text: String = "") -> [UInt8] {
+        TarEncoder.file(name, content: Array(text.utf8))
+    }
+
+    private func link(_ name: String, to target: String, kind: TarEntry.Kind = .symbolicLink) -> [UInt8] {
+        var entry = TarEntry(name: name, kind: kind)
+        entry.target = target
+        return TarEncoder.header(entry)
+    }
+
+    @discardableResult private func extract(_ entries: [UInt8]...) throws -> BuildContext {
+        let extractor = ContextExtractor(root: root, maximumBytes: 10_000)
+        for entry in entries { try extractor.receive(entry) }
+        try extractor.finish()
+        return BuildContext(root: root)
+    }
+
+    private func isRefused(_ reason: String, _ body: () throws -> Any?) -> Bool {
+        do { _ = try body() } catch { return "\(error)".contains(reason) }
+        return false
+    }
+
+    @Test func `nothing is written outside the context`() {
+        #expect(isRefused("../outside/a") { try extract(file("../outside/a")) })
+        #expect(isRefused("leads through a link") { try extract(link("up", to: "../outside"), file("up/a")) })
+        #expect(isRefused("../outside") { try extract(link("b", to: "../outside/a", kind: .hardLink)) })
+        #expect(throws: Never.self) { try self.extract(self.link("c", to: "../outside/c"), self.file("c")) }
+        #expect(Files.names(in: folder + "/outside").isEmpty)
+    }
+
+    @Test func `a link that leaves the context is kept but not read`() throws {
+        try Files.write("FROM a".utf8, to: folder + "/outside/Dockerfile")
+        let context = try extract(link("Dockerfile", to: "../outside/Dockerfile"))
+        #expect(isRefused("outside the build context") { try context.text("Dockerfile", maximumBytes: 100) })
+    }
+
+    @Test func `a large or truncated archive is refused`() {
+        let text = String(repeating: "a", count: 6000)
+        #expect(isRefused(".dockerignore") { try extract(file("a", text), file("b", text)) })
+        #expect(isRefused("ends early") { try extract(Array(file("a", text).prefix(1000))) })
+    }
+
+    @Test func `ignored files are removed, except for the exceptions`() throws {
+        try extract(file(".dockerignore", "*\n!a/keep"), file("a/keep"), file("a/drop"), file("b/keep"))
+            .removeIgnored(BuildOptions())
+        #expect(Files.names(in: root) == ["a"])
+        #expect(Files.names(in: root + "/a") == ["keep"])
+    }
+
+    @Test func `a mount's digest depends on the content below its path`() throws {
+        let first = try extract(file("a/b", "1")).digest(of: "a")
+        #expect(try extract(file("a/b", "1"), file("c")).digest(of: "a") == first)
+        #expect(try extract(file("a/b", "2")).digest(of: "a") != first)
+    }
+}
