@@ -248,6 +248,7 @@ let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
         ("TidyTests", ["SwarmCore"], []),
         ("ClusterTests", ["SwarmCore"], []),
         ("EngineHTTPTests", ["EngineHTTP", "SwarmModel"], [nioHTTP, nioSSL, logging]),
+        ("ImageBuildingTests", ["ImageBuilding", "BuildPlanning", "SwarmCore", "Tar"], []),
         ("TelemetryTests", ["Telemetry"], [metrics]),
         ("NodeUsageTests", ["NodeUsage", "Ports", "SwarmCore", "SwarmModel", "Telemetry"], []),
         (

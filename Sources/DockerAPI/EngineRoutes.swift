@@ -74,7 +74,7 @@ package struct EngineRoutes: Sendable {
                 let headers: HTTPHeaders = [
                     "Content-Type": "text/plain; charset=utf-8",
                     "Cache-Control": "no-cache, no-store, must-revalidate",
-                    "Pragma": "no-cache", "Builder-Version": "2", "Swarm": swarm,
+                    "Pragma": "no-cache", "Builder-Version": "1", "Swarm": swarm,
                 ]
                 return Response(
                     .ok, headers: headers, body: .bytes(ByteBuffer(string: method == .HEAD ? "" : "OK")))
