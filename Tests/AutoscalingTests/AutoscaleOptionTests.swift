@@ -38,7 +38,9 @@ import Testing
     @Test(
         arguments: [(5, nil, 5), (5, 2, 5), (9, nil, 6), (5, 0, 0), (0, nil, 0), (0, 3, 3)]
             as [(UInt64, UInt64?, UInt64)])
-    func `a spec without a count keeps the present one, and a rollback keeps any but 0`(present: UInt64, stated: UInt64?, expected: UInt64) {
+    func `a spec without a count keeps the present one, and a rollback keeps any but 0`(
+        present: UInt64, stated: UInt64?, expected: UInt64
+    ) {
         var spec = ScaledService.spec(["min": "2", "max": "6", "cpu": "70%"], replicas: stated)
         spec.keepAutoscaledCount(of: ScaledService.spec(["max": "10", "cpu": "70%"], replicas: present))
         #expect(spec.replicas == expected)

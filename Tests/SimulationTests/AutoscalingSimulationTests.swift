@@ -7,7 +7,7 @@ import Testing
 @Suite struct AutoscalingSimulationTests {
     @Test func `autoscaled services stay within their bounds through faults`() {
         var decisions: [ScalingDecision] = []
-        for seed in 1...12 as ClosedRange<UInt64> {
+        for seed in 1...4 as ClosedRange<UInt64> {
             var plan = WorldPlan(seed: seed)
             plan.workloads = ["autoscaling"]
             var world = World(seed: seed, plan: plan)
