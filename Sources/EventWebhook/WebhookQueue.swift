@@ -14,7 +14,7 @@ package struct WebhookMessage: Sendable, Equatable {
 /// The messages that are not delivered yet. They are sent in order and one at a time, and retried with backoff.
 ///
 /// Every manager fills its queue, and only the leader sends. Followers discard what the leader has finished, so a new
-/// leader continues where the last one stopped.
+/// leader continues where the last one stopped. It first merges the others' queues into its own.
 package struct WebhookQueue: Sendable {
     package static let maximumMessages: Int = 10_000
     package static let maximumBytes: Int = 16 << 20
@@ -103,6 +103,31 @@ package struct WebhookQueue: Sendable {
     package mutating func discard(through index: UInt64) {
         finishedElsewhere = max(finishedElsewhere, index)
         while let first = entries.first, first.message.index <= index { removeFirst(nil) }
+    }
+
+    /// One page of the messages, from the one at that position.
+    package func backlog(from position: Int) -> WebhookBacklog {
+        var (page, size): (WebhookBacklog, Int) = (WebhookBacklog(finished: finishedElsewhere), 0)
+        for entry in entries.dropFirst(max(0, position)) {
+            guard size < WebhookBacklog.pageBytes else { break }
+            let json: String = String(decoding: entry.message.body, as: UTF8.self)
+            page.items.append(WebhookBacklog.Item(id: entry.message.id, index: entry.message.index, json: json))
+            size += entry.message.body.count
+        }
+        return page
+    }
+
+    /// Adds another manager's messages that this queue lacks, in the order of their commits.
+    package mutating func merge(_ page: WebhookBacklog, at now: Instant) {
+        discard(through: page.finished)
+        var known: Set<String> = Set(entries.map(\.message.id))
+        let added: [Entry] = page.items.filter { known.insert($0.id).inserted }.map {
+            Entry(message: WebhookMessage(id: $0.id, index: $0.index, body: Array($0.json.utf8)), queuedAt: now)
+        }
+        guard !added.isEmpty else { return }
+        let all: [Entry] = (Array(entries) + added).sorted { $0.message.index < $1.message.index }
+        (entries, bytes, rejections) = ([], 0, 0)
+        for entry in all { append(entry.message, at: entry.queuedAt) }
     }
 
     /// The drops since the last call.

@@ -7,7 +7,8 @@ private func message(_ index: Int, bytes: Int = 1) -> WebhookMessage {
 }
 
 @Suite struct WebhookQueueTests {
-    /// Three managers, a receiver that often fails, progress reports that are often lost, and changes of leader.
+    /// Three managers, a receiver that often fails, progress reports that are often lost, and changes of leader,
+    /// and new leaders that have restarted.
     @Test(arguments: 1...100 as ClosedRange<UInt64>) func everyMessageArrivesInOrder(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var queues = Array(repeating: WebhookQueue(), count: 3)
@@ -18,7 +19,11 @@ private func message(_ index: Int, bytes: Int = 1) -> WebhookMessage {
                 last += 1
                 for node in queues.indices { queues[node].append(message(last), at: now) }
             }
-            if step < 600, Int.random(in: 0..<40, using: &random) == 0 { leader = (leader + 1) % 3 }
+            if step < 600, Int.random(in: 0..<40, using: &random) == 0 {
+                leader = (leader + 1) % 3
+                if Bool.random(using: &random) { queues[leader] = WebhookQueue() }
+                for other in queues.map({ $0.backlog(from: 0) }) { queues[leader].merge(other, at: now) }
+            }
             if let next = queues[leader].next(at: now) {
                 let fails = step < 600 && Int.random(in: 0..<3, using: &random) == 0
                 if !fails, !received.contains(next.index) { received.append(next.index) }
@@ -70,6 +75,23 @@ private func message(_ index: Int, bytes: Int = 1) -> WebhookMessage {
         #expect(queue.takeDrops() == [.overflow: 2])
         queue.append(message(20_000, bytes: WebhookQueue.maximumBytes), at: .zero)
         #expect(queue.count == 1)
+    }
+
+    @Test func aLongQueueIsMergedInPages() {
+        var (full, restarted, random) = (WebhookQueue(), WebhookQueue(), SeededGenerator(seed: 1))
+        for index in 1...10 { full.append(message(index, bytes: 100_000), at: .zero) }
+        full.discard(through: 1)
+        for index in [1, 10, 11] { restarted.append(message(index, bytes: 100_000), at: .zero) }
+        for position in [0, 3, 6] {
+            #expect(full.backlog(from: position).count == 3)
+            restarted.merge(full.backlog(from: position), at: .zero)
+        }
+        #expect(full.backlog(from: 9).count == 0)
+        for index in 2...11 {
+            #expect(restarted.next(at: .zero) == message(index, bytes: 100_000))
+            restarted.finish(message(index), .delivered, at: .zero, using: &random)
+        }
+        #expect(restarted.count == 0)
     }
 
     @Test func aSlowFollowerSkipsWhatTheLeaderHasFinished() {

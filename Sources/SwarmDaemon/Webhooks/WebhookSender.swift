@@ -16,7 +16,14 @@ final class WebhookSender {
         var index: UInt64
     }
 
+    private struct Cursor: Codable, Sendable {
+        var epoch: UInt64
+        var position: Int
+    }
+
     private static let progress: NodeCall<Progress, Bool> = NodeCall("webhook-progress")
+    private static let backlog: NodeCall<Cursor, WebhookBacklog?> = NodeCall("webhook-backlog")
+    private static let backlogTimeout: Duration = .seconds(2)
     private static let idleInterval: Duration = .milliseconds(200)
     private static let reportInterval: Duration = .milliseconds(500)
     /// An unchanged report is repeated for managers that have restarted or joined.
@@ -30,6 +37,8 @@ final class WebhookSender {
     private var log: (cluster: String, epoch: UInt64) = ("", 0)
     private var lastCommit: UInt64 = 0
     private var isInCommit: Bool = false
+    /// Whether this node leads and has merged the other managers' queues.
+    private var hasTakenOver: Bool = false
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls) {
         (self.context, self.driver, self.nodeCalls) = (context, driver, nodeCalls)
@@ -37,6 +46,7 @@ final class WebhookSender {
             await self?.follow(progress)
             return true
         }
+        nodeCalls.register(Self.backlog) { [weak self] cursor throws(SwarmError) in await self?.backlog(at: cursor) }
         guard context.configuration.webhook.url != nil else { return }
         context.events.observeClusterEvents { [weak self] event in NodeLoop.enter { self?.add(event) } }
     }
@@ -64,6 +74,11 @@ final class WebhookSender {
         if progress.epoch == log.epoch { queue.discard(through: progress.index) }
     }
 
+    private func backlog(at cursor: Cursor) -> WebhookBacklog? {
+        followLog()
+        return cursor.epoch == log.epoch ? queue.backlog(from: cursor.position) : nil
+    }
+
     private func followLog() {
         let current: (String, UInt64) = (driver.session?.identity.principal.clusterID ?? "", driver.machine?.epoch ?? 0)
         if current != log { (log, queue) = (current, WebhookQueue()) }
@@ -79,6 +94,12 @@ final class WebhookSender {
         var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         while !Task.isCancelled {
             let isLeader: Bool = driver.machine?.isLeader == true
+            if isLeader, !hasTakenOver {
+                await mergeOtherQueues()
+                hasTakenOver = true
+                continue
+            }
+            hasTakenOver = isLeader
             let message: WebhookMessage? = isLeader ? queue.next(at: context.clock.now()) : nil
             metrics.queued.set(queue.count)
             for (reason, count) in queue.takeDrops() where isLeader {
@@ -99,21 +120,44 @@ final class WebhookSender {
         }
     }
 
+    /// A manager that has restarted lacks the events that were queued before.
+    private func mergeOtherQueues() async {
+        followLog()
+        for manager in otherManagers {
+            var cursor: Cursor = Cursor(epoch: log.epoch, position: 0)
+            while cursor.position < WebhookQueue.maximumMessages {
+                let answer: Result<WebhookBacklog?, SwarmError> = await nodeCalls.call(
+                    Self.backlog, on: manager, cursor, timeout: Self.backlogTimeout)
+                guard case .success(let page?) = answer, cursor.epoch == log.epoch else { break }
+                queue.merge(page, at: context.clock.now())
+                guard page.count > 0 else { break }
+                cursor.position += page.count
+            }
+        }
+    }
+
+    private var otherManagers: [ObjectID] {
+        var managers: [ObjectID] = []
+        driver.store.nodes.forEach { node in
+            guard node.spec.role == "manager", node.status.state != "down", node.id != driver.machine?.nodeID,
+                node.description.featureLevel >= .automation
+            else { return }
+            managers.append(node.id)
+        }
+        return managers
+    }
+
     /// Tells the other managers which events they no longer need to keep.
     private func reportProgress() async {
         var (last, repeatAt): (Progress?, Instant) = (nil, context.clock.now())
         while await context.clock.sleep(for: Self.reportInterval) {
-            guard driver.machine?.isLeader == true, let epoch = driver.machine?.epoch else { continue }
+            guard hasTakenOver, driver.machine?.isLeader == true, let epoch = driver.machine?.epoch else { continue }
             let progress: Progress = Progress(epoch: epoch, index: queue.finishedIndex(lastCommit: lastCommit))
             guard progress != last || repeatAt <= context.clock.now() else { continue }
             (last, repeatAt) = (progress, context.clock.now() + Self.repeatInterval)
-            var managers: [ObjectID] = []
-            driver.store.nodes.forEach { node in
-                guard node.spec.role == "manager", node.status.state != "down", node.id != driver.machine?.nodeID,
-                    node.description.featureLevel >= .automation
-                else { return }
-                managers.append(node.id)
-            }
+            // If this node leads again later, it must not take these events back from a manager that missed the report.
+            queue.discard(through: progress.index)
+            let managers: [ObjectID] = otherManagers
             _ = await nodeCalls.callAll(Self.progress, on: managers, timeout: .seconds(1), totalTimeout: .seconds(1)) {
                 _ in progress
             }

@@ -35,9 +35,22 @@ is "the senders and IDs of the attempts" "198.18.0.1$first 1" \
 is "the leader's queue" 2 "$(metric "$first" swarmd_webhook_queued_events)"
 [ "$(metric "$first" 'swarmd_webhook_attempts_total{result="failed"}')" -ge 1 ] || fail "no failure was counted"
 if cluster logs "$first" | finds url-token; then fail "the log holds the URL's path"; fi
+
+# One follower loses its queue in a restart. The other misses a commit, so the first of them must become the leader.
+other=$((6 - first - via))
+restart "$via" "$flags"
+await_healthy
+is "the restarted manager's queue" 0 "$(metric "$via" swarmd_webhook_queued_events)"
+cluster run $other nft -f - <<END
+table inet webhooks-test { chain in { type filter hook input priority -10; ip saddr 198.18.0.1$first drop; }; }
+END
+config hook-c
 cluster stop "$first" >/dev/null
+cluster run $other nft delete table inet webhooks-test
 rm "$hooks/refuse"
-eventually 60 "the next leader delivers the queue" has_delivered "config.create hook-a,config.create hook-b"
+eventually 60 "the next leader delivers the queue" has_delivered "config.create hook-c"
+is "the delivered events" "config.create hook-a,config.create hook-b,config.create hook-c" "$(delivered)"
+is "their sender" "198.18.0.1$via" "$(requests '.[-1].from')"
 is "the IDs of the first event" 1 "$(requests 'map(select(.data.attributes.name == "hook-a") | .id) | unique | length')"
 is "the event's stack" shop "$(requests '.[0].data.stack')"
 DAEMON_ARGS="$DAEMON_ARGS $flags" cluster start "$first" >/dev/null
@@ -54,5 +67,5 @@ has 'map(select(.status == 204) | .id) | length == (unique | length)' || fail "a
 queues_are_empty() { for node in 1 2 3; do [ "$(metric $node swarmd_webhook_queued_events)" = 0 ] || return; done; }
 eventually 30 "the followers discard what the leader has delivered" queues_are_empty
 
-ctl config rm hook-a hook-b >/dev/null
+ctl config rm hook-a hook-b hook-c >/dev/null
 for node in 1 2 3; do restart $node; done

@@ -1,0 +1,17 @@
+/// A page of one manager's queue, for a new leader that may have restarted and lost its own.
+package struct WebhookBacklog: Sendable, Codable {
+    /// A page ends with the message that reaches this size.
+    static let pageBytes: Int = 256 << 10
+
+    struct Item: Sendable, Codable {
+        var id: String
+        var index: UInt64
+        var json: String
+    }
+
+    /// The highest index that the manager knows to be finished.
+    var finished: UInt64
+    var items: [Item] = []
+
+    package var count: Int { items.count }
+}
