@@ -69,7 +69,7 @@ eventually 30 "pebble's root certificate" \
   cluster client curl -fsS -m 5 --cacert "$work/pebble.pem" -o "$work/root.pem" https://198.18.0.200:15000/roots/0
 # curl trusts only that root, and connects to node 1 for every name.
 export CURL_HOME=$work
-printf 'cacert = %s\nconnect-to = ::198.18.0.11:\nmax-time = 10\n' "$work/root.pem" >"$work/.curlrc"
+printf 'cacert = %s\nconnect-to = "::198.18.0.11:"\nmax-time = 10\n' "$work/root.pem" >"$work/.curlrc"
 PATH=$(realpath "$SWARM_BIN"):$PATH
 unset SWARM_HOST
 
