@@ -22,8 +22,7 @@ measure_build() (
     "$cluster" run 1 unshare --mount buildah --root "$work/root" --runroot "$work/run" --storage-driver overlay \
       --cgroup-manager cgroupfs "$@"
   }
-  ours() { ctl build -t bench "$work/app" "$@"; }
-  theirs() { bare bud --layers --pull=never --network=host --runtime=runc -t bench "$@" "$work/app"; }
+  ours=(ctl build -t bench) theirs=(bare bud --layers --pull=never --network=host --runtime=runc -t bench)
   milliseconds() {
     local from
     from=$(now_us)
@@ -45,15 +44,15 @@ CMD ["/program"]
 END
   ctl image save busybox:latest >"$work/busybox.tar"
   bare pull -q "docker-archive:$work/busybox.tar" >/dev/null
-  ours >/dev/null
+  "${ours[@]}" "$work/app" >/dev/null
 
   for round in $(seq "${BENCH_ROUNDS:-5}"); do
     for kind in uncached changed unchanged; do
       flags=()
       [ $kind != uncached ] || flags=(--no-cache)
       [ $kind != changed ] || echo "$round" >"$work/app/src/1"
-      sync; bare_ms=$(milliseconds theirs "${flags[@]}")
-      sync; our_ms=$(milliseconds ours "${flags[@]}")
+      sync; bare_ms=$(milliseconds "${theirs[@]}" "${flags[@]}" "$work/app")
+      sync; our_ms=$(milliseconds "${ours[@]}" "${flags[@]}" "$work/app")
       echo "round $round, $kind: buildah $bare_ms ms, swarmctl $our_ms ms"
       echo "[\"$kind\", $bare_ms, $our_ms]" >>"$work/rounds"
     done

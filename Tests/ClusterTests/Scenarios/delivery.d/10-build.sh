@@ -54,7 +54,7 @@ project slow "RUN echo started; sleep 1$$"
 tar -cf slow.tar -C slow .
 curl -sN -m 60 --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" -X POST -T slow.tar http://engine/build >slow.out &
 client=$!
-eventually 30 "the progress of a running step" grep -F '"started\n' slow.out
+eventually 30 "the progress of a running step" grep -F 'started\n' slow.out
 kill $client
 is_stopped() { ! pgrep -xf "sleep 1$$" && [ -z "$(ls "$CLUSTER_DIR/n1/data/builds/jobs")" ]; }
 eventually 30 "the build stops, and its files go" is_stopped
