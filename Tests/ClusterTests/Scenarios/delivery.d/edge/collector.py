@@ -8,8 +8,18 @@ from opentelemetry.proto.trace.v1.trace_pb2 import Span
 
 
 class Receiver(BaseHTTPRequestHandler):
+    def read_body(self):
+        if self.headers["Transfer-Encoding"] != "chunked":
+            return self.rfile.read(int(self.headers["Content-Length"]))
+        body = b""
+        while size := int(self.rfile.readline(), 16):
+            body += self.rfile.read(size)
+            self.rfile.readline()
+        self.rfile.readline()
+        return body
+
     def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.read_body()
         if self.headers["Content-Encoding"] == "gzip":
             body = gzip.decompress(body)
         for group in ExportTraceServiceRequest.FromString(body).resource_spans:
