@@ -7,15 +7,15 @@ cd "$work" || exit
 serve collector "${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/test-libraries/bin/python3" -B "$helpers/collector.py"
 
 # The application answers with its image's name and what the edge tells it, and logs each path.
-mkdir -p app/www/cgi-bin
-cat >app/www/cgi-bin/index.cgi <<'SCRIPT'
+mkdir -p app/site/cgi-bin
+cat >app/site/cgi-bin/index.cgi <<'SCRIPT'
 #!/bin/sh
 echo "served $REQUEST_URI" >&2
 printf 'Content-Type: text/plain\r\n\r\n'
 case $REQUEST_URI in /trace/) echo "$HTTP_TRACEPARENT" ;; *) echo "$(cat /name) $HTTP_X_FORWARDED_FOR" ;; esac
 SCRIPT
-printf '#!/bin/sh\ntrap exit TERM\nhttpd -f -p 8080 -h /www &\nwait\n' >app/serve
-chmod +x app/serve app/www/cgi-bin/index.cgi
+printf '#!/bin/sh\ntrap exit TERM\nhttpd -f -p 8080 -h /site &\nwait\n' >app/serve
+chmod +x app/serve app/site/cgi-bin/index.cgi
 for image in web api:1 api:2; do
   echo $image >app/name
   import_image $registry/shop/$image app 'CMD ["/serve"]'
