@@ -1,3 +1,4 @@
+import BuildPlanning
 import Testing
 
 @testable import Compose
