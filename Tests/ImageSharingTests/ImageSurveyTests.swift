@@ -3,7 +3,9 @@ import SwarmCore
 import Testing
 
 private func digest(_ digit: Character) -> String { "sha256:" + String(repeating: digit, count: 64) }
+// swift-format-ignore: NeverForceUnwrap
 private let tag = ImageKey("app:1")!
+// swift-format-ignore: NeverForceUnwrap
 private let pinned = ImageKey("app:1@" + digest("a"))!
 
 private func image(_ key: ImageKey, _ digit: Character = "a", at time: Int64 = 0, owner: String? = nil) -> SharedImage {

@@ -265,14 +265,19 @@ package actor ImageService {
         generation += 1
     }
 
-    /// Keeps the image that a tag is about to leave, under its ID, if the tag is its only name.
+    /// Keeps the image that a tag is about to leave, under its ID, if the tag is its only name. A built image keeps
+    /// its digest instead, because services are pinned to that.
     func keepImage(losing tag: String, to newID: String) async throws(SwarmError) {
-        guard let record = try await record(named: tag), let old = try? await describe(record), old.id != newID,
-            try await !list().contains(where: { $0.id == old.id && $0.name != tag })
+        guard let record = try await record(named: tag), let old = try? await describe(record), old.id != newID
         else { return }
-        let target = record.target
-        try await putRecords(
-            [old.id], BlobDescriptor(mediaType: target.mediaType, digest: target.digest, size: target.size))
+        let target = BlobDescriptor(
+            mediaType: record.target.mediaType, digest: record.target.digest, size: record.target.size)
+        if old.origin == .local, SharedImageStore.isBuilt(old), let repository = ImageReference(tag)?.repository {
+            let pinned = "\(repository)@\(target.digest)"
+            if try await self.record(named: pinned) == nil { try await putRecords([pinned], target) }
+        } else if try await !list().contains(where: { $0.id == old.id && $0.name != tag }) {
+            try await putRecords([old.id], target, origin: old.origin.isPeer ? .peer(tagOwner: nil) : .local)
+        }
     }
 
     /// Removes a name unless it has moved to another image.

@@ -103,7 +103,7 @@ package struct SharedImageStore: Sendable {
         return await peers.objections(to: ImageRemovalQuery(removed: removed, remaining: remaining))
     }
 
-    private static func isBuilt(_ image: ResolvedImage) -> Bool { image.configuration.labels?[builtLabel] == "true" }
+    static func isBuilt(_ image: ResolvedImage) -> Bool { image.configuration.labels?[builtLabel] == "true" }
 
     private static func mayMatch(_ key: ImageKey?, _ record: Containerd_Services_Images_V1_Image) -> Bool {
         switch key?.kind {
