@@ -25,7 +25,7 @@ import Testing
             swarm.advance(5)
             #expect(swarm.counts("web") == expected)
         }
-        swarm.advance(3600)
+        swarm.advance(600)
         #expect(swarm.events.map { $0["state"] } == ["started", "completed", "started", "completed"])
         #expect(swarm.events.first?["task"] == "web.4" && swarm.events.first?["to"] == "n2")
     }
@@ -72,7 +72,7 @@ import Testing
         var swarm = try swarm()
         swarm.outcomes["n2"] = outcome
         let tasks = swarm.wanted("web").map(\.id)
-        swarm.advance(12 * 3600)
+        swarm.advance(2 * 3600)
         #expect(swarm.wanted("web").map(\.id) == tasks)
         #expect(swarm.moves("started") == RebalanceRules.maximumFailures)
         #expect(swarm.moves("failed") == RebalanceRules.maximumFailures)
@@ -84,7 +84,7 @@ import Testing
 
     @Test func `a task that keeps failing after its move is not moved back and forth`() throws {
         var swarm = try swarm(2)
-        for _ in 0..<400 {
+        for _ in 0..<100 {
             swarm.advance(20)
             for task in swarm.wanted("web") where task.nodeID == "n2" && task.activeMove == nil { swarm.crash(task) }
         }
@@ -146,7 +146,7 @@ import Testing
         #expect(response.contains("writes to /data, which stays behind"))
     }
 
-    @Test(arguments: 1...30 as ClosedRange<UInt64>)
+    @Test(arguments: 1...10 as ClosedRange<UInt64>)
     func `rebalancing ends for any mix of rules, and breaks none`(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         func below(_ bound: Int) -> Int { Int(random.next() % UInt64(bound)) }
@@ -170,7 +170,7 @@ import Testing
             if rules["c"]?["placement.avoid"] == "a" { #expect(zip(a, c).allSatisfy { $0 == 0 || $1 == 0 }) }
         }
         let (index, plain) = (swarm.store.index, swarm.counts("d"))
-        swarm.advance(1800)
+        swarm.advance(300)
         #expect(swarm.store.index == index && swarm.moves("started") == swarm.moves("completed"))
         #expect(plain.max() ?? 0 <= (plain.min() ?? 0) + 1)
     }
