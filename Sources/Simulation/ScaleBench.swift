@@ -2,7 +2,7 @@ import Allocation
 import Consensus
 import Dispatching
 import Ports
-package import Store
+import Store
 package import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -214,39 +214,5 @@ package struct ScaleBench {
             statuses[task.id] = TaskStatus(timestamp: time, state: next, message: "\(next)")
         }
         if !statuses.isEmpty { follow(index, .statuses(statuses)) }
-    }
-}
-
-/// Many tasks that wait for a node, for the scheduler alone.
-package func storeOfPendingTasks(_ count: Int, services: Int, nodes: Int) -> ObjectStore {
-    var actions: [StoreAction] = [.create(.cluster(Cluster(id: "cluster")))]
-    for index in 0..<nodes {
-        var node = Node(id: "node-\(index)")
-        node.description.resources = Resources(nanoCPUs: 64_000_000_000, memoryBytes: 256 << 30)
-        (node.spec, node.status.state) = (NodeSpec(role: "worker", availability: "active"), "ready")
-        actions.append(.create(.node(node)))
-    }
-    for index in 0..<services {
-        var service = Service(id: "service-\(index)")
-        service.spec = ServiceSpec(name: "service-\(index)")
-        service.spec.taskTemplate.containerSpec = ContainerSpec(image: "busybox")
-        actions.append(.create(.service(service)))
-        for slot in 0..<(count / services) {
-            var task = SwarmTask(id: "task-\(index)-\(slot)", spec: service.spec.taskTemplate)
-            (task.serviceID, task.slot) = (service.id, slot)
-            (task.status.state, task.desiredState) = (.pending, .running)
-            actions.append(.create(.task(task)))
-        }
-    }
-    var store = ObjectStore()
-    _ = store.apply(Transaction(actions: actions, time: .zero), at: 1)
-    return store
-}
-
-/// - Returns: how many tasks were given a node.
-package func placeAll(in store: ObjectStore) -> Int {
-    // A task that no node takes is changed too, and says why.
-    Planner.schedule(store, at: .zero).count { action in
-        if case .update(.task(let task)) = action { task.nodeID != nil } else { false }
     }
 }

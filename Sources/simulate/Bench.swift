@@ -30,6 +30,27 @@ func rounded(_ value: Double) -> String {
 /// Tasks that the scheduler has to place in a second of one core, on 1,000 nodes.
 let placementsPerSecondMin = 100_000
 
+/// The scheduler alone, with and without placement policies.
+///
+/// - Returns: whether every task was placed, as fast as it must be.
+func scheduler(nodes: Int, services: Int, replicas: Int) -> Bool {
+    var isAllWell = true
+    for variant in SchedulerBench.Variant.allCases {
+        let bench = SchedulerBench(variant, services: services, replicas: replicas, nodes: nodes)
+        var placed = 0
+        // The median of three: the first one pays for the memory.
+        let seconds = (0..<3).map { _ in cpuSeconds { placed = bench.placeAll() } }.sorted()[1]
+        let perSecond = Int(Double(placed) / seconds)
+        let isWell = placed == services * replicas && perSecond >= placementsPerSecondMin
+        print(
+            "scheduler variant=\(variant) tasks=\(placed) of=\(services * replicas) nodes=\(nodes) "
+                + "per_second=\(perSecond) bar=\(placementsPerSecondMin) \(isWell ? "pass" : "FAIL")")
+        fflush(nil)
+        isAllWell = isAllWell && isWell
+    }
+    return isAllWell
+}
+
 /// `simulate scale`: a leader of many nodes, on virtual time.
 ///
 /// - Returns: whether every task was placed, as fast as it must be, and started.
@@ -45,17 +66,7 @@ func scale(nodes: Int, services: Int, replicas: Int) -> Bool {
         fflush(nil)
     }
     do {
-        let count = services * replicas
-        let store = storeOfPendingTasks(count, services: services, nodes: nodes)
-        var placed = 0
-        // The median of three: the first one pays for the memory.
-        let seconds = (0..<3).map { _ in cpuSeconds { placed = placeAll(in: store) } }.sorted()[1]
-        let perSecond = Int(Double(placed) / seconds)
-        let isWell = placed == count && perSecond >= placementsPerSecondMin
-        print(
-            "scheduler tasks=\(placed) of=\(count) nodes=\(nodes) per_second=\(perSecond) "
-                + "bar=\(placementsPerSecondMin) \(isWell ? "pass" : "FAIL")")
-        fflush(nil)
+        let isWell = scheduler(nodes: nodes, services: services, replicas: replicas)
         var bench = ScaleBench(nodes: nodes, clock: cpuSeconds)
         var since = 0
         try bench.join()
