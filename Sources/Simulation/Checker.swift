@@ -3,6 +3,7 @@ import Dispatching
 import Membership
 import Overlay
 import Ports
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -181,10 +182,10 @@ struct Checker {
 
     private func checkSlots(_ store: ObjectStore) throws(Violation) {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
-            // With canaries, a slot may have one task of each version.
+            // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty
             var wanted: [[Int]: ObjectID] = [:]
-            for task in store.tasks(ofService: service.id).filter({ $0.isCanary != true })
+            for task in store.tasks(ofService: service.id).filter({ $0.isCanary != true && $0.activeMove == nil })
             where task.desiredState == .running && !task.status.state.isTerminal && task.evictionDeadline == nil {
                 let place = [task.slot ?? 0, overlaps ? Int(clamping: task.spec.forceUpdate ?? 0) : 0]
                 if let other = wanted[place] {

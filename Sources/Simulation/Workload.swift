@@ -27,6 +27,7 @@ package enum Workloads {
         var all: [String: any Workload] = [:]
         all["jobs"] = JobWorkload()
         all["autoscaling"] = AutoscalingWorkload()
+        all["placement"] = PlacementWorkload()
         return all
     }
 }
