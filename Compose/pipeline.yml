@@ -2,7 +2,6 @@
 #
 #   swarmctl stack deploy -c Compose/pipeline.yml --wait nightly
 #   swarmctl service trigger nightly_extract && swarmctl service runs nightly_report
-name: nightly
 
 x-step: &step
   image: busybox:latest
