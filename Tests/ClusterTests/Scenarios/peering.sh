@@ -49,7 +49,7 @@ was_reset() {
   rm "$CLUSTER_DIR/held"
 }
 # in_app NODE CMD...: in the namespace of west's network.
-in_app() { on_host "$1" nsenter "--net=/run/swarmd/networks/$app" "${@:2}"; }
+in_app() { on_host "$1" nsenter "--net=/run/swarmd/network/networks/$app" "${@:2}"; }
 has_no_rules() {
   local tables
   tables=$(in_app "$1" nft list tables) && [[ $tables != *swarm_peering* ]]
