@@ -128,8 +128,10 @@ refused '\[name\]' as "$token" ctl build -t app stock
 refused '\[host-network\]' as "$token" ctl build -t site_web --network host stock
 project mounting 'RUN --mount=source=..,target=/up true'
 refused '\[host-path\]' as "$token" ctl build -t site_web mounting
-audited() { ctl audit --format '{{json .}}' | grep site-ci | grep site_web | finds '"build"'; }
-eventually 20 "the audit log has the builds" audited
+audited() { ctl audit --actor site-ci --stack site --action image.build --result "$1" --no-trunc | finds "$2"; }
+eventually 20 "the audit log has the builds" audited ok site_web
+eventually 20 "the audit log has the failed build" audited failed site_worker
+eventually 20 "the audit log has the refused build" audited refused host-network
 
 ctl stack rm --wait site >/dev/null
 ctl token rm site-ci site-viewer >/dev/null
