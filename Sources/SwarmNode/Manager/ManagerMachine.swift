@@ -137,6 +137,10 @@ struct ManagerMachine: Sendable {
         for service in touched where planBase.services[service]?.version != store.services[service]?.version {
             stale.insert(service)
         }
+        // A task may have been placed beside a partner whose own placement is dropped here.
+        if !stale.isEmpty {
+            stale.formUnion(touched.filter { planBase.services[$0]?.spec.options.placementWith.isEmpty == false })
+        }
         // What is no service's, such as a network's subnet, everything else may build on.
         let isHopeless = stale.contains("") && !planBase.services.isEmpty
         let kept = isHopeless ? [] : plan.filter { !stale.contains(Self.service(of: $0, planBase)) }
