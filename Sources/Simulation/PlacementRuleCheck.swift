@@ -11,6 +11,9 @@ struct PlacementRuleCheck {
     /// The placements that moves alone have led through, since anything else has changed.
     private var visited: Set<[String]> = []
 
+    /// The moves that were under way at the latest other change. They were chosen for the state before it.
+    private var earlierMoves: Set<ObjectID> = []
+
     /// The slot may get a new node.
     mutating func release(_ slot: Int, from node: ObjectID) {
         if homes[slot] == node { homes[slot] = nil }
@@ -73,6 +76,7 @@ struct PlacementRuleCheck {
         let isUndisturbed: Bool =
             Set(old.keys).symmetricDifference(new.keys) == explained && before.nodes.sorted == after.nodes.sorted
             && before.services.sorted.map(\.spec) == after.services.sorted.map(\.spec)
+        if !isUndisturbed { earlierMoves = Set(after.tasks.sorted.filter { $0.activeMove != nil }.map(\.id)) }
         guard isUndisturbed else { return visited = [] }
         guard !moved.isEmpty else { return }
         for task in moved where task.runningSince == nil {
@@ -84,6 +88,7 @@ struct PlacementRuleCheck {
             else { continue }
             throw Violation(text: "the original of task \(task.id) is stopped before that task has run")
         }
+        if moved.contains(where: { earlierMoves.contains($0.id) }) { return visited = [] }
         visited.insert(old.values.sorted())
         guard visited.insert(new.values.sorted()).inserted else {
             throw Violation(text: "rebalancing has returned to an earlier placement")
