@@ -59,7 +59,7 @@ struct MoveChoice {
         tally.failures[node] == 0 && filters.refusal(at: node, ledger, tally) == nil
     }
 
-    /// Misplaced tasks go first, then those of the fullest node. Returns nil if no move to these nodes improves anything.
+    /// Misplaced tasks go first, then those of the fullest node. Returns nil if no move to these nodes helps.
     func best(among targets: [Int], _ ledger: NodeLedger) -> (source: Int, target: Int)? {
         best(from: Array(movable.keys), to: targets, ledger)
     }

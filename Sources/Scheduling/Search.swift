@@ -14,7 +14,10 @@ final class Search {
     private var homes: [Int] = []
     private(set) var refusals: [Refusal: Int] = [:]
 
-    init(_ filters: FilterChain, _ ranking: Ranking, over labels: [SpreadLabel], _ ledger: NodeLedger, _ tally: ServiceTally) {
+    init(
+        _ filters: FilterChain, _ ranking: Ranking, over labels: [SpreadLabel], _ ledger: NodeLedger,
+        _ tally: ServiceTally
+    ) {
         (self.filters, self.ranking) = (filters, ranking)
         if !labels.isEmpty { divide(ledger, by: labels, tally.counts) }
         var ungrouped = RankHeap()

@@ -328,7 +328,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
             specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
             previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog", placementState = "PlacementState",
+            revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog",
+            placementState = "PlacementState",
             scalingDecisions = "ScalingDecisions",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }

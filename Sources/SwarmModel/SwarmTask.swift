@@ -213,7 +213,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
-            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine", move = "Move",
+            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
+            move = "Move",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 

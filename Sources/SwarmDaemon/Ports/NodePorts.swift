@@ -110,7 +110,7 @@ protocol PeerLinks: Sendable {
 /// The containers' networks and their DNS.
 protocol ContainerNetwork: Sendable {
     /// Returns why containers, by id, and published ports could not be set up.
-    /// - Parameter onNamespace: called earlier, on any thread, for each container whose namespace was created.
+    /// `onNamespace` is called earlier, on any thread, for each container whose namespace was created.
     func apply(
         _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String])

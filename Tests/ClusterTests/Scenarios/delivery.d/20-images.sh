@@ -35,7 +35,7 @@ docker rm layer >/dev/null
 docker service update --detach --force loaded >/dev/null
 eventually 60 "the moved tag runs on all nodes" runs_everywhere loaded two
 added=$(($(metric 3 $received) - before))
-[ $added -gt 0 ] && [ $added -lt 50000 ] || fail "node 3 received $added bytes for one small layer"
+((added > 0 && added < 50000)) || fail "node 3 received $added bytes for one small layer"
 
 # A removed tag no longer resolves, although the other nodes have copies.
 ctl service rm loaded >/dev/null

@@ -14,12 +14,12 @@ play() {
     </dev/null 2>&1 | cat
 }
 refused 'Include all managers' play --limit node5
-output=$(play) || fail "the playbook: $output"
+output=$(play --limit all) || fail "the playbook: $output"
 is_formed() {
   [ "$(cluster ctl 4 node ls --format '{{.Hostname}} {{.Status}} {{.ManagerStatus}}' | sort | xargs)" = \
     "node4 Ready Leader node5 Ready Reachable node6 Ready" ]
 }
 eventually 30 "the swarm is formed" is_formed
-output=$(play) || fail "the second run: $output"
+output=$(play --limit all) || fail "the second run: $output"
 is "the hosts that a second run leaves unchanged" 3 "$(grep -c ' changed=0 ' <<<"$output")"
 for node in 4 5 6; do cluster kill $node >/dev/null; done
