@@ -8,7 +8,9 @@ on_node() { cluster ctl "$1" exec --user 0 "$(cluster ctl "$1" ps -q -f name=kee
 logged() { ctl service logs --raw "$(ctl service ps -q --filter desired-state=running keeper)" 2>&1 | finds -x "$1"; }
 has_failed() { ctl service ps --no-trunc --format '{{.Error}}' keeper | finds "$1"; }
 node_logged() { cluster logs "$1" | finds "$2"; }
-audited() { ctl audit | finds "persisted-file.$1"; }
+# Earlier parts may have persisted files too.
+started=$(date +%s)
+audited() { ctl audit --since "$started" | finds "persisted-file.$1"; }
 move() {
   ctl service update --detach --no-resolve-image --constraint-rm "node.hostname==node$1" \
     --constraint-add "node.hostname==node$2" "${@:3}" keeper >/dev/null
