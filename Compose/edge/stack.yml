@@ -19,6 +19,8 @@ services:
       TRAEFIK_ENTRYPOINTS_HTTPS_ADDRESS: ":443"
       TRAEFIK_ENTRYPOINTS_HTTPS_ASDEFAULT: "true"
       TRAEFIK_ENTRYPOINTS_HTTPS_HTTP_TLS_CERTRESOLVER: acme
+      # Busy connections then end with a response while the task drains. Keep this at least 3 s below stop_grace_period.
+      TRAEFIK_ENTRYPOINTS_HTTPS_TRANSPORT_KEEPALIVEMAXTIME: 10s
       TRAEFIK_ENTRYPOINTS_READY_ADDRESS: ":8082"
       TRAEFIK_PING_MANUALROUTING: "true"
 

@@ -101,11 +101,15 @@ is "the certificate after the node's death" "$first" "$(certificate)"
 cluster start "$node" >/dev/null
 
 echo "the edge is replaced (at $SECONDS s)"
+old_edge=$(ctl service ps -q --filter desired-state=running edge_traefik)
 start_load shop.example.com
-ctl service update --quiet --no-resolve-image --force --update-monitor 1s --drain-timeout 1s edge_traefik >/dev/null
+ctl service update --quiet --no-resolve-image --force --update-monitor 1s edge_traefik >/dev/null
 one_edge() { [ "$(ctl service ps --format '{{.CurrentState}}' edge_traefik | grep -c ^Running)" = 1 ]; }
 eventually 60 "the old edge stops" one_edge
 is "the results while the edge is replaced" "200 api:2 198.18.0.200" "$(stop_load)"
+for node in 1 2 3; do
+  if cluster logs $node | finds "drain.timeout has passed.*$old_edge"; then fail "the old edge stopped with busy connections"; fi
+done
 is "the certificate after an update" "$first" "$(certificate)"
 is "the certificates issued" 1 "$(orders)"
 
