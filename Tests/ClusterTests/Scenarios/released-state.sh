@@ -29,7 +29,7 @@ is "the config" colour=blue "$(in_service 1 store cat /settings)"
 is "log lines of the old and the new task" 2 "$(ctl service logs store | grep -c 'store started')"
 eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
 ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
-is "the feature level of the upgraded swarm" 4 "$(ctl swarm features --format '{{.Level}}')"
+is "the feature level of the upgraded swarm" 5 "$(ctl swarm features --format '{{.Level}}')"
 
 # A file of a newer release stops the daemon before it changes anything.
 swarmd=$(readlink "/proc/$(<"$CLUSTER_DIR/n1/swarmd.pid")/exe")
