@@ -343,8 +343,8 @@ def create_job(name, option, *arguments):
 
 def test_jobs():
     create_job("night_dump", "schedule=@daily", "--label=com.swarmd.cron.suspend=true")
-    create_job("night_load", "after=night_dump", "--env=CODE=3")
-    create_job("night_report", "after=night_dump,night_load")
+    create_job("night_load", "after=dump", "--env=CODE=3")
+    create_job("night_report", "after=dump,load")
     run_now = "tr[data-job=night_dump] [data-action=run-now]"
     sign_in("viewer")
     go("#/jobs", "jobs")
