@@ -11,6 +11,7 @@ show_edge_logs() {
     ctl service ps --no-trunc "$service"
     timeout 10 "$root/Scripts/cluster" ctl 1 service logs "$service" 2>&1 | grep -v ' HTTP/' | tail -20
   done || true
+  tail -n 8 "$work"/*.log || true
 }
 
 # serve NAME CMD...: runs CMD on the outside client until the part ends, with its output in $work/NAME.log.
