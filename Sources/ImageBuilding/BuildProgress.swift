@@ -2,20 +2,23 @@ import BuildPlanning
 
 /// Turns buildah's output into what the client sees, and finds the reason for a failure in it.
 struct BuildProgress {
+    /// Begins the tags under which the cache keeps results. buildah prints all tags of an image, not only the new one.
+    static let cachePrefix = "localhost/cache:"
+
     /// The names that the Dockerfile has for the IDs in buildah's store.
     let names: [String: String]
-    /// The tag under which the cache keeps the result, which means nothing to the client.
-    let cacheTag: String
     private var step = ""
     private var error: String?
 
-    init(names: [String: String], cacheTag: String) { (self.names, self.cacheTag) = (names, cacheTag) }
+    init(names: [String: String]) { self.names = names }
 
     var failure: String {
         guard let error else { return "buildah failed" + (step.isEmpty ? "" : " at \(step)") }
-        guard let end = error.firstRange(of: "\": while running runtime: ")?.upperBound, !step.isEmpty else {
-            return error
+        guard !step.isEmpty else { return error }
+        if let end = error.firstRange(of: "\": copier: stat: ")?.upperBound {
+            return "the build failed at \(step): \(error[end...]). Check the path, and that .dockerignore allows it"
         }
+        guard let end = error.firstRange(of: "\": while running runtime: ")?.upperBound else { return error }
         return "the build failed at \(step): \(error[end...])"
     }
 
@@ -48,6 +51,6 @@ struct BuildProgress {
 
     private func isNoise(_ line: String) -> Bool {
         // buildah warns about every ARG without a value, even one that it sets itself, such as TARGETARCH.
-        line.contains(cacheTag) || line.hasPrefix("time=") && line.contains("build argument. Try adding")
+        line.contains(Self.cachePrefix) || line.hasPrefix("time=") && line.contains("build argument. Try adding")
     }
 }

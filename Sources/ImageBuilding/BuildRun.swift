@@ -100,7 +100,7 @@ struct BuildRun {
         try Files.write(file.text.utf8, to: folder + "/Dockerfile")
         try Files.write(Self.policy.utf8, to: folder + "/policy.json")
         try Files.write([], to: folder + "/ignore")
-        let tag = "localhost/cache:\(key)-\(stage)"
+        let tag = BuildProgress.cachePrefix + "\(key)-\(stage)"
         var arguments = ["bud", "--tag", tag] + flags
         for (path, content) in file.heredocs {
             try Files.makeFolder(folder + "/heredocs/" + path.prefix { $0 != "/" })
@@ -112,7 +112,7 @@ struct BuildRun {
         var buildah = store.command(arguments + [context.root])
         buildah.network = network
         buildah.environment.merge(settings.proxies) { $1 }
-        var progress = BuildProgress(names: Dictionary(inputs.images.map { ($1, $0) }) { min($0, $1) }, cacheTag: tag)
+        var progress = BuildProgress(names: Dictionary(inputs.images.map { ($1, $0) }) { min($0, $1) })
         let succeeded = try await buildah.run { lines in
             if case let text = progress.show(lines), !text.isEmpty { try await node.report(text) }
         }
