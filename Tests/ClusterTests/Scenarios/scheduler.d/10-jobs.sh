@@ -4,7 +4,11 @@
 # job_runs JOB FILTER: jq on the job's runs, as the manager `$via` reports them.
 job_runs() { api "$via" "/swarmd/services/$1/runs" | jq -r ".Runs | $2"; }
 has_runs() { [ "$(job_runs "$1" "map(select($2)) | length")" -ge "$3" ]; }
-is_idle() { api "$via" /swarmd/jobs | jq -e 'all(.[].Runs[]; .EndedAt)'; }
+# A child's run is recorded one commit after its parent has ended, so all jobs must also have the same instants.
+is_idle() {
+  api "$via" /swarmd/jobs |
+    jq -e 'all(.[].Runs[]; .EndedAt) and (map([.Runs[].ScheduledAt] | unique) | unique | length == 1)'
+}
 has_metric() { cluster run "$via" curl -s -m 10 http://127.0.0.1:9323/metrics | finds "^swarmd_job_$1$"; }
 # stock ARGS...: the stock client, which must not wait for a run.
 stock() { timeout 60 "$root/Scripts/cluster" docker 1 "$@" >/dev/null || fail "docker $*: status $?"; }
