@@ -280,6 +280,12 @@ package actor ImageService {
         }
     }
 
+    /// Like ``keepImage(losing:to:)``, but only for a built image.
+    func keepBuiltImage(losing tag: String, to newID: String) async throws(SwarmError) {
+        guard let record = try await record(named: tag), let old = try? await describe(record) else { return }
+        if SharedImageStore.isBuilt(old) { try await keepImage(losing: tag, to: newID) }
+    }
+
     /// Removes a name unless it has moved to another image.
     func deleteRecord(_ name: String, ifImageIs id: String) async throws(SwarmError) {
         guard let record = try await record(named: name), try await describe(record).id == id else { return }
