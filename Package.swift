@@ -409,7 +409,7 @@ let sourceTargets: [Target] = selected.map { module in
         case "ContainerdAPI", "OTLPMessages": generated
         // Beside the whole of Foundation, which gRPC brings, the compiler takes C's `stat` for now Glibc's and now
         // CoreFoundation's, by the order in which it happens to read the files.
-        case "ContainerdRuntime": lenient + strict
+        case "ContainerdRuntime", "ImageBuilding": lenient + strict
         default: checked + strict
         }
     return switch module.tier {
