@@ -29,7 +29,6 @@ extension ImageService {
             file.history = [.init(created: now, comment: "Imported from -")]
             let target = try await self.storeManifest(file, [layer], writer)
             try await self.unpack([layer], diffIDs: [diffID], lease: lease)
-            if let name { try await self.keepBuiltImage(losing: name, to: target.id) }
             try await self.putRecords([name ?? target.id], target.descriptor)
             return target.id
         }

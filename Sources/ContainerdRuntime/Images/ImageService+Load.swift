@@ -143,7 +143,6 @@ extension ImageService {
             }
             let target = try await storeManifest(bytes, decoded.rootfs.diffIDs, layers, writer)
             try await unpack(layers, diffIDs: decoded.rootfs.diffIDs, lease: writer.lease)
-            for name in names { try await keepBuiltImage(losing: name, to: target.id) }
             try await putRecords(names.isEmpty ? [target.id] : names, target.descriptor)
             loaded += names.isEmpty ? [target.id] : names.map { ImageReference($0)?.familiar ?? $0 }
         }
@@ -180,7 +179,6 @@ extension ImageService {
                 loaded.append(id)
                 continue
             }
-            try await keepBuiltImage(losing: name, to: id)
             try await putRecords([name], entry)
             loaded.append(ImageReference(name)?.familiar ?? name)
         }

@@ -249,6 +249,7 @@ package actor ImageService {
                     _ = try await client.images.create(.with { $0.image = image }, options: ContainerdClient.quick)
                 }
             } catch where error.code == .conflict {
+                try await keepBuiltImage(losing: name, to: target)
                 try await containerd("Images.Update") {
                     _ = try await client.images.update(
                         .with {
@@ -281,9 +282,11 @@ package actor ImageService {
     }
 
     /// Like ``keepImage(losing:to:)``, but only for a built image.
-    func keepBuiltImage(losing tag: String, to newID: String) async throws(SwarmError) {
-        guard let record = try await record(named: tag), let old = try? await describe(record) else { return }
-        if SharedImageStore.isBuilt(old) { try await keepImage(losing: tag, to: newID) }
+    private func keepBuiltImage(losing name: String, to target: BlobDescriptor) async throws(SwarmError) {
+        guard let record = try await record(named: name), record.target.digest != target.digest,
+            let old = try? await describe(record), old.id != name, SharedImageStore.isBuilt(old)
+        else { return }
+        try await keepImage(losing: name, to: "")
     }
 
     /// Removes a name unless it has moved to another image.

@@ -86,6 +86,11 @@ is "the task's errors" "" "$(ctl service ps --format '{{.Error}}' built)"
 [ "$(metric $keeper swarmd_image_sent_bytes_total)" -gt $((relayed + 500000)) ] || fail "the keeper sent no layer"
 cluster run $keeper nft delete table inet images-test
 
+# A tag that moves leaves the digest behind.
+docker image tag busybox built:1
+has_image 1 "$pinned" || fail "the built image went with its tag"
+docker image rm built:1 >/dev/null
+
 # Without the service, nothing is kept.
 ctl service rm built >/dev/null
 eventually 60 "the containers are removed" has_no_container built
