@@ -129,6 +129,8 @@ struct StickyFindings {
         } else {
             finding.details = ["The node has been removed from the swarm."]
         }
+        // Moving the other service's tasks loses nothing.
+        if let fit, fit.unmet.allSatisfy({ if case .avoid = $0 { true } else { false } }) { return finding }
         finding.remedies.append(
             "To start on another node WITHOUT those volumes, run "
                 + "`swarmctl service reassign \(Wording.quoted(service)) \(tasks[0].slot ?? 0)`.")

@@ -61,9 +61,14 @@ extension Requirement {
         case .with(let other):
             return "Run \(context.serviceName(other)) on a node that suits both services, or remove the rule with "
                 + "\(update("--label-rm \(ServiceOptionTable.prefix)placement.with"))."
-        case .avoid(let other, isOwnRule: false):
-            return "Add a node, or change placement.avoid of \(context.serviceName(other)), which names this service."
-        case .avoid, .alone:
+        case .avoid(let other, let isOwnRule):
+            let rival = context.serviceName(other)
+            let change =
+                isOwnRule
+                ? "remove the rule with \(update("--label-rm \(ServiceOptionTable.prefix)placement.avoid"))"
+                : "change placement.avoid of \(rival), which names this service"
+            return "Make room with `swarmctl service rebalance \(Wording.quoted(rival))`, or \(change)."
+        case .alone:
             return "Add a node, or remove the rule with "
                 + "\(update("--label-rm \(ServiceOptionTable.prefix)placement.avoid"))."
         case .slotNode: return "Give the slot another node with `swarmctl service reassign`."

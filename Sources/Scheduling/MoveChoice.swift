@@ -15,6 +15,9 @@ struct MoveChoice {
     private var movable: [Int: [(id: ObjectID, slot: Int)]] = [:]
     /// Nodes on which the service's tasks break an affinity rule with another service.
     private var isMisplaced: [Bool]
+    /// Nodes that a rival waits for.
+    private var claimed: Set<Int> = []
+    private var hasRivals = false
     private let avoidsItself: Bool
     /// Nodes whose other tasks need this service beside them.
     private let needed: [Bool]?
@@ -27,14 +30,17 @@ struct MoveChoice {
         lastingFilters = FilterChain(own.filter { !$0.dependsOnOtherTasks }, locations)
         (avoidsItself, needed) = (affinities.contains(.alone), locations.nodes(needing: spec.name))
         isMisplaced = ledger.nodes.indices.map { _ in false }
+        var tally = ServiceTally(of: service.id, in: store, ledger, at: now)
+        let claims = RivalClaims(service: service, counts: tally.counts, ledger: ledger, locations: locations, now: now)
         for requirement in affinities {
             if case .with(let partner) = requirement {
                 isMisplaced = zip(isMisplaced, locations.nodes(keeping: partner)).map { $0 || !$1 }
             } else if case .avoid(let rival, _) = requirement {
                 isMisplaced = zip(isMisplaced, locations.nodes(keeping: rival)).map { $0 || $1 }
+                claimed.formUnion(claims.nodes(for: rival))
+                hasRivals = true
             }
         }
-        var tally = ServiceTally(of: service.id, in: store, ledger, at: now)
         var (serving, wanted): ([(id: ObjectID, slot: Int, node: Int)], [Int: Int]) = ([], [:])
         store.forEachTask(ofService: service.id) { task in
             guard task.desiredState <= .running, let slot = task.slot else { return }
@@ -56,7 +62,7 @@ struct MoveChoice {
     }
 
     func accepts(_ node: Int, _ ledger: NodeLedger) -> Bool {
-        tally.failures[node] == 0 && filters.refusal(at: node, ledger, tally) == nil
+        tally.failures[node] == 0 && !claimed.contains(node) && filters.refusal(at: node, ledger, tally) == nil
     }
 
     /// Misplaced tasks go first, then those of the fullest node. Returns nil if no move to these nodes helps.
@@ -64,8 +70,10 @@ struct MoveChoice {
         best(from: Array(movable.keys), to: targets, ledger)
     }
 
-    /// Whether a move would help if all tasks served, and the nodes had room and no recent failures.
+    /// Whether a move would help if all tasks served, and the nodes had room and no recent failures. A rival can
+    /// begin to wait at any time.
     func couldImproveLater(_ ledger: NodeLedger) -> Bool {
+        guard !hasRivals else { return true }
         let nodes = ledger.nodes.indices.filter { ledger.isAvailable[$0] }
         let targets = nodes.filter { lastingFilters.refusal(at: $0, ledger, tally) == nil }
         let sources = nodes.filter { tally.counts[$0] > 0 }
@@ -82,7 +90,9 @@ struct MoveChoice {
         return task
     }
 
-    private func breaksRule(_ node: Int) -> Bool { isMisplaced[node] || avoidsItself && tally.counts[node] > 1 }
+    private func breaksRule(_ node: Int) -> Bool {
+        isMisplaced[node] || claimed.contains(node) || avoidsItself && tally.counts[node] > 1
+    }
 
     private func best(from sources: [Int], to targets: [Int], _ ledger: NodeLedger) -> (source: Int, target: Int)? {
         func isEmptier(_ node: Int, _ other: Int) -> Bool { balance.isEmptier(node, than: other, ledger, tally) }

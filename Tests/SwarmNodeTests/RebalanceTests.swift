@@ -138,6 +138,38 @@ import Testing
         #expect(swarm.counts("web") == [0, 4])
     }
 
+    @Test(arguments: [true, false])
+    func `a service that took every node makes room for one that it avoids`(isAutomatic: Bool) throws {
+        var swarm = PlacementSwarm(nodes: 3)
+        try swarm.create("web", 5, ["placement.avoid": "db", "rebalance": "\(isAutomatic)"])
+        swarm.advance(60)
+        try swarm.create("db", 1)
+        #expect(swarm.nodes("db") == ["-"])
+        if !isAutomatic { try swarm.request(PlacementRequest(), of: "web") }
+        swarm.advance(120)
+        #expect(swarm.nodes("db") == ["n3"] && swarm.counts("web").sorted() == [0, 2, 3])
+        #expect(swarm.moves("started") == 1)
+    }
+
+    @Test func `a sticky slot gets its node back from a service that avoids it`() throws {
+        var swarm = PlacementSwarm(nodes: 3)
+        try swarm.create("db", 1, ["placement.sticky": "true"])
+        try swarm.submit(.removeService(id: try swarm.service("db").id))
+        try swarm.create("web", 5, ["placement.avoid": "db", "rebalance": "true"])
+        try swarm.create("db", 1, ["placement.sticky": "true"])
+        #expect(swarm.nodes("db") == ["-"])
+        swarm.advance(120)
+        #expect(swarm.nodes("db") == ["n1"] && swarm.counts("web").sorted() == [0, 2, 3])
+    }
+
+    @Test func `no node is freed for a rival that would not fit on it`() throws {
+        var swarm = PlacementSwarm(nodes: 2)
+        try swarm.create("web", 4, ["placement.avoid": "db", "rebalance": "true"])
+        try swarm.create("db", 1, cpus: 1000)
+        swarm.advance(120)
+        #expect(swarm.counts("web") == [2, 2] && swarm.moves("started") == 0)
+    }
+
     @Test func `the label warns of volumes that stay behind`() throws {
         var swarm = PlacementSwarm(nodes: 1)
         let response = try swarm.create("db", 1, Self.automatic) {

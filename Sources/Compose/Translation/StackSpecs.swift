@@ -48,6 +48,7 @@ extension StackSpecs {
     /// The services in an order in which each comes after those that it depends on; by name where that leaves a choice.
     ///
     /// A cycle is broken where it begins. A job depends on its parents, so that no step forms a cycle of jobs.
+    /// Services that avoid others come last, or they could take every node first.
     package var servicesInOrder: [StackService] {
         let keys = Dictionary(services.map { ($0.spec.name, $0.key) }) { first, _ in first }
         let services = services.map { service in
@@ -60,7 +61,8 @@ extension StackSpecs {
         let byKey = Dictionary(services.map { ($0.key, $0) }) { first, _ in first }
         var ordered: [StackService] = []
         var seen: Set<String> = []
-        for service in services where !seen.contains(service.key) {
+        let others = services.filter { !$0.spec.options.placementAvoid.isEmpty }
+        for service in services.filter(\.spec.options.placementAvoid.isEmpty) + others where !seen.contains(service.key) {
             seen.insert(service.key)
             var stack: [(service: StackService, next: Int)] = [(service, 0)]
             while let (top, next) = stack.last {
