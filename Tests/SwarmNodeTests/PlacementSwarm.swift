@@ -62,10 +62,11 @@ struct PlacementSwarm {
         return String(describing: try submit(.createService(spec, registryAuth: nil)))
     }
 
-    mutating func update(_ name: String, _ change: (inout ServiceSpec) -> Void) throws {
+    @discardableResult
+    mutating func update(_ name: String, _ change: (inout ServiceSpec) -> Void) throws -> String {
         var service = try service(name)
         change(&service.spec)
-        try submit(.updateService(id: service.id, version: service.version.index, service.spec, .init()))
+        return "\(try submit(.updateService(id: service.id, version: service.version.index, service.spec, .init())))"
     }
 
     mutating func request(_ request: PlacementRequest, of name: String) throws {

@@ -57,6 +57,15 @@ import Testing
         #expect(swarm.nodes("db") == ["n2", "n3"])
     }
 
+    @Test func `a stopped service that becomes sticky can be told where its volumes are`() throws {
+        var swarm = PlacementSwarm(nodes: 3)
+        try swarm.create("db", 0)
+        #expect(try swarm.update("db") { $0.set("placement.sticky", "true") }.contains("reassign --node"))
+        try swarm.request(PlacementRequest(slot: 1, node: "n3"), of: "db")
+        try swarm.update("db") { $0.scale(to: 1) }
+        #expect(swarm.nodes("db") == ["n3"])
+    }
+
     @Test func `adding the label binds the running tasks, and removing it frees them`() throws {
         var swarm = PlacementSwarm(nodes: 2)
         try swarm.create("db", 1)

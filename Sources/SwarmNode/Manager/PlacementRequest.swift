@@ -1,3 +1,4 @@
+import Affinity
 import Scheduling
 import Store
 package import SwarmCore
@@ -60,7 +61,8 @@ struct PlacementChange {
         guard service.spec.options.placementSticky else {
             throw refusal(.conflict, "the service has no \(ServiceOptionTable.prefix)placement.sticky")
         }
-        guard service.placementState?.slotNodes?[String(slot)] != nil else {
+        let isPossible = node != nil && slot >= 1 && slot <= PlacementValidation.maximumStickySlots
+        guard isPossible || service.placementState?.slotNodes?[String(slot)] != nil else {
             throw refusal(.notFound, "that slot has never had a node. See `swarmctl explain \(name)`")
         }
         if let node, !store.nodes.contains(node) { throw refusal(.notFound, "node \(node) not found") }
@@ -72,6 +74,6 @@ struct PlacementChange {
             let host = store.nodes[live.nodeID ?? ""]?.description.hostname ?? live.nodeID ?? ""
             throw refusal(.conflict, "it has a task on node \(host). Drain that node or scale the service to 0 first")
         }
-        service.editPlacement { $0.slotNodes?[String(slot)] = node ?? "" }
+        service.editPlacement { $0.slotNodes = ($0.slotNodes ?? [:]).merging([String(slot): node ?? ""]) { $1 } }
     }
 }

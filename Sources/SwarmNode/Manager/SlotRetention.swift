@@ -35,9 +35,22 @@ struct SlotRetention {
                 guard !service.spec.options.placementSticky else { continue }
                 service.editPlacement { $0.slotNodes = nil }
                 outcome.actions[index] = .update(.service(service))
+            case .update(.service(let service)) where service.spec.options.placementSticky:
+                outcome.warn(unknownNodes(of: service))
             default: break
             }
         }
+    }
+
+    /// A service that becomes sticky without a task has nothing from which to learn where its volumes are.
+    private func unknownNodes(of service: Service) -> [String] {
+        guard store.services[service.id]?.spec.options.placementSticky == false,
+            !store.tasks(ofService: service.id).contains(where: { $0.nodeID != nil && $0.desiredState < .remove })
+        else { return [] }
+        return [
+            "service \(service.spec.name) has no task, so its slots will stick to the nodes on which they next start. "
+                + "If its volumes exist, first run `swarmctl service reassign --node NODE \(service.spec.name) SLOT`"
+        ]
     }
 
     private func retain(_ service: Service) throws(SwarmError) -> [StoreAction] {
