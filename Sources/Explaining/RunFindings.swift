@@ -42,7 +42,10 @@ struct RunFindings {
             isProblem ? .problem : .info, .runs, "run-\(run.state.rawValue)",
             "run \(run.number) \(verb)\(when): \(run.reason ?? "")")
         if run.lacksParents {
-            finding.remedies = ["Retry the job that failed with `swarmctl service retry`. This job then follows."]
+            finding.remedies = [
+                "Retry a parent that failed with `swarmctl service retry`, or run one with `swarmctl service trigger`. "
+                    + "This job then follows."
+            ]
         } else if isProblem {
             finding.remedies = ["Run it again with `swarmctl service retry \(name)`."]
             if run.state == .failed {

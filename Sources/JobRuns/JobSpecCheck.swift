@@ -21,6 +21,11 @@ package enum JobSpecCheck {
         guard spec.isScheduledJob else {
             throw invalid("\(first) has no effect by itself: set \(prefix)schedule or \(prefix)after, or remove it")
         }
+        guard spec.isGlobal || spec.maxConcurrent > 0 && spec.totalCompletions > 0 else {
+            throw invalid(
+                "scheduled job \(spec.name) cannot have 0 replicas: its runs would succeed without doing anything. "
+                    + "To pause it, set \(prefix)suspend")
+        }
         guard let text = options.cronSchedule else { return }
         guard options.cronAfter.isEmpty else {
             throw invalid(

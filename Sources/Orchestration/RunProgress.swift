@@ -19,6 +19,8 @@ struct RunProgress {
 
     init(_ job: ScheduledJob, wanted: [SlotKey], tasks: [SwarmTask], nodes: Table<Node>) {
         let spec = job.service.spec
+        // These were replaced before they started, and cost no attempt.
+        let tasks = tasks.filter { $0.desiredState != .remove }
         let slots = Slot.group(tasks, isGlobal: spec.isGlobal)
         for task in tasks where task.status.state != .complete {
             let isOver = task.isStopped || !task.isCurrent || Self.isLost(task, nodes: nodes)

@@ -74,6 +74,12 @@ extension Workspace {
         let variables = ["SWARMD_RUN=\(run.number)", "SWARMD_RUN_TIME=\(run.scheduledAt)"]
         let own = service.spec.taskTemplate.containerSpec?.env ?? []
         service.spec.taskTemplate.containerSpec?.env = variables + own
+        // A task that has not started follows an update, which may be what lets it start.
+        for task in progress.live where task.status.state < .assigned || task.desiredState == .ready {
+            guard task.spec != service.spec.taskTemplate, !task.isHeld else { continue }
+            if draft.accepts(.task, task.id) { want(.remove, of: task) }
+            revisit(at: now)
+        }
         for (key, failure) in progress.vacancies {
             guard !draft.isFull else { return revisit(at: now) }
             let backoff = failure.flatMap { RestartBackoff.delay(after: $0, spec: service.spec) }
@@ -82,7 +88,7 @@ extension Workspace {
             createTask(
                 of: service, in: key, desired: isDelayed ? .ready : .complete, startAfter: start, backoff: backoff)
         }
-        for task in progress.live where task.desiredState == .ready {
+        for task in progress.live where store.tasks[task.id]?.desiredState == .ready {
             guard task.startAfter ?? now <= now, draft.accepts(.task, task.id) else {
                 revisit(at: max(task.startAfter ?? now, now))
                 continue

@@ -29,6 +29,24 @@ import Testing
         #expect(try swarm.states("j") == [.succeeded, .running])
     }
 
+    @Test mutating func `an update reaches a task that no node takes, and costs no attempt`() throws {
+        try swarm.create("j", ["schedule": "@hourly"])
+        try swarm.update("j") { $0.taskTemplate.placement = Placement(constraints: ["node.labels.x==y"]) }
+        try swarm.command(.trigger, "j")
+        #expect(swarm.live("j").map(\.status.state) == [.pending])
+        try swarm.update("j") { $0.taskTemplate.placement = nil }
+        #expect(swarm.live("j").map(\.status.state) == [.assigned])
+        swarm.report("j", .complete)
+        #expect(try swarm.states("j") == [.succeeded])
+    }
+
+    @Test mutating func `a job without replicas is refused`() throws {
+        var spec = JobSwarm.spec("j", ["schedule": "@hourly"])
+        spec.mode.replicatedJob?.maxConcurrent = 0
+        let error = #expect(throws: SwarmError.self) { try swarm.submit(.createService(spec, registryAuth: nil)) }
+        #expect(error?.message.contains("cannot have 0 replicas") == true)
+    }
+
     @Test mutating func `after an outage only the latest instant runs, and only within the deadline`() throws {
         try swarm.create("late", ["schedule": "@hourly"])
         try swarm.create("strict", ["schedule": "@hourly", "deadline": "5m"])

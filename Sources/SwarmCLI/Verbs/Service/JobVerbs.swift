@@ -82,7 +82,10 @@ enum JobVerbs {
 
     private static func printLogs(of number: String, _ report: JobReport, _ invocation: Invocation) async throws {
         guard let run = report.runs.first(where: { number == "last" ? $0.startedAt != nil : "\($0.number)" == number })
-        else { throw CommandFailure("job \(report.name) has no run \(number): see `service runs \(report.name)`") }
+        else {
+            let missing = number == "last" ? "run that has started" : "run \(number)"
+            throw CommandFailure("job \(report.name) has no \(missing): see `service runs \(report.name)`")
+        }
         guard !run.tasks.isEmpty else {
             throw CommandFailure("run \(run.number) of job \(report.name) has no tasks, and so no logs")
         }
