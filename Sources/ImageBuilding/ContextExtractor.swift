@@ -43,7 +43,9 @@ final class ContextExtractor: Sendable {
     func finish() throws(SwarmError) {
         try state.withLock { state throws(SwarmError) in
             closeFile(&state)
-            guard state.decoder.isWhole else {
+            // Docker's client ends without padding when it adds a Dockerfile from outside the context.
+            let padding = [UInt8](repeating: 0, count: Int((512 - state.receivedBytes % 512) % 512))
+            guard (try? state.decoder.receive(padding))?.isEmpty == true, state.decoder.isWhole else {
                 throw SwarmError(.invalidArgument, "the build context is not a tar archive, or it ends early")
             }
             for folder in state.folders { setTime(folder) }

@@ -56,6 +56,11 @@ final class BuildContextTests {
         #expect(isRefused("ends early") { try extract(Array(file("a", text).prefix(1000))) })
     }
 
+    @Test func `an archive may end without padding, but not within a file`() throws {
+        #expect(try extract(Array(file("a", "text").prefix(516))).text("a", maximumBytes: 10) == "text")
+        #expect(isRefused("ends early") { try extract(Array(file("b", "text").prefix(515))) })
+    }
+
     @Test func `ignored files are removed, except for the exceptions`() throws {
         try extract(file(".dockerignore", "*\n!a/keep"), file("a/keep"), file("a/drop"), file("b/keep"))
             .removeIgnored(BuildOptions())
