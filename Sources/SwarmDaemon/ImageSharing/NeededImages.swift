@@ -1,10 +1,13 @@
+import FoundationEssentials
 import ImageSharing
 import Orchestration
 import Store
 import SwarmCore
 import SwarmModel
 
-/// The images of all services and their revisions. An actor, because decoding revisions must not block the node's loop.
+/// The images of all services, and of their and their stacks' revisions.
+///
+/// An actor, because decoding revisions must not block the node's loop.
 actor NeededImages {
     private struct Entry {
         var version: UInt64
@@ -12,7 +15,19 @@ actor NeededImages {
         var earlier: Set<ImageKey>
     }
 
+    /// The part of a stack's revision that names images.
+    private struct StackRevision: Decodable {
+        struct KeptService: Decodable {
+            var spec: ServiceSpec
+            enum CodingKeys: String, CodingKey { case spec = "Spec" }
+        }
+        var services: [KeptService]
+        enum CodingKeys: String, CodingKey { case services = "Services" }
+    }
+
     private var entries: [ObjectID: Entry] = [:]
+    /// By the config that holds the revision, whose content never changes.
+    private var stackImages: [ObjectID: [ImageKey]] = [:]
 
     /// Each image with one of its users, in words: `service web`.
     func images(in store: ObjectStore, where isWanted: @Sendable (ImageKey) -> Bool) -> [ImageKey: String] {
@@ -28,7 +43,23 @@ actor NeededImages {
             }
         }
         entries = seen
+        var revisions: [ObjectID: [ImageKey]] = [:]
+        for config in store.configs.sorted where config.spec.labels?[StackLabel.revision] != nil {
+            let keys: [ImageKey] = stackImages[config.id] ?? Self.images(inRevision: config)
+            revisions[config.id] = keys
+            for key in keys where users[key] == nil && isWanted(key) {
+                users[key] = "a revision of stack \(config.spec.labels?[StackLabel.namespace] ?? "")"
+            }
+        }
+        stackImages = revisions
         return users
+    }
+
+    private static func images(inRevision config: Config) -> [ImageKey] {
+        guard let data = Data(base64Encoded: config.spec.data ?? ""),
+            let revision = try? JSONDecoder().decode(StackRevision.self, from: data)
+        else { return [] }
+        return revision.services.compactMap { ($0.spec.taskTemplate.containerSpec?.image).flatMap(ImageKey.init) }
     }
 
     private static func entry(of service: Service) -> Entry {
