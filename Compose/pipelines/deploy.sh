@@ -20,6 +20,8 @@ for file; do set -- "$@" --compose-file "$file"; shift; done
 [ -n "${SWARMCTL_TOKEN:-}" ] ||
   stop 2 "SWARMCTL_TOKEN is not set. Make one with 'swarmctl token create --role deployer --stack $stack NAME'."
 
+case $timeout in *[0-9][hms] | *[0-9]ms) ;; *) stop 2 "DEPLOY_TIMEOUT is $timeout. Give it a unit, as in 10m or 90s." ;; esac
+
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 ca=${SWARM_CA:-}
@@ -48,9 +50,14 @@ if $plan_only; then exit 0; fi
 
 echo "== Deploy"
 before=$(newest_revision) || stop 1 "the revisions of stack $stack could not be read. Nothing was changed."
-if ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack"; then exit 0; fi
+{ ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack" 2>&1 && : >"$work/deployed"; } |
+  tee "$work/log"
+if [ -e "$work/deployed" ]; then exit 0; fi
 
 after=$(newest_revision) || stop 3 "the deployment of stack $stack failed, and the manager does not answer."
+if [ "$after" = "$before" ] && grep -qx 'Nothing was changed.' "$work/log"; then
+  stop 1 "the deployment of stack $stack was refused. Nothing was changed."
+fi
 [ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
 [ -n "$before" ] || stop 3 "the first deployment of stack $stack failed. It is left in place for 'swarmctl explain'."
 echo "== Roll back to revision $before"

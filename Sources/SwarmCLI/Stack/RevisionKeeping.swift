@@ -39,6 +39,17 @@ enum RevisionKeeping {
         }
     }
 
+    /// Removes the revision of a refused deployment, unless a request took effect although it seemed to fail.
+    static func discard(
+        _ number: Int, of stack: String, ifStill before: StackSnapshot, _ client: EngineClient
+    ) async throws {
+        let now = try await StackSnapshot.read(stack, client)
+        guard now.state.services.map(\.spec) == before.state.services.map(\.spec),
+            let record = now.revisions.last, record.revision.number == number
+        else { return }
+        try await client.remove("config", record.config.id)
+    }
+
     /// `user@host`, as this machine knows them.
     static func author(_ environment: [String: String]) -> String {
         let names = ["SUDO_USER", "USER", "LOGNAME"].compactMap { environment[$0] }.filter { !$0.isEmpty }

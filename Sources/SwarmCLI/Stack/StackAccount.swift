@@ -10,6 +10,9 @@ package struct StackAccount: Sendable {
 
     package init() {}
 
+    /// Whether the engine refused something, and nothing was done.
+    var wasRefusedWhole: Bool { done.isEmpty && !refused.isEmpty }
+
     /// The current thing is done.
     package mutating func finish(_ verb: String) {
         if let current { done.append("\(verb) \(current)") }

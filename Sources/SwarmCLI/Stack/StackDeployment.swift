@@ -62,6 +62,10 @@ struct StackDeployment {
             try await rollOut()
             try await prune { $0.kind != .service || !first.contains($0.name) }
         } catch let failure as CommandFailure {
+            if account.wasRefusedWhole, let number = account.revision {
+                // If this fails, the revision only stays in the history.
+                try? await RevisionKeeping.discard(number, of: stack, ifStill: intent.snapshot, client)
+            }
             throw CommandFailure(account.words(stack, failure.message), status: failure.status)
         } catch let error as SwarmError {
             throw CommandFailure(account.words(stack, error.description), status: 1)

@@ -45,6 +45,27 @@ is "the revisions after a plan" 1 "$(ctl stack history -q shop)"
 refused 'rolled back to revision 1' pipeline shop
 eventually 20 "the first version is served after the rollback" serves one
 refused 'Nothing was changed' pipeline other
+
+# A refused deployment leaves no revision, and undoes no change that was made by hand.
+ctl service update --detach --label-add by=hand shop_web >/dev/null
+create port-holder --replicas 0 --publish 8451:80 busybox true
+revisions=$(ctl stack history -q shop)
+sed -i s/8450/8451/ "$files/my app/stack.yml"
+refused 'was refused. Nothing was changed' pipeline shop
+is "the revisions after a refusal" "$revisions" "$(ctl stack history -q shop)"
+is "the label after a refusal" hand "$(ctl service inspect --format '{{.Spec.Labels.by}}' shop_web)"
+
+# The stack's revisions keep the image of a service that is gone.
+image=$(ctl service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' shop_web)
+ctl service rm port-holder shop_web >/dev/null
+has_no_shop_container() { [ -z "$(for node in 1 2 3; do cluster docker $node ps -aq --filter name=shop_web; done)" ]; }
+eventually 60 "the containers are removed" has_no_shop_container
+kept=0
+for node in 1 2 3; do
+  if output=$(cluster docker $node image rm "$image" 2>&1); then continue; fi
+  if finds 'a revision of stack shop needs it' <<<"$output"; then kept=$((kept + 1)); fi
+done
+((kept > 0)) || fail "no node keeps the image of the stack's revision"
 ctl stack rm --wait shop >/dev/null
 
 echo "-- Terraform"
