@@ -6,7 +6,8 @@
 #   SWARMCTL_TOKEN   a deployer's token for STACK
 #   SWARM_CA         for tcp://, the certificate of the manager's CA: its text, or its file's path
 #   DEPLOY_TIMEOUT   for the deployment, and again for a rollback (10m)
-# Exit status: 0 deployed; 1 failed, and the stack is as before; 2 usage; 3 failed, and the stack needs attention.
+# Exit status: 0 deployed; 1 failed, and the stack is unchanged or back at its last revision; 2 usage; 3 failed, and the
+# stack needs attention. A rollback also undoes changes that were made by hand since that revision.
 set -eu
 
 stop() { echo "deploy.sh: $2" >&2; exit "$1"; }
@@ -50,12 +51,15 @@ if $plan_only; then exit 0; fi
 
 echo "== Deploy"
 before=$(newest_revision) || stop 1 "the revisions of stack $stack could not be read. Nothing was changed."
-{ ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack" 2>&1 && : >"$work/deployed"; } |
-  tee "$work/log"
-if [ -e "$work/deployed" ]; then exit 0; fi
+{
+  status=0
+  ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack" 2>&1 || status=$?
+  echo $status >"$work/status"
+} | tee "$work/log"
+if [ "$(cat "$work/status")" = 0 ]; then exit 0; fi
 
 after=$(newest_revision) || stop 3 "the deployment of stack $stack failed, and the manager does not answer."
-if [ "$after" = "$before" ] && grep -qx 'Nothing was changed.' "$work/log"; then
+if [ "$after" = "$before" ] && [ "$(cat "$work/status")" = 1 ] && grep -qx 'Nothing was changed.' "$work/log"; then
   stop 1 "the deployment of stack $stack was refused. Nothing was changed."
 fi
 [ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
