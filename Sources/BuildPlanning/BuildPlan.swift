@@ -34,12 +34,13 @@ package struct BuildPlan: Sendable {
     package private(set) var target = 0
     private var expansion: Expansion
     private let platform: String
+    private let arguments: [String: String]
 
     /// `architecture` is the node's, in Go's spelling.
     package init(
         _ file: Dockerfile, arguments: [String: String], target name: String?, architecture: String
     ) throws(SwarmError) {
-        (escape, platform) = (file.escape, "linux/\(architecture)")
+        (escape, platform, self.arguments) = (file.escape, "linux/\(architecture)", arguments)
         expansion = Expansion(variables: [:])
         for side in ["BUILD", "TARGET"] {
             for (key, value) in ["PLATFORM": platform, "OS": "linux", "ARCH": architecture] {
@@ -97,6 +98,12 @@ package struct BuildPlan: Sendable {
         guard letters.contains("--mount") || letters.contains("--from") else { return }
         throw SwarmError(
             .permissionDenied, "[host-path] an ONBUILD trigger uses --mount or --from: write it as an instruction")
+    }
+
+    /// A stage's `ARG` instruction, followed by the values that it gets from the client or from a global one.
+    func inputs(ofArgument instruction: Dockerfile.Instruction) -> [String] {
+        let names = instruction.arguments.shellWords.map(\.assignment).map { name, _ in name }
+        return [instruction.text] + names.map { (arguments[$0] ?? expansion.variables[$0]).map { "=" + $0 } ?? "" }
     }
 
     /// The stage and all that it depends on. A stage depends only on earlier ones.

@@ -6,6 +6,8 @@ package struct BuildahFile: Sendable {
     package static let volumeLabel = "swarmd.build.volume."
     /// buildah's cache ignores mounts, so a label with their content's digest precedes the `RUN`.
     package static let mountLabel = "swarmd.build.mounts"
+    /// Except in a `RUN`, the cache also ignores the values of arguments. A label with their hash precedes their use.
+    package static let argumentLabel = "swarmd.build.arguments"
     /// The additional build context that holds the here-documents of `COPY`.
     package static let heredocContext = "swarmd-heredocs"
 
@@ -39,17 +41,28 @@ package struct BuildahFile: Sendable {
             lines.append("ARG \(name)\(shown ?? "")")
         }
         var shells: [Int: [String]] = [:]
+        var arguments: [Int: [String]] = [:]
         for index in plan.needed(by: last) {
             let stage = plan.stages[index]
             var shell: [String]?
-            if case .stage(let parent) = stage.base { shell = shells[parent] }
+            var (declared, labelledCount): ([String], Int) = ([], 0)
+            if case .stage(let parent) = stage.base { (shell, declared) = (shells[parent], arguments[parent] ?? []) }
             if case .image(let name) = stage.base { shell = inputs.shells[name]?.map(\.jsonQuoted) }
             lines.append("FROM \(name(of: stage.base)) AS \(stage.name)")
             for step in stage.steps {
                 if step.instruction.keyword == "SHELL" { shell = step.instruction.arguments.jsonList }
+                if step.instruction.keyword == "ARG" {
+                    declared += plan.inputs(ofArgument: step.instruction)
+                } else if declared.count > labelledCount, step.instruction.keyword != "RUN",
+                    step.instruction.text.contains("$")
+                {
+                    let hash = Packed.digest(of: ArraySlice(declared.joined(separator: "\0").utf8))
+                    lines.append("LABEL \(Self.argumentLabel)=\(hash)")
+                    labelledCount = declared.count
+                }
                 try add(step, shell: shell)
             }
-            shells[index] = shell
+            (shells[index], arguments[index]) = (shell, declared)
         }
     }
 

@@ -45,7 +45,8 @@ struct ImageDocument: Sendable {
         var volumes = root["config"]["Volumes"].members
         for (key, path) in labels where key.hasPrefix(BuildahFile.volumeLabel) { volumes[path] = .object([:]) }
         root["config"]["Volumes"] = volumes.isEmpty ? .null : .object(volumes)
-        labels = labels.filter { !$0.key.hasPrefix(BuildahFile.volumeLabel) && $0.key != BuildahFile.mountLabel }
+        let cacheKeys = [BuildahFile.mountLabel, BuildahFile.argumentLabel]
+        labels = labels.filter { !$0.key.hasPrefix(BuildahFile.volumeLabel) && !cacheKeys.contains($0.key) }
             .merging(added) { $1 }.merging([Self.builtLabel: "true"]) { $1 }
         // These describe buildah's own store, and differ between equal builds.
         for key in ["parent", "container", "container_config"] { root[key] = .null }

@@ -36,6 +36,14 @@ first=$(image_id app)
 touch app/logs/keep.log app/logs/new.log
 is "the image after changes of times and ignored files" "$first" "$(ctl build -q "${app[@]}")"
 
+project stamped 'ARG GIVEN' 'ARG OWN=1' 'ENV VERSION=$GIVEN.$OWN'
+stamped() { build -t stamped --build-arg "GIVEN=$1" stamped; inside stamped sh -c 'echo $VERSION'; }
+is "a version from arguments" 1.1 "$(stamped 1)"
+is "the version after another argument" 2.1 "$(stamped 2)"
+sed -i s/OWN=1/OWN=2/ stamped/Dockerfile
+is "the version after another default" 2.2 "$(stamped 2)"
+is "the image's labels" '{"com.swarmd.built":"true"}' "$(ctl image inspect --format '{{json .Config.Labels}}' stamped)"
+
 echo "-- bad input (at $SECONDS s)"
 project failing 'RUN echo the reason; exit 3'
 refused 'failed at STEP 2/2: RUN echo the reason; exit 3: exit status 3' ctl build -t app failing
