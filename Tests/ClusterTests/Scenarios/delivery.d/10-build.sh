@@ -84,6 +84,8 @@ except docker.errors.BuildError as error:
     assert "exit status 3" in error.msg, error.msg
 END
 
+DOCKER_BUILDKIT=0 docker build -q -f - stamped <<<'FROM busybox:latest' >/dev/null || fail "a Dockerfile on stdin"
+
 echo "-- source-to-image, from git (at $SECONDS s)"
 project builder 'LABEL io.openshift.s2i.scripts-url=image:///s2i' 'COPY --chmod=755 assemble run /s2i/' 'USER 1001'
 printf '#!/bin/sh\necho $(id -u) $(cat /tmp/src/word) $(wget -qO- $SERVER/HEAD) >/tmp/src/out\n' >builder/assemble
