@@ -42,8 +42,7 @@ enum ServiceShape {
         Row(key: "restart", shape: .string, docker: .ignored),
     ]
 
-    static let unusedBuild =
-        "only `swarmctl stack deploy --build` builds the image; without it, an older image may run"
+    static let unusedBuild = "only `swarmctl stack deploy --build` builds the image; without it, an older image may run"
 
     private static let unused: [Row] = [
         .ignored("build", .build, unusedBuild),

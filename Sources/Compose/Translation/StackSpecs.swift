@@ -61,8 +61,8 @@ extension StackSpecs {
         let byKey = Dictionary(services.map { ($0.key, $0) }) { first, _ in first }
         var ordered: [StackService] = []
         var seen: Set<String> = []
-        let others = services.filter { !$0.spec.options.placementAvoid.isEmpty }
-        for service in services.filter(\.spec.options.placementAvoid.isEmpty) + others where !seen.contains(service.key) {
+        let first = services.filter(\.spec.options.placementAvoid.isEmpty)
+        for service in first + services where !seen.contains(service.key) {
             seen.insert(service.key)
             var stack: [(service: StackService, next: Int)] = [(service, 0)]
             while let (top, next) = stack.last {
