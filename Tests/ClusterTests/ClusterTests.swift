@@ -4,33 +4,41 @@ import Testing
 
 /// Whole clusters made by `Scripts/cluster`, driven from outside by `docker` and `swarmctl`.
 ///
-/// Each file of `Scenarios` is one story in bash that ends with status 0 or says what was not as it should be. They have
-/// clusters of their own, and mostly wait: as many run side by side as there are cores, for each blocks a thread.
+/// Each file of `Scenarios` is a bash script that starts a cluster of its own, and ends with status 0 or says what was
+/// wrong. They often wait, so one more runs at a time than there are cores.
 @Suite(.enabled(if: getuid() == 0)) struct ClusterTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().path + "/Scenarios"
 
+    /// These start first, so that none of them runs alone at the end.
+    private static let longest = ["rounds.sh", "delivery.sh", "observe.sh", "stacks.sh", "clients.sh", "faults.sh"]
+
     static let scenarios: [String] = {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        return names.filter { $0.hasSuffix(".sh") && $0 != "common.sh" }.sorted()
+        return longest + names.filter { $0.hasSuffix(".sh") && $0 != "common.sh" && !longest.contains($0) }.sorted()
     }()
 
-    @Test(arguments: scenarios) func `scenario`(name: String) {
-        // popen, not Process, whose waiting spins on pool threads. One scenario may take twenty minutes at the most.
-        guard let pipe = popen("timeout 1200 bash \(Self.folder)/\(name) 2>&1; echo \"status $?\"", "r") else {
-            Issue.record("no shell")
-            return
+    /// All scenarios are queued in order on first use. Each is reported as it ends, in case the run is cut off.
+    private static let results: [String: AsyncStream<Scenario.Result>] = {
+        let queue = OperationQueue()
+        queue.maxConcurrentOperationCount = ProcessInfo.processInfo.activeProcessorCount + 1
+        var results: [String: AsyncStream<Scenario.Result>] = [:]
+        for name in scenarios {
+            results[name] = AsyncStream { continuation in
+                queue.addOperation {
+                    let result = Scenario(path: "\(folder)/\(name)").run()
+                    FileHandle.standardError.write(Data("\(name) \(result.summary)\n".utf8))
+                    continuation.yield(result)
+                    continuation.finish()
+                }
+            }
         }
-        var output: [UInt8] = []
-        var buffer = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = fread(&buffer, 1, buffer.count, pipe)
-            guard count > 0 else { break }
-            output += buffer.prefix(count)
-        }
-        pclose(pipe)
-        let text = String(decoding: output, as: UTF8.self)
-        #expect(text.hasSuffix("status 0\n"), "\(name) printed:\n\(text.suffix(6000))")
+        return results
+    }()
+
+    @Test(arguments: scenarios) func `scenario`(name: String) async throws {
+        let result = try #require(await Self.results[name]?.first { _ in true })
+        if !result.passed { Issue.record("\(name) \(result.summary). It printed:\n\(result.output.suffix(6000))") }
     }
 
-    @Test func `there are scenarios`() { #expect(Self.scenarios.count >= 6) }
+    @Test func `there are scenarios`() { #expect(Self.scenarios.count > Self.longest.count) }
 }
