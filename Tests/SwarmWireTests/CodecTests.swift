@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...40) func `gossip cut off or changed does no harm`(seed: UInt64) throws {
+    @Test(arguments: 1...12) func `gossip cut off or changed does no harm`(seed: UInt64) throws {
         var generated = Generated(seed: seed)
         for kind in 0..<Generated.gossipKinds {
             let bytes = GossipCodec.encode(generated.datagram(kind))

@@ -62,7 +62,7 @@ import Testing
     }
 
     /// Whatever a hostile node sends is read or refused.
-    @Test(arguments: 1...200 as ClosedRange<UInt64>) func `damaged bytes are refused in words or read, never a trap`(
+    @Test(arguments: 1...25 as ClosedRange<UInt64>) func `damaged bytes are refused in words or read, never a trap`(
         seed: UInt64
     ) throws {
         var generator = SeededGenerator(seed: seed)

@@ -61,8 +61,8 @@ import Testing
             if file.path.hasSuffix("SwarmNode/Ports.swift") || file.path.hasSuffix("SwarmNode/ControlPlane.swift") {
                 continue
             }
-            for (index, line) in file.lines.enumerated() where !line.contains("//") {
-                for word in banned where line.contains(word) && !line.contains("using:") {
+            for (index, line) in file.lines.enumerated() where !line.containsBytes(of: "//") {
+                for word in banned where line.containsBytes(of: word) && !line.containsBytes(of: "using:") {
                     Issue.record("\(file.path):\(index + 1) contains '\(word)'")
                 }
             }
@@ -73,7 +73,7 @@ import Testing
         let banned = ["try!", " as! ", "fatalError(", "TODO", "FIXME"]
         for file in Self.files(under: "Sources") {
             for (index, line) in file.lines.enumerated() {
-                for word in banned where line.contains(word) {
+                for word in banned where line.containsBytes(of: word) {
                     Issue.record("\(file.path):\(index + 1) contains '\(word)'")
                 }
             }
@@ -89,7 +89,7 @@ import Testing
         for file in Self.files(under: "Sources") {
             // Matching the expression against every line is slow.
             for (index, line) in file.lines.enumerated()
-            where [".message", ".description", ".cause"].contains(where: { line.contains($0) }) && line.contains(test) {
+            where [".message", ".description", ".cause"].contains(where: { line.containsBytes(of: $0) }) && line.contains(test) {
                 Issue.record("\(file.path):\(index + 1) tests an error's text: use its code or reason")
             }
         }
@@ -99,7 +99,7 @@ import Testing
         for file in Self.files(under: "Sources") {
             for line in file.lines {
                 for keyword in ["struct", "enum", "class", "actor", "protocol"]
-                where line.contains("\(keyword) \(file.module) ") || line.contains("\(keyword) \(file.module):") {
+                where line.containsBytes(of: "\(keyword) \(file.module) ") || line.containsBytes(of: "\(keyword) \(file.module):") {
                     Issue.record("\(file.path) declares \(keyword) \(file.module)")
                 }
             }
