@@ -25,9 +25,10 @@ package final class ContainerdClient: Sendable {
 
     /// - Parameter socket: path of containerd's unix socket; the connection is made when first used and again
     ///   whenever it is lost.
-    package init(socket: String, namespace: String = "swarm") throws(SwarmError) {
+    /// - Parameter limitsPings: for one long upload, which causes more pings than NIO allows.
+    package init(socket: String, namespace: String = "swarm", limitsPings: Bool = false) throws(SwarmError) {
         (self.namespace, self.socket) = (namespace, socket)
-        current = Mutex((try Connection(socket: socket, namespace: namespace), 0))
+        current = Mutex((try Connection(socket: socket, namespace: namespace, limitsPings: limitsPings), 0))
     }
 
     deinit { current.withLock { $0.connection.end() } }
@@ -36,7 +37,7 @@ package final class ContainerdClient: Sendable {
 
     /// A client with a connection of its own, which ends with it: for a stream that cannot be begun again.
     package func another() throws(SwarmError) -> ContainerdClient {
-        try ContainerdClient(socket: socket, namespace: namespace)
+        try ContainerdClient(socket: socket, namespace: namespace, limitsPings: true)
     }
 
     /// The connection for one more call.
@@ -93,12 +94,15 @@ package final class ContainerdClient: Sendable {
         let client: GRPCClient<Transport>
         private let running: Task<Void, any Error>
 
-        init(socket: String, namespace: String) throws(SwarmError) {
+        init(socket: String, namespace: String, limitsPings: Bool = false) throws(SwarmError) {
             do {
                 let transport = try HTTP2ClientTransport.Posix(
                     // containerd's Go server refuses an authority that is a path.
                     target: .unixDomainSocket(path: socket, authority: "localhost"), transportSecurity: .plaintext,
-                    config: .defaults { config in config.backoff.max = .seconds(1) })
+                    config: .defaults { config in
+                        config.backoff.max = .seconds(1)
+                        if limitsPings { config.channelDebuggingCallbacks.onCreateTCPConnection = PingLimiter.install }
+                    })
                 client = GRPCClient(
                     transport: transport, interceptors: [NamespaceInterceptor(namespace: namespace)])
             } catch {

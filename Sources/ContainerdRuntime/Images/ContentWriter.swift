@@ -196,10 +196,7 @@ private actor PieceReader {
 /// Takes the bytes of one blob and sends them on in pieces of good size.
 actor IngestSink {
     let reference: String
-    private var client: ContainerdClient?
-    private var metadata: Metadata = [:]
     private var segment: IngestSegment?
-    private var segmentBytes = 0
     /// Another namespace has the blob already: nothing needs to be sent.
     private var isShared = false
     private var pending: [UInt8] = []
@@ -225,7 +222,6 @@ actor IngestSink {
     func open(
         on client: ContainerdClient, metadata: Metadata, total: Int64, expected: String?
     ) async throws {
-        (self.client, self.metadata) = (client, metadata)
         let first = try IngestSegment(client, metadata: metadata)
         segment = first
         // Both the opening message and the commit name what is expected.
@@ -257,7 +253,7 @@ actor IngestSink {
                 $0.total = offset
                 $0.expected = digest
                 $0.labels = labels
-            }, bytes: 0)
+            })
         try await segment?.finish()
         segment = nil
     }
@@ -267,16 +263,7 @@ actor IngestSink {
         segment = nil
     }
 
-    /// Sends one message, on the next segment when this one has had its share.
-    private func deliver(
-        _ request: Containerd_Services_Content_V1_WriteContentRequest, bytes: Int
-    ) async throws {
-        if segmentBytes + bytes > IngestSegment.bytesMax, let client {
-            try await segment?.finish()
-            segment = try IngestSegment(client, metadata: metadata)
-            segmentBytes = 0
-        }
-        segmentBytes += bytes
+    private func deliver(_ request: Containerd_Services_Content_V1_WriteContentRequest) async throws {
         do { try await segment?.send(request) } catch {
             refuse()
             throw error
@@ -318,7 +305,7 @@ actor IngestSink {
                     $0.ref = reference
                     $0.offset = offset
                     $0.data = .init(part)
-                }, bytes: part.count)
+                })
             hash?.update(part)
             offset += Int64(part.count)
         }

@@ -2,15 +2,10 @@ import ContainerdAPI
 import GRPCCore
 import SwarmCore
 
-/// One stream of a blob into containerd, on a connection of its own and of bounded length.
+/// The stream of one blob into containerd, on a connection of its own.
 ///
-/// Go's server answers what it receives with pings, about one for each megabyte, and NIO's HTTP/2 takes 200 of them
-/// in half a minute for an attack (`controlFrameRateLimit`, which the gRPC transport leaves at its default) and closes
-/// the connection. So a large blob goes in several segments: containerd goes on where the one before ended.
+/// A blob is never split over several streams, because containerd hashes all earlier bytes again for each.
 final class IngestSegment: Sendable {
-    /// Bytes of one segment.
-    static let bytesMax = 48 << 20
-
     private struct Command: Sendable {
         var request: Containerd_Services_Content_V1_WriteContentRequest
         var done: CheckedContinuation<Void, any Error>
