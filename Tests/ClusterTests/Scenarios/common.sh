@@ -28,10 +28,11 @@ is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
 finds() { grep "$@" >/dev/null; }
 # eventually SECONDS WHAT CMD...: CMD succeeds within the bound.
 eventually() {
-  local seconds=$1 what=$2 deadline=$((SECONDS + $1)); shift 2
+  local seconds=$1 what=$2 deadline=$((SECONDS + $1)) tries=0; shift 2
   until "$@" >/dev/null 2>&1; do
     [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s"
-    sleep 0.05
+    # Each try starts several programs, which take the CPU from whatever is awaited.
+    if ((++tries < 4)); then sleep 0.1; else sleep 0.3; fi
   done
 }
 # running SERVICE: how many of its tasks run and are wanted.
