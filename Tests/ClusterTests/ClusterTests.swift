@@ -10,7 +10,7 @@ import Testing
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().path + "/Scenarios"
 
     /// These start first, so that none of them runs alone at the end.
-    private static let longest = ["rounds.sh", "delivery.sh", "observe.sh", "stacks.sh", "clients.sh", "faults.sh"]
+    private static let longest = ["stacks.sh", "rounds.sh", "delivery.sh", "observe.sh", "clients.sh", "faults.sh"]
 
     static let scenarios: [String] = {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []

@@ -71,7 +71,8 @@ said 'secrets.db-password.environment: the variable DB_PASSWORD is not set'
 echo "== a config changed 20 times under load"
 mkdir -p "$CLUSTER_DIR/shop"; cp "${shop[0]}" "$CLUSTER_DIR/shop/stack.yml"; cp "$here/stacks/shop.yml" "$CLUSTER_DIR/shop/offline.yml"
 ask_all() { # every node's published port in turn, a line for each answer
-  while [ ! -e "$CLUSTER_DIR/enough" ]; do
+  while [ -d "$CLUSTER_DIR" ] && [ ! -e "$CLUSTER_DIR/enough" ]; do
+    sleep 0.05
     cluster client curl -sS -m 5 -o /dev/null -w '%{http_code}\n' 'http://198.18.0.1[1-3]:8080/cgi-bin/shop' 2>&1 || echo failed
   done
 }
