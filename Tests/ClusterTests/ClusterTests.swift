@@ -10,7 +10,7 @@ import Testing
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().path + "/Scenarios"
 
     /// These start first, so that none of them runs alone at the end.
-    private static let longest = ["stacks.sh", "rounds.sh", "delivery.sh", "observe.sh", "clients.sh", "faults.sh"]
+    private static let longest = ["stacks.sh", "delivery.sh", "observe.sh", "faults.sh", "containers.sh"]
 
     static let scenarios: [String] = {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
@@ -37,7 +37,7 @@ import Testing
 
     @Test(arguments: scenarios) func `scenario`(name: String) async throws {
         let result = try #require(await Self.results[name]?.first { _ in true })
-        if !result.passed { Issue.record("\(name) \(result.summary). It printed:\n\(result.output.suffix(6000))") }
+        if !result.passed { Issue.record("\(name) \(result.summary). It printed:\n\(result.excerpt)") }
     }
 
     @Test func `there are scenarios`() { #expect(Self.scenarios.count > Self.longest.count) }

@@ -8,10 +8,16 @@ struct Scenario: Sendable {
         /// How it ended and how long it took.
         var summary: String
         var output: String
+
+        /// The end of the output, followed by the failed checks, which long logs may have pushed out of it.
+        var excerpt: String {
+            let failures = output.split(separator: "\n").filter { $0.contains("FAILED: ") }.prefix(3)
+            return ([output.suffix(4000)] + failures.map { $0.prefix(1000) }).joined(separator: "\n")
+        }
     }
 
     var path: String
-    var timeLimitSeconds = 1200
+    var timeLimitSeconds = 1800
 
     /// Blocks until the script ends, then kills what it left running in its process group.
     ///

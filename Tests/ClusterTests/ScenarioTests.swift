@@ -17,6 +17,12 @@ import Testing
         #expect(result.output == "one\ntwo\n")
     }
 
+    @Test func `a failed check is shown although a long log follows it`() throws {
+        let result = try run("echo 'FAILED: the check'; seq 100000; exit 1")
+        #expect(result.excerpt.hasSuffix("\n100000\n\nFAILED: the check"))
+        #expect(result.excerpt.count < 5000)
+    }
+
     @Test func `a background job does not delay the result, and is killed`() throws {
         let result = try run("sleep 100000 & printf %s $!")
         #expect(result.passed)

@@ -1,4 +1,5 @@
 # Backups with and without a quorum, a restore on a new machine, old managers that return, and two that leave at once.
+export ON_DISK=1
 # shellcheck source=/dev/null
 source "$(dirname "$0")/common.sh"
 on() { cluster ctl "$@"; }

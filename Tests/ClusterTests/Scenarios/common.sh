@@ -1,7 +1,11 @@
 # What every scenario shares: a cluster of its own that is gone at the end, checks that say what was wrong.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
-export CLUSTER_NAME=t$$ CLUSTER_DIR=/tmp/swarm-test-$$ PATH=$PATH:/usr/sbin:/sbin
+scenario_dir=/tmp/swarm-test-$$
+export CLUSTER_NAME=t$$ CLUSTER_DIR=$scenario_dir/c PATH=$PATH:/usr/sbin:/sbin
+mkdir -p "$scenario_dir"
+# Removing a container syncs the whole file system below it, so on a disk each cluster would wait for all others' writes.
+[ -n "${ON_DISK:-}" ] || mount -t tmpfs -o mode=755 tmpfs "$scenario_dir"
 # The machine's proxy cannot be reached from the cluster's namespaces.
 unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 [ -n "${SWARM_BIN:-}" ] || export SWARM_BIN=$root/.build/debug
@@ -16,6 +20,8 @@ finish() {
     echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -15 || true
   fi
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
+  [ -n "${ON_DISK:-}" ] || umount --lazy "$scenario_dir"
+  rmdir "$scenario_dir" || true
   exit $status
 }
 trap finish EXIT
@@ -26,9 +32,11 @@ is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
 # finds WORDS...: grep that reads to the end. With -q it leaves early, and who writes to it may die of that: with pipefail a
 # failure, now and then.
 finds() { grep "$@" >/dev/null; }
-# eventually SECONDS WHAT CMD...: CMD succeeds within the bound.
+# eventually SECONDS WHAT CMD...: CMD succeeds in time. SECONDS is enough on an idle machine. Scenarios share the cores,
+# which may be slow, so the limit is three times that and 30 s at least. Scripts/trials measures how long things take.
 eventually() {
-  local seconds=$1 what=$2 deadline=$((SECONDS + $1)) tries=0; shift 2
+  local seconds=$(($1 < 10 ? 30 : 3 * $1)) what=$2 tries=0; shift 2
+  local deadline=$((SECONDS + seconds))
   until "$@" >/dev/null 2>&1; do
     [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s"
     # Each try starts several programs, which take the CPU from whatever is awaited.

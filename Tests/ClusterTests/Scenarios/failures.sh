@@ -9,7 +9,8 @@ eventually 20 "3 replicas" runs web 3; eventually 20 "the box" runs box 1
 echo "== a container's process dies"
 victim=$(ctl task-pid web.2); gone=$(ask box.1 web.2); vip=$(ask box.1 web)
 kill -9 "$victim"
-out() { [ "$(ask box.1 tasks.web | wc -l)" = 2 ] && ! ask box.1 tasks.web | finds -x "$gone"; }
+# The replacement may be there already.
+out() { local names; names=$(ask box.1 tasks.web); [ "$(wc -l <<<"$names")" -ge 2 ] && ! finds -x "$gone" <<<"$names"; }
 eventually 1 "the dead task to leave the names" out
 answers=$(cluster enter 1 box.1 curl -sS -m 5 -H 'Connection: close' "http://$vip/cgi-bin/who?[1-40]" | wc -l)
 is "answers while one is dead" 40 "$answers"

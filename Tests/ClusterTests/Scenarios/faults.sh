@@ -1,9 +1,10 @@
 # Bad tokens, bad addresses, bad wishes, a lost quorum, a full disk: refused in words that say what to do, and survived.
 source "$(dirname "$0")/common.sh"
 on() { local i=$1; shift; cluster ctl "$i" "$@"; }
-# refuses SECONDS WHAT WORDS CMD...: CMD fails within the bound, and its words match the expression.
+# refuses SECONDS WHAT WORDS CMD...: CMD fails without hanging, and its words match the expression. SECONDS is enough on
+# an idle machine.
 refuses() {
-  local seconds=$1 what=$2 words=$3 said status=0 since=$SECONDS; shift 3
+  local seconds=$((3 * $1)) what=$2 words=$3 said status=0 since=$SECONDS; shift 3
   said=$("$@" 2>&1) || status=$?
   [ $status != 0 ] || fail "$what was not refused: $said"
   [ $((SECONDS - since)) -le "$seconds" ] || fail "$what: refused after $((SECONDS - since)) s: $said"

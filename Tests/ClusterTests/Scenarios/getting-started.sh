@@ -1,5 +1,6 @@
 # Runs the `sh` blocks of the page "Getting started" line by line, and checks what the page says about their results.
 # shellcheck shell=bash
+export ON_DISK=1
 source "$(dirname "$0")/common.sh"
 page=$root/Sources/Documentation/getting-started.md
 # The lines of a page's `sh` blocks, with an empty line after each block.

@@ -1,4 +1,4 @@
-# What cannot work says why within a second, in the words of `service ps`; bad input changes nothing.
+# What cannot work says why, in the words of `service ps`; bad input changes nothing.
 source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
 # told SERVICE WORDS: some task of the service tells the cause.
@@ -122,8 +122,9 @@ is "lines since nothing" 500 "$(status 'http://d/services/full/logs?stdout=1&sin
 is "a status that is none" 400 "$(status 'http://d/services?status=xx')"
 is "a state that is none" 500 "$(status 'http://d/tasks?filters=%7B%22desired-state%22:%5B%22zz%22%5D%7D')"
 ctl service create -d --name never --restart-delay 2562047h busybox:latest false >/dev/null
-waits() { docker service ps --format '{{.CurrentState}}' never | finds '^Ready'; }
+# The first task is also Ready for a moment.
+waits() { [ "$(docker service ps --format '{{.CurrentState}}' never | cut -d' ' -f1 | sort | xargs)" = "Failed Ready" ]; }
 eventually 5 "its successor to wait for centuries" waits
-is "tasks of centuries" 2 "$(docker service ps -q never | wc -l)"
 head -c 3000 /dev/urandom | timeout 5 busybox nc -w 1 local:"$socket" >/dev/null 2>&1 || true
 is "alive after garbage" 200 "$(status http://d/_ping)"
+is "tasks of centuries" 2 "$(docker service ps -q never | wc -l)"

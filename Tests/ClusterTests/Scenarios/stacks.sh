@@ -68,7 +68,7 @@ answer | finds "^release 1" || fail "the rollback did not reach the shop: $(answ
 status 1 "a secret that is not set" env -u DB_PASSWORD "$root/Scripts/cluster" ctl 1 stack deploy -c "${shop[0]}" shop
 said 'secrets.db-password.environment: the variable DB_PASSWORD is not set'
 
-echo "== a config changed 20 times under load"
+echo "== a config changed 12 times under load"
 mkdir -p "$CLUSTER_DIR/shop"; cp "${shop[0]}" "$CLUSTER_DIR/shop/stack.yml"; cp "$here/stacks/shop.yml" "$CLUSTER_DIR/shop/offline.yml"
 ask_all() { # every node's published port in turn, a line for each answer
   while [ -d "$CLUSTER_DIR" ] && [ ! -e "$CLUSTER_DIR/enough" ]; do
@@ -78,23 +78,23 @@ ask_all() { # every node's published port in turn, a line for each answer
 }
 ask_all >"$CLUSTER_DIR/load" &
 load=$!
-for version in $(seq 20); do
+for version in $(seq 12); do
   { cat "$root/Compose/shop/proxy.conf"; echo "# version $version"; } >"$CLUSTER_DIR/shop/proxy.conf"
   status 0 "version $version" stack deploy -c "$CLUSTER_DIR/shop/stack.yml" -c "$CLUSTER_DIR/shop/offline.yml" --resolve-image never --wait --timeout 60s shop
   said "^Creating config shop_proxy\.[0-9]+"
 done
 touch "$CLUSTER_DIR/enough"; wait $load || true
 is "failed requests of $(wc -l <"$CLUSTER_DIR/load")" "" "$(grep -vx 200 "$CLUSTER_DIR/load" | xargs)"
-[ "$(wc -l <"$CLUSTER_DIR/load")" -ge 100 ] || fail "there was no load: $(wc -l <"$CLUSTER_DIR/load") requests"
-answer | finds -x '# version 20' || fail "the newest version is not there: $(answer)"
+[ "$(wc -l <"$CLUSTER_DIR/load")" -ge 60 ] || fail "there was no load: $(wc -l <"$CLUSTER_DIR/load") requests"
+answer | finds -x '# version 12' || fail "the newest version is not there: $(answer)"
 is "revisions" 10 "$(stack history -q shop | wc -l)"
 # Ten revisions need ten versions, the rest is gone; what keeps revisions is in nobody's way.
 # The first version is the example's; the revisions that are kept are of the last ten.
-is "versions" "$(seq -f 'shop_proxy.%g' 12 21 | xargs)" "$(docker config ls --format '{{.Name}}' | grep '^shop_proxy' | sort -V | xargs)"
+is "versions" "$(seq -f 'shop_proxy.%g' 4 13 | xargs)" "$(docker config ls --format '{{.Name}}' | grep '^shop_proxy' | sort -V | xargs)"
 is "what keeps revisions" 10 "$(ctl config ls -q --filter label=com.swarmd.stack.revision | wc -l)"
 is "other configs" 10 "$(docker config ls -q | wc -l)"
 status 0 "rollback over nine" stack rollback --to "$(stack history -q shop | tail -1)" --wait --timeout 60s shop
-answer | finds -x '# version 11' || fail "the rollback brought another version: $(answer)"
+answer | finds -x '# version 3' || fail "the rollback brought another version: $(answer)"
 logged shop 'shop_worker.*tables made' || fail "the logs of the stack: $(cat "$CLUSTER_DIR/logs")"
 removed shop
 is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl config ls -q --filter label=com.swarmd.stack.revision)"

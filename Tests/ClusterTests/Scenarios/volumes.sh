@@ -1,4 +1,5 @@
 # Volumes as objects: made, listed, used, refused while used, pruned; by docker and by swarmctl alike.
+export ON_DISK=1
 source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
 same() { diff <(docker "$@" 2>&1) <(ctl "$@" 2>&1) || fail "docker's and ours differ: $*"; }
