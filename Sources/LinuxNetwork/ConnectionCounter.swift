@@ -23,14 +23,23 @@ package actor ConnectionCounter {
 
     package init() {}
 
-    package func busyConnections(of owner: Owner) throws(SwarmError) -> Int { try count(of: owner) { $0.isBusy } }
+    /// With `countsRecentClients`, a client that has no busy connection counts as one if the task has just closed one.
+    package func busyConnections(of owner: Owner, countsRecentClients: Bool = false) throws(SwarmError) -> Int {
+        let found: [TCPSocket] = try connections(of: owner, includingClosed: countsRecentClients) {
+            $0.isBusy || $0.hasJustClosed
+        }
+        let busy: [TCPSocket] = found.filter(\.isBusy)
+        return busy.count + Set(found.map(\.remoteAddress)).subtracting(busy.map(\.remoteAddress)).count
+    }
 
     /// Established connections, whether busy or idle.
     package func openConnections(of owner: Owner) throws(SwarmError) -> Int {
-        try count(of: owner) { $0.state == .established }
+        try connections(of: owner, includingClosed: false) { $0.state == .established }.count
     }
 
-    private func count(of owner: Owner, where isCounted: @escaping (TCPSocket) -> Bool) throws(SwarmError) -> Int {
+    private func connections(
+        of owner: Owner, includingClosed: Bool, where isCounted: @escaping (TCPSocket) -> Bool
+    ) throws(SwarmError) -> [TCPSocket] {
         let path: String? = if case .namespace(let path) = owner { path } else { nil }
         let netlink: NetlinkSocket = try openInNetworkNamespace(path) { () throws(SwarmError) in
             try NetlinkSocket(NETLINK_SOCK_DIAG)
@@ -40,11 +49,13 @@ package actor ConnectionCounter {
             let inodes: Set<UInt32> = Set(pids.flatMap(Self.socketInodes))
             listeners.removeAll { !inodes.contains($0.inode) }
         }
-        guard !listeners.isEmpty else { return 0 }
-        let states: [TCPSocket.State] = TCPSocket.State.allCases.filter { $0 != .listen }
+        guard !listeners.isEmpty else { return [] }
+        let states: [TCPSocket.State] = TCPSocket.State.allCases.filter {
+            $0 != .listen && (includingClosed || $0 != .timeWait)
+        }
         return try Self.sockets(netlink, in: states) { [listeners] socket in
             isCounted(socket) && (path == nil || !socket.isLocal) && listeners.contains { $0.accepts(socket) }
-        }.count
+        }
     }
 
     private static func sockets(

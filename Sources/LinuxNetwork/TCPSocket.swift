@@ -5,6 +5,7 @@ struct TCPSocket: Sendable, Equatable {
         case established = 1
         case synReceived = 3
         case finWait1 = 4
+        case timeWait = 6
         case closeWait = 8
         case lastAck = 9
         case listen = 10
@@ -24,6 +25,8 @@ struct TCPSocket: Sendable, Equatable {
     static let idleAfter: Duration = .seconds(3)
     /// The same for a connection on which it is unclear which side sent last.
     static let unclearIdleAfter: Duration = .seconds(30)
+    /// `TCP_TIMEWAIT_LEN`, which no setting changes.
+    static let timeWaitLength: Duration = .seconds(60)
 
     var state: State
     /// Four bytes for IPv4, also if the socket has the address in its IPv4-mapped form, and sixteen for IPv6.
@@ -35,15 +38,20 @@ struct TCPSocket: Sendable, Equatable {
     /// Bytes that the client has not acknowledged. A FIN counts as one.
     var sendQueue: UInt32 = 0
     var inode: UInt32 = 0
-    /// Nil for a half-open connection.
+    /// Nil for a half-open or closed connection.
     var activity: Activity?
+    /// What is left of the socket's timer.
+    var expiresIn: Duration = .zero
+
+    /// Whether the task closed the connection less than ``idleAfter`` ago.
+    var hasJustClosed: Bool { state == .timeWait && Self.timeWaitLength - expiresIn < Self.idleAfter }
 
     /// Whether a client could lose a request or a response if the task exited now.
     var isBusy: Bool {
-        guard let activity else { return state != .listen }
+        guard let activity else { return state != .listen && state != .timeWait }
         let quiet: Duration = min(activity.sinceDataSent, activity.sinceDataReceived)
         switch state {
-        case .listen: return false
+        case .listen, .timeWait: return false
         case .synReceived: return true
         // The task has closed its end, and its network must stay until the client has the rest.
         case .finWait1, .closing, .lastAck: return sendQueue > 1 || quiet < Self.idleAfter
@@ -99,7 +107,8 @@ extension TCPSocket {
         self.init(
             state: state, localAddress: address(at: 8), localPort: UInt16(message[4]) << 8 | UInt16(message[5]),
             remoteAddress: address(at: 24), receiveQueue: number(message[...], at: 56),
-            sendQueue: number(message[...], at: 60), inode: number(message[...], at: 68))
+            sendQueue: number(message[...], at: 60), inode: number(message[...], at: 68),
+            expiresIn: .milliseconds(number(message[...], at: 52)))
         let attributes = NetlinkAttribute.list(message.dropFirst(Self.headerSize))
         guard let info = attributes.first(where: { $0.type == Self.infoAttribute })?.value else { return }
         activity = Activity(

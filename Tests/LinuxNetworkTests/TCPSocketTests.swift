@@ -37,6 +37,17 @@ import Testing
         #expect(!socket(.lastAck, unsent: 1).isBusy)
     }
 
+    @Test func `a closed connection is not busy, and is recent for three seconds`() {
+        var closed = socket(.timeWait)
+        (closed.activity, closed.expiresIn) = (nil, .seconds(58))
+        #expect(closed.hasJustClosed && !closed.isBusy)
+        closed.expiresIn = .seconds(57)
+        #expect(!closed.hasJustClosed)
+        var probing = socket()
+        probing.expiresIn = .seconds(7200)
+        #expect(!probing.hasJustClosed)
+    }
+
     @Test func `a half-open connection is busy`() {
         var halfOpen = socket(.synReceived)
         halfOpen.activity = nil

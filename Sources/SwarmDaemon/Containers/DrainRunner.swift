@@ -19,9 +19,10 @@ struct DrainRunner {
     func perform(_ effect: DrainEffect, for task: ObjectID) {
         let generation: Int = driver.generation
         switch effect {
-        case .countConnections(let containerID, let namespace):
+        case .countConnections(let containerID, let namespace, let countsRecentClients):
             Task {
-                let count: Int = await countConnections(of: task, containerID, in: namespace)
+                let count: Int = await countConnections(
+                    of: task, containerID, in: namespace, countsRecentClients: countsRecentClients)
                 driver.step(.drain(task: task, .counted(count)), of: generation)
             }
         case .runPreStop(let containerID, let command, let timeout):
@@ -38,11 +39,17 @@ struct DrainRunner {
         }
     }
 
-    private func countConnections(of task: ObjectID, _ containerID: String, in namespace: String?) async -> Int {
+    private func countConnections(
+        of task: ObjectID, _ containerID: String, in namespace: String?, countsRecentClients: Bool
+    ) async -> Int {
         do throws(SwarmError) {
-            if let namespace { return try await context.ports.network.busyConnections(inNamespace: namespace) }
+            if let namespace {
+                return try await context.ports.network.busyConnections(
+                    inNamespace: namespace, countsRecentClients: countsRecentClients)
+            }
             let pids: [Int] = try await context.runtime.processes(containerID).map(\.pid)
-            return try await context.ports.network.busyConnections(ofProcesses: pids)
+            return try await context.ports.network.busyConnections(
+                ofProcesses: pids, countsRecentClients: countsRecentClients)
         } catch {
             // The task may have exited by itself.
             guard (try? await context.runtime.inspect(containerID))?.state == .running else { return 0 }

@@ -47,12 +47,12 @@ struct KernelContainerNetwork: ContainerNetwork {
     func hostRoutes() -> [IPv4Subnet] { kernel.hostRoutes() }
     func hostResolver() -> ResolverConfiguration { server.host.read() }
 
-    func busyConnections(inNamespace path: String) async throws(SwarmError) -> Int {
-        try await connections.busyConnections(of: .namespace(path: path))
+    func busyConnections(inNamespace path: String, countsRecentClients: Bool) async throws(SwarmError) -> Int {
+        try await connections.busyConnections(of: .namespace(path: path), countsRecentClients: countsRecentClients)
     }
 
-    func busyConnections(ofProcesses pids: [Int]) async throws(SwarmError) -> Int {
-        try await connections.busyConnections(of: .processes(pids))
+    func busyConnections(ofProcesses pids: [Int], countsRecentClients: Bool) async throws(SwarmError) -> Int {
+        try await connections.busyConnections(of: .processes(pids), countsRecentClients: countsRecentClients)
     }
 
     func canaryConnections() async throws(SwarmError) -> [String: CanaryConnections] {

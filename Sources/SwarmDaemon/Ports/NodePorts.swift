@@ -117,10 +117,11 @@ protocol ContainerNetwork: Sendable {
     func subnet(ofNetwork id: String) async -> IPv4Subnet?
     /// Creates the VLAN link that a macvlan network names as its parent, if it is missing.
     func makeParent(_ link: String) async throws(SwarmError)
-    /// The inbound TCP connections on which a request or a response may be under way.
-    func busyConnections(inNamespace path: String) async throws(SwarmError) -> Int
+    /// The inbound TCP connections on which a request or a response may be under way. With `countsRecentClients`, a
+    /// client whose connection has just ended counts as one too.
+    func busyConnections(inNamespace path: String, countsRecentClients: Bool) async throws(SwarmError) -> Int
     /// The same for processes on the host's network.
-    func busyConnections(ofProcesses pids: [Int]) async throws(SwarmError) -> Int
+    func busyConnections(ofProcesses pids: [Int], countsRecentClients: Bool) async throws(SwarmError) -> Int
     /// By service: the new connections that this node has balanced since the canary's share last changed.
     func canaryConnections() async throws(SwarmError) -> [String: CanaryConnections]
     func hostRoutes() -> [IPv4Subnet]

@@ -5,7 +5,9 @@ import SwarmModel
 /// The work that a drain needs from the daemon. Answers come back as ``NodeEvent/drain(task:_:)``.
 package enum DrainEffect: Sendable, Equatable {
     /// `namespace` is the path of the task's network namespace; nil for a task on the host's network.
-    case countConnections(containerID: String, namespace: String?)
+    /// `countsRecentClients` is set if clients may address the task directly. Those that have just been served may
+    /// connect again, because a proxy can be late in refreshing its list of tasks.
+    case countConnections(containerID: String, namespace: String?, countsRecentClients: Bool)
     case runPreStop(containerID: String, command: String, timeout: Duration)
     /// For logs and metrics; it needs no answer.
     case finished(TaskDrain.Summary)
@@ -87,8 +89,9 @@ struct TaskDrains: Sendable {
             switch operation {
             case .countConnections:
                 let namespace: String? = mode == "host" ? nil : agent.facts.namespaceDirectory + "/" + containerID
-                outcome.effects.append(
-                    .drain(task: id, .countConnections(containerID: containerID, namespace: namespace)))
+                let count: DrainEffect = .countConnections(
+                    containerID: containerID, namespace: namespace, countsRecentClients: settings.minimum > .zero)
+                outcome.effects.append(.drain(task: id, count))
             case .runPreStop(let command, let timeout):
                 outcome.effects.append(
                     .drain(task: id, .runPreStop(containerID: containerID, command: command, timeout: timeout)))

@@ -25,8 +25,8 @@ final class MemoryNetwork: ContainerNetwork {
 
     func subnet(ofNetwork id: String) -> IPv4Subnet? { nil }
     func makeParent(_ link: String) {}
-    func busyConnections(inNamespace path: String) -> Int { 0 }
-    func busyConnections(ofProcesses pids: [Int]) -> Int { 0 }
+    func busyConnections(inNamespace path: String, countsRecentClients: Bool) -> Int { 0 }
+    func busyConnections(ofProcesses pids: [Int], countsRecentClients: Bool) -> Int { 0 }
     func canaryConnections() -> [String: CanaryConnections] { [:] }
     func hostRoutes() -> [IPv4Subnet] { [] }
     func hostResolver() -> ResolverConfiguration { ResolverConfiguration(parsing: "") }

@@ -86,7 +86,9 @@ is "the trace that the service received" $trace "$received"
 
 echo "a rolling update behind the edge (at $SECONDS s)"
 start_load shop.example.com
-ctl service update --quiet --no-resolve-image --image $registry/shop/api:2 --update-monitor 1s shop_web >/dev/null
+# Traefik refreshes its list of tasks later than this drain.min, as it can on a busy manager.
+ctl service update --quiet --no-resolve-image --image $registry/shop/api:2 --update-monitor 1s --drain-min 100ms \
+  --drain-timeout 60s shop_web >/dev/null
 old_task_stopped() { [ "$(ctl service ps --format '{{.CurrentState}}' shop_web | grep -c ^Running)" = 1 ]; }
 eventually 60 "the old task stops" old_task_stopped
 is "the results during the update" $'200 api:2 198.18.0.200\n200 web 198.18.0.200' "$(stop_load)"
