@@ -12,8 +12,8 @@ struct ContentWriter: Sendable {
     /// The lease that keeps what is written from being collected before an image names it.
     let lease: String
 
-    /// containerd takes messages of up to 16 MiB; smaller pieces keep memory flat.
-    static let pieceBytes = 4 << 20
+    /// containerd takes messages of up to 16 MiB, but each upload holds several copies of a piece on its way.
+    static let pieceBytes = 1 << 20
 
     var metadata: Metadata { ["containerd-lease": "\(lease)"] }
 
@@ -206,7 +206,8 @@ actor IngestSink {
     private(set) var offset: Int64 = 0
     /// Why the bytes stopped coming, where containerd is not to blame.
     private(set) var sourceFailure: SwarmError?
-    private var isRefused = false
+    /// containerd's error, once it accepts no more data. The source may wrap it in an error of its own.
+    private var refusal: (any Error)?
     /// The first bytes, which tell how a layer is compressed.
     private(set) var prefix: [UInt8] = []
 
@@ -232,14 +233,9 @@ actor IngestSink {
                 $0.total = total
                 $0.expected = expected ?? ""
             })
-        do {
-            let found = try await first.firstOffset() ?? 0
-            isShared = found > 0 && found == total && expected != nil
-            if isShared { offset = found }
-        } catch {
-            refuse()
-            throw error
-        }
+        let found = try await first.firstOffset() ?? 0
+        isShared = found > 0 && found == total && expected != nil
+        if isShared { offset = found }
     }
 
     func commit(expected: String?, labels: [String: String]) async throws {
@@ -265,13 +261,10 @@ actor IngestSink {
 
     private func deliver(_ request: Containerd_Services_Content_V1_WriteContentRequest) async throws {
         do { try await segment?.send(request) } catch {
-            refuse()
+            refusal = error
             throw error
         }
     }
-
-    /// containerd takes no more; what the source says after that is a consequence.
-    func refuse() { isRefused = true }
 
     func write(_ bytes: [UInt8]) async throws {
         if prefix.count < 8 { prefix += bytes.prefix(8 - prefix.count) }
@@ -286,10 +279,8 @@ actor IngestSink {
             try await produce(self)
             try await send()
         } catch {
-            if !isRefused {
-                sourceFailure =
-                    error as? SwarmError ?? SwarmError(.unavailable, "the data ended early", cause: "\(error)")
-            }
+            if let refusal { throw refusal }
+            sourceFailure = error as? SwarmError ?? SwarmError(.unavailable, "the data ended early", cause: "\(error)")
             throw error
         }
     }
