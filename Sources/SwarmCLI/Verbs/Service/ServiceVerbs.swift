@@ -117,8 +117,8 @@ enum ServiceVerbs {
         var complaints: [String] = []
         for (name, replicas) in wanted {
             do {
-                let id = try await scaleOne(name, to: replicas, invocation)
-                invocation.console.print("\(name) scaled to \(replicas)")
+                let (id, count) = try await scaleOne(name, to: replicas, invocation)
+                invocation.console.print("\(name) scaled to \(count)")
                 scaled.append((id: id, name: name))
             } catch {
                 complaints.append("\(name): \((error as? SwarmError)?.description ?? "\(error)")")
@@ -138,7 +138,7 @@ enum ServiceVerbs {
 
     private static func scaleOne(
         _ name: String, to replicas: UInt64, _ invocation: Invocation
-    ) async throws(SwarmError) -> String {
+    ) async throws(SwarmError) -> (id: String, count: UInt64) {
         let service = try await invocation.client.service(name)
         var spec = service.spec
         if spec.mode.replicatedJob != nil {
@@ -149,10 +149,11 @@ enum ServiceVerbs {
         } else {
             spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: replicas))
         }
-        for warning in try await invocation.client.updateService(service, to: spec) {
-            invocation.console.complain(warning)
-        }
-        return service.id
+        let warnings: [String] = try await invocation.client.updateService(service, to: spec)
+        for warning in warnings { invocation.console.complain(warning) }
+        // Autoscaling replaces a count outside its bounds, and warns.
+        let stored: Service? = warnings.isEmpty ? nil : try? await invocation.client.service(service.id)
+        return (service.id, stored?.spec.mode.replicated?.replicas ?? replicas)
     }
 
     static let processes = Command(

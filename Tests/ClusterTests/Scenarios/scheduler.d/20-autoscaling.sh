@@ -92,7 +92,8 @@ for request in "${requests[@]}"; do wait "$request" || fail "a request was lost 
 [ "$(sort -u "$CLUSTER_DIR"/answer-* | wc -l)" -ge 2 ] || fail "no removed task had a request"
 await follows .Replicas 1
 await held .Replicas 1
-ctl service scale --detach held=9 2>&1 | finds 'gets 3 instead of 9' || fail "no warning for a count above the maximum"
+is "a count above the maximum" "held scaled to 3" "$(ctl service scale --detach held=9 2>"$CLUSTER_DIR/warning")"
+finds 'gets 3 instead of 9' "$CLUSTER_DIR/warning" || fail "no warning for a count above the maximum"
 
 echo "a stated count is the new starting point"
 counted=("${files[@]}" -c "$parts/autoscaling/counted.yml")
