@@ -236,7 +236,7 @@ extension World {
         if let ahead = machine.ahead, ahead.writes == 0, ahead.store.index != machine.store.index {
             throw Violation(text: "\(machine.nodeID) goes on from writes that nobody agreed on")
         }
-        checker.routes.observe(machine, of: nodes[node], all: nodes, checker.truth, at: now)
+        checker.routes.observe(machine, of: node, all: nodes, checker.truth, at: now)
         try observeStreams(machine, events, effects)
         try checkLevels(node, machine, effects)
         if !machine.deadNodes.isEmpty { try checkEndpoints(machine, node, effects) }

@@ -16,13 +16,14 @@ struct RouteCheck {
 
     /// Must follow every step of a node.
     mutating func observe(
-        _ machine: NodeMachine, of node: SimulatedNode, all nodes: [SimulatedNode], _ truth: ObjectStore, at now: Int64
+        _ machine: NodeMachine, of node: Int, all nodes: [SimulatedNode], _ truth: ObjectStore, at now: Int64
     ) {
-        if boots.updateValue(node.boot, forKey: node.id) != node.boot { doubtedAt[node.id] = now }
-        for other in nodes where other.id != node.id {
-            if machine.deadNodes.contains(other.id) || machine.gossip?.member(other.id) == nil {
-                doubtedAt[other.id] = now
-            }
+        let (id, boot) = (nodes[node].id, nodes[node].boot)
+        if boots.updateValue(boot, forKey: id) != boot { doubtedAt[id] = now }
+        // By index, because copying a whole node is expensive.
+        for index in nodes.indices where index != node {
+            let other: ObjectID = nodes[index].id
+            if machine.deadNodes.contains(other) || machine.gossip?.member(other) == nil { doubtedAt[other] = now }
         }
         guard truth.index != index else { return }
         index = truth.index

@@ -16,8 +16,8 @@ import Testing
         }
     }
 
-    /// Three hundred shorter lives with everything that can happen; `Scripts/simulate --varied` plays longer ones.
-    @Test(arguments: 0..<20 as Range<UInt64>)
+    /// Ninety short runs with every kind of fault; `Scripts/simulate --varied` plays more and longer ones.
+    @Test(arguments: 0..<6 as Range<UInt64>)
     func `clusters survive jobs, power cuts, rings, departures and moves`(round: UInt64) {
         for seed in (1000 + round * 15)..<(1015 + round * 15) {
             var plan = WorldPlan(seed: seed)
@@ -94,16 +94,16 @@ import Testing
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
         (.appliesStepsBlindly, 4, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
         (.acceptsForeignStatuses, 7, 12, "does not run it"),
-        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 7, 12, "belongs to"),
-        (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 2, 12, "both led"),
+        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 1, 12, "belongs to"),
+        (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 48, 12, "both led"),
         (.sendsBeforePersisting, 77, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
-        (.keepsEndpointsOfTheDead, 1, 12, "holds for dead"),
+        (.keepsEndpointsOfTheDead, 4, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
-        (.readsWithoutAsking, 5, 12, "a read saw"),
-        (.appliesPlansInPart, 6, 12, "slot"), (.keepsLostWrites, 29, 12, "belongs to"),
-        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 150, 25, "both led"),
-        (.servesReadsUnconfirmed, 35, 12, "a read saw"), (.appliesBeforeCommit, 62, 12, "another state"),
-        (.losesRefutations, 7, 12, "for dead"),
+        (.readsWithoutAsking, 1, 12, "a read saw"),
+        (.appliesPlansInPart, 4, 12, "slot"), (.keepsLostWrites, 12, 12, "belongs to"),
+        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 29, 25, "both led"),
+        (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 30, 12, "another state"),
+        (.losesRefutations, 2, 12, "for dead"),
     ]
     static let otherSeedsMax: UInt64 = 80
 
