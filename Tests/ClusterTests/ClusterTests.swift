@@ -5,7 +5,7 @@ import Testing
 /// Whole clusters made by `Scripts/cluster`, driven from outside by `docker` and `swarmctl`.
 ///
 /// Each file of `Scenarios` is a bash script that starts a cluster of its own, and ends with status 0 or says what was
-/// wrong. They often wait, so one more runs at a time than there are cores.
+/// wrong. One runs for each core, and two at least.
 @Suite(.enabled(if: getuid() == 0)) struct ClusterTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().path + "/Scenarios"
 
@@ -20,7 +20,7 @@ import Testing
     /// All scenarios are queued in order on first use. Each is reported as it ends, in case the run is cut off.
     private static let results: [String: AsyncStream<Scenario.Result>] = {
         let queue = OperationQueue()
-        queue.maxConcurrentOperationCount = ProcessInfo.processInfo.activeProcessorCount + 1
+        queue.maxConcurrentOperationCount = max(2, ProcessInfo.processInfo.activeProcessorCount)
         var results: [String: AsyncStream<Scenario.Result>] = [:]
         for name in scenarios {
             results[name] = AsyncStream { continuation in

@@ -9,10 +9,10 @@ struct Scenario: Sendable {
         var summary: String
         var output: String
 
-        /// The end of the output, followed by the failed checks, which long logs may have pushed out of it.
+        /// The failed checks, then the end of the output. They come first because long reports get cut off.
         var excerpt: String {
             let failures = output.split(separator: "\n").filter { $0.contains("FAILED: ") }.prefix(3)
-            return ([output.suffix(4000)] + failures.map { $0.prefix(1000) }).joined(separator: "\n")
+            return (failures.map { $0.prefix(1000) } + [output.suffix(2500)]).joined(separator: "\n")
         }
     }
 

@@ -19,7 +19,8 @@ import Testing
 
     @Test func `a failed check is shown although a long log follows it`() throws {
         let result = try run("echo 'FAILED: the check'; seq 100000; exit 1")
-        #expect(result.excerpt.hasSuffix("\n100000\n\nFAILED: the check"))
+        #expect(result.excerpt.hasPrefix("FAILED: the check\n"))
+        #expect(result.excerpt.hasSuffix("\n100000\n"))
         #expect(result.excerpt.count < 5000)
     }
 

@@ -1,4 +1,5 @@
 # Three managers and two workers: joined, one overlay, one mesh; nodes die, come back, change their roles, and leave.
+export SWARMD_GOSSIP_PROFILE=lan
 source "$(dirname "$0")/common.sh"
 on() { local i=$1; shift; cluster ctl "$i" "$@"; }
 cluster up 5 >/dev/null

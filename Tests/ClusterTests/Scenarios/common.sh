@@ -6,6 +6,8 @@ export CLUSTER_NAME=t$$ CLUSTER_DIR=$scenario_dir/c PATH=$PATH:/usr/sbin:/sbin
 mkdir -p "$scenario_dir"
 # Removing a container syncs the whole file system below it, so on a disk each cluster would wait for all others' writes.
 [ -n "${ON_DISK:-}" ] || mount -t tmpfs -o mode=755 tmpfs "$scenario_dir"
+# Debug builds that share two cores can be silent for a second, which the default profile takes for a failure.
+export SWARMD_GOSSIP_PROFILE=${SWARMD_GOSSIP_PROFILE:-wan}
 # The machine's proxy cannot be reached from the cluster's namespaces.
 unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 [ -n "${SWARM_BIN:-}" ] || export SWARM_BIN=$root/.build/debug

@@ -1,4 +1,5 @@
 # What becomes of open connections when their task's node goes: they finish if it leaves, and are reset if it is lost.
+export SWARMD_GOSSIP_PROFILE=lan
 source "$(dirname "$0")/common.sh"
 cluster up 3 --managers 1 >/dev/null
 source "$(dirname "$0")/readiness/tasks.sh"

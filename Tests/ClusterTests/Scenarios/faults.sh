@@ -1,4 +1,5 @@
 # Bad tokens, bad addresses, bad wishes, a lost quorum, a full disk: refused in words that say what to do, and survived.
+export SWARMD_GOSSIP_PROFILE=lan
 source "$(dirname "$0")/common.sh"
 on() { local i=$1; shift; cluster ctl "$i" "$@"; }
 # refuses SECONDS WHAT WORDS CMD...: CMD fails without hanging, and its words match the expression. SECONDS is enough on

@@ -1,5 +1,6 @@
 # No request to a living node fails while tasks go away, although the server exits at once on SIGTERM: both update
 # orders, a scale-down and a node drain under load, with the leader killed and a daemon restarted in the middle.
+export SWARMD_GOSSIP_PROFILE=lan
 # shellcheck source=/dev/null
 source "$(dirname "$0")/common.sh"
 cluster up 4 >/dev/null
