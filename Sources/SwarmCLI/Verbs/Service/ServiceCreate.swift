@@ -73,7 +73,8 @@ extension ServiceVerbs {
                     doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation)
                 }
             }
-            let warnings = try await client.updateService(service, to: spec, query: query, registryAuth: auth)
+            let warnings = try await ServiceUpdater.update(
+                service, to: spec, query: query, registryAuth: auth, using: client)
             for warning in [doubt].compactMap({ $0 }) + warnings { invocation.console.complain(warning) }
         }
         invocation.console.print(name)

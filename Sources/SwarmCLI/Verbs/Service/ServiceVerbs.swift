@@ -90,7 +90,8 @@ enum ServiceVerbs {
     static func rollBack(
         _ service: Service, _ invocation: Invocation, query: Query = ["rollback": "previous"]
     ) async throws {
-        let warnings = try await invocation.client.updateService(service, to: service.spec, query: query)
+        let warnings = try await ServiceUpdater.update(
+            service, to: service.spec, query: query, using: invocation.client)
         for warning in warnings { invocation.console.complain(warning) }
     }
 
@@ -149,7 +150,7 @@ enum ServiceVerbs {
         } else {
             spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: replicas))
         }
-        let warnings: [String] = try await invocation.client.updateService(service, to: spec)
+        let warnings: [String] = try await ServiceUpdater.update(service, to: spec, using: invocation.client)
         for warning in warnings { invocation.console.complain(warning) }
         // Autoscaling replaces a count outside its bounds, and warns.
         let stored: Service? = warnings.isEmpty ? nil : try? await invocation.client.service(service.id)
