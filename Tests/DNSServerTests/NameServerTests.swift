@@ -113,7 +113,8 @@ import Testing
         try await withNamespace { namespace in
             let server = try await serve(namespace, upstream: nil, replicas: 3)
             var first: Set<Substring> = []
-            for _ in 0..<12 {
+            // Each query has a new cookie, so it misses the cache and gets a random order.
+            for _ in 0..<100 where first.count < 3 {
                 first.insert(dig(namespace, "+short tasks.web").split(separator: "\n").first ?? "")
             }
             #expect(first.count == 3)

@@ -19,7 +19,7 @@ finish() {
   local status=$?
   trap - EXIT
   if [ $status != 0 ]; then
-    echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -15 || true
+    echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -8 | cut -c 17-220 || true
   fi
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
   [ -n "${ON_DISK:-}" ] || umount --lazy "$scenario_dir"
