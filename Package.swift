@@ -5,6 +5,7 @@ import PackageDescription
 ///
 /// `CORE_ONLY=1` drops the adapters and their packages, so that the pure modules build and test in seconds;
 /// `SWARM_ONLY=NameService,Store` keeps only the named modules, what they need, and their tests.
+/// `SWARM_UNOPTIMIZED=1` optimizes nothing in a debug build. The tests read each row's name and tier from this file.
 struct Module {
     /// A tool is an executable of pure modules alone.
     enum Tier { case pure, adapter, executable, tool }
@@ -137,7 +138,9 @@ let modules: [Module] = [
             "ImageSharing", "LogDrivers", "CZlib", "VolumePlugins", "Tar", "Telemetry",
         ],
         grpc + nio + [
-            nioTLS, nioSSL, logging, metrics, product("GRPCNIOTransportHTTP2Posix", "grpc-swift-nio-transport"),
+            nioTLS, nioSSL, logging, metrics,
+            // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
+            product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
         ]),
     Module(
         "LinuxNetwork", .adapter,
@@ -363,7 +366,7 @@ let unguarded = SwiftSetting.unsafeFlags(["-enforce-exclusivity=unchecked"], .wh
 /// under which Foundation is used imports all of it, since only that tells the linker which parts there are.
 let selfContained = SwiftSetting.unsafeFlags(["-static-stdlib"], .when(configuration: .release))
 let strict: [SwiftSetting] = [.strictMemorySafety(), unguarded]
-/// Hundreds of simulated lives and whole clusters run in the tests' build: all that is pure is optimized there too.
+/// The tests simulate hundreds of clusters, so what the simulator runs is optimized in their build too.
 let quick = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 /// Generated code: Swift 6 mode, but its generator's habits are not ours to police.
 let generated: [SwiftSetting] = [.swiftLanguageMode(.v6)]
@@ -387,23 +390,30 @@ let only = Context.environment["SWARM_ONLY"].map { Set($0.split(separator: ",").
 func selection() -> [Module] {
     let candidates = coreOnly ? modules.filter { $0.tier == .pure || $0.tier == .tool } : modules
     guard let only else { return candidates }
-    var wanted = only
-    wanted.insert("SwarmCore")
-    var size = 0
-    while size != wanted.count {
-        size = wanted.count
-        for module in candidates where wanted.contains(module.name) { wanted.formUnion(module.targets) }
-    }
+    let wanted = withImports(only.union(["SwarmCore"]))
     return candidates.filter { wanted.contains($0.name) }
 }
 
+/// These modules and all that they import, directly or not.
+func withImports(_ names: Set<String>) -> Set<String> {
+    let more = names.union(modules.filter { names.contains($0.name) }.flatMap(\.targets))
+    return more == names ? names : withImports(more)
+}
+
+let optimized: Set<String> = Context.environment["SWARM_UNOPTIMIZED"] == "1" ? [] : withImports(["Simulation"])
 let selected = selection()
 let selectedNames = Set(selected.map(\.name))
 let usedLibraries = systemLibraries.filter { library in selected.contains { $0.targets.contains(library.name) } }
 let known = selectedNames.union(usedLibraries.map(\.name))
 
+/// SwiftPM compiles a module again only when a direct dependency changes, but its code also depends on the layout of
+/// types in indirect ones. So all of them are declared.
+func allDependencies(_ names: [String]) -> [Target.Dependency] {
+    withImports(Set(names)).sorted().map { Target.Dependency(stringLiteral: $0) }
+}
+
 let sourceTargets: [Target] = selected.map { module in
-    let dependencies = module.targets.map { Target.Dependency(stringLiteral: $0) } + module.products
+    let dependencies = allDependencies(module.targets) + module.products
     let settings =
         switch module.name {
         case "ContainerdAPI", "OTLPMessages": generated
@@ -417,20 +427,27 @@ let sourceTargets: [Target] = selected.map { module in
         .executableTarget(
             name: module.name, dependencies: dependencies, swiftSettings: settings + [selfContained],
             linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))])
-    case .pure: .target(name: module.name, dependencies: dependencies, swiftSettings: settings + [quick])
-    case .adapter: .target(name: module.name, dependencies: dependencies, swiftSettings: settings)
+    case .pure, .adapter:
+        .target(
+            name: module.name, dependencies: dependencies,
+            swiftSettings: settings + (optimized.contains(module.name) ? [quick] : []))
     }
 }
 /// Folders of test targets that hold no sources.
 let fixtures: [String: [String]] = ["ClusterTests": ["Corpus", "Scenarios"], "ComposeTests": ["Corpus", "Deployed"]]
+/// The scripts build without an index, but SwiftPM needs one of the tests.
+let testIndex: [SwiftSetting] =
+    Context.environment["SWARM_TEST_INDEX"].map {
+        [.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules"])]
+    } ?? []
 let testTargets: [Target] = tests.filter { test in
     let subject = String(test.name.dropLast("Tests".count))
     let chosen = only.map { $0.contains(subject) || $0.contains(test.name) } ?? true
     return chosen && test.targets.allSatisfy(known.contains)
 }.map { test in
     .testTarget(
-        name: test.name, dependencies: test.targets.map { Target.Dependency(stringLiteral: $0) } + test.products,
-        exclude: fixtures[test.name] ?? [], swiftSettings: checked)
+        name: test.name, dependencies: allDependencies(test.targets) + test.products,
+        exclude: fixtures[test.name] ?? [], swiftSettings: checked + testIndex)
 }
 
 let corePackages: [Package.Dependency] = [

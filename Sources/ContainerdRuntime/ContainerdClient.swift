@@ -1,128 +1,67 @@
 package import ContainerdAPI
 package import GRPCCore
-package import GRPCNIOTransportHTTP2Posix
 import GRPCProtobuf
 package import SwarmCore
-import Synchronization
 import SwiftProtobuf
 
 /// Calls to a containerd, in one of its namespaces.
-///
-/// Go's server answers calls with pings, and NIO's HTTP/2 takes 200 of them in half a minute for an attack
-/// (`controlFrameRateLimit`, which the gRPC transport leaves at its default) and closes the connection with
-/// whatever is under way. So each connection serves a bounded number of calls; the next ones go to a new one.
 package final class ContainerdClient: Sendable {
-    package typealias Transport = HTTP2ClientTransport.Posix
-
-    /// Calls on one connection, well below NIO's limit.
-    static let callsPerConnection = 80
-    /// Time for calls that were about to begin on a connection when its successor took over.
-    static let retirement = Duration.seconds(5)
+    package typealias Transport = ContainerdTransport
 
     package let namespace: String
     private let socket: String
-    private let current: Mutex<(connection: Connection, calls: Int)>
+    private let client: GRPCClient<Transport>
 
     /// - Parameter socket: path of containerd's unix socket; the connection is made when first used and again
     ///   whenever it is lost.
-    /// - Parameter limitsPings: for one long upload, which causes more pings than NIO allows.
-    package init(socket: String, namespace: String = "swarm", limitsPings: Bool = false) throws(SwarmError) {
+    package init(socket: String, namespace: String = "swarm") throws(SwarmError) {
         (self.namespace, self.socket) = (namespace, socket)
-        current = Mutex((try Connection(socket: socket, namespace: namespace, limitsPings: limitsPings), 0))
+        do {
+            client = GRPCClient(
+                transport: try Transport(socket: socket), interceptors: [NamespaceInterceptor(namespace: namespace)])
+        } catch {
+            throw SwarmError(.unavailable, "cannot use containerd at \(socket)", cause: "\(error)")
+        }
+        // Ends at shutdown, and fails only if the shutdown came first.
+        Task { [client] in try? await client.runConnections() }
     }
 
-    deinit { current.withLock { $0.connection.end() } }
+    deinit { shutdown() }
 
-    package func shutdown() { current.withLock { $0.connection.end() } }
+    /// Begins no more calls. Those under way go on.
+    package func shutdown() { client.beginGracefulShutdown() }
 
     /// A client with a connection of its own, which ends with it: for a stream that cannot be begun again.
     package func another() throws(SwarmError) -> ContainerdClient {
-        try ContainerdClient(socket: socket, namespace: namespace, limitsPings: true)
+        try ContainerdClient(socket: socket, namespace: namespace)
     }
 
-    /// The connection for one more call.
-    private var connection: Connection {
-        let (serving, retired) = current.withLock { state -> (Connection, Connection?) in
-            state.calls += 1
-            // When no other can be had, the old one goes on: a lost call is made again.
-            guard state.calls > Self.callsPerConnection,
-                let next = try? Connection(socket: socket, namespace: namespace)
-            else { return (state.connection, nil) }
-            let old = state.connection
-            state = (next, 1)
-            return (next, old)
-        }
-        if let retired {
-            Task {
-                try? await Task.sleep(for: Self.retirement)
-                await retired.retire()
-            }
-        }
-        return serving
-    }
-
-    package var version: Containerd_Services_Version_V1_Version.Client<Transport> { .init(wrapping: connection.client) }
-    package var content: Containerd_Services_Content_V1_Content.Client<Transport> { .init(wrapping: connection.client) }
-    package var images: Containerd_Services_Images_V1_Images.Client<Transport> { .init(wrapping: connection.client) }
+    package var version: Containerd_Services_Version_V1_Version.Client<Transport> { .init(wrapping: client) }
+    package var content: Containerd_Services_Content_V1_Content.Client<Transport> { .init(wrapping: client) }
+    package var images: Containerd_Services_Images_V1_Images.Client<Transport> { .init(wrapping: client) }
     package var snapshots: Containerd_Services_Snapshots_V1_Snapshots.Client<Transport> {
-        .init(wrapping: connection.client)
+        .init(wrapping: client)
     }
-    package var diff: Containerd_Services_Diff_V1_Diff.Client<Transport> { .init(wrapping: connection.client) }
-    package var leases: Containerd_Services_Leases_V1_Leases.Client<Transport> { .init(wrapping: connection.client) }
+    package var diff: Containerd_Services_Diff_V1_Diff.Client<Transport> { .init(wrapping: client) }
+    package var leases: Containerd_Services_Leases_V1_Leases.Client<Transport> { .init(wrapping: client) }
     package var containers: Containerd_Services_Containers_V1_Containers.Client<Transport> {
-        .init(wrapping: connection.client)
+        .init(wrapping: client)
     }
-    package var tasks: Containerd_Services_Tasks_V1_Tasks.Client<Transport> { .init(wrapping: connection.client) }
-    package var events: Containerd_Services_Events_V1_Events.Client<Transport> { .init(wrapping: connection.client) }
+    package var tasks: Containerd_Services_Tasks_V1_Tasks.Client<Transport> { .init(wrapping: client) }
+    package var events: Containerd_Services_Events_V1_Events.Client<Transport> { .init(wrapping: client) }
 
     package func pause(_ containerID: String) async throws { try await ofTask("Pause", containerID) }
     package func resume(_ containerID: String) async throws { try await ofTask("Resume", containerID) }
 
     /// Calls whose request is a container's id alone, in field 1 like that of `Tasks.Delete`.
     private func ofTask(_ method: String, _ containerID: String) async throws {
-        try await connection.client.unary(
+        try await client.unary(
             request: ClientRequest(
                 message: Containerd_Services_Tasks_V1_DeleteTaskRequest.with { $0.containerID = containerID }),
             descriptor: MethodDescriptor(fullyQualifiedService: "containerd.services.tasks.v1.Tasks", method: method),
             serializer: ProtobufSerializer<Containerd_Services_Tasks_V1_DeleteTaskRequest>(),
             deserializer: ProtobufDeserializer<Google_Protobuf_Empty>(), options: Self.slow
         ) { response in _ = try response.message }
-    }
-
-    /// One connection and the task that keeps it.
-    private final class Connection: Sendable {
-        let client: GRPCClient<Transport>
-        private let running: Task<Void, any Error>
-
-        init(socket: String, namespace: String, limitsPings: Bool = false) throws(SwarmError) {
-            do {
-                let transport = try HTTP2ClientTransport.Posix(
-                    // containerd's Go server refuses an authority that is a path.
-                    target: .unixDomainSocket(path: socket, authority: "localhost"), transportSecurity: .plaintext,
-                    config: .defaults { config in
-                        config.backoff.max = .seconds(1)
-                        if limitsPings { config.channelDebuggingCallbacks.onCreateTCPConnection = PingLimiter.install }
-                    })
-                client = GRPCClient(
-                    transport: transport, interceptors: [NamespaceInterceptor(namespace: namespace)])
-            } catch {
-                throw SwarmError(.unavailable, "cannot use containerd at \(socket)", cause: "\(error)")
-            }
-            // The one unstructured task of a connection: it lives exactly as long as the connection does.
-            running = Task { [client] in try await client.runConnections() }
-        }
-
-        /// Begins no more calls; those under way end with the connection's last reference.
-        func end() { client.beginGracefulShutdown() }
-
-        /// Begins no more calls and stays until those under way have ended, each within its own deadline.
-        func retire() async {
-            end()
-            // Why a connection ended that nobody uses does not matter.
-            _ = try? await running.value
-        }
-
-        deinit { running.cancel() }
     }
 
     /// Options of a call that must not wait longer than `timeout`.
