@@ -41,7 +41,7 @@ swarmd_binary() {
   for candidate in ${SWARM_BIN:+"$SWARM_BIN"} "$root/.build/release" "$root/.build/debug"; do
     [ -x "$candidate/swarmd" ] && { echo "$candidate/swarmd"; return; }
   done
-  die "no swarmd: run 'swift build -c release --product swarmd' or set SWARM_BIN"
+  die "no swarmd: run 'Scripts/build --release' or set SWARM_BIN"
 }
 
 # wait_for SECONDS WHAT CMD...: polls CMD until it succeeds.

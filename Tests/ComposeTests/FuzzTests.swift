@@ -120,10 +120,9 @@ import Testing
         try #require(corpus.count > 150)
         let trees = corpus.compactMap { try? YAMLReader.read($0, file: "f").document }
         let pool = trees.flatMap(Self.parts)
-        let clock = ContinuousClock()
-        let end = clock.now + .seconds(Self.seconds)
+        let end = Self.threadTime + .seconds(Self.seconds)
         var (loaded, refused, slowest, slow) = (0, 0, Duration.zero, 0)
-        while clock.now < end, slow < 10 {
+        while Self.threadTime < end, slow < 10 {
             guard let base = corpus.randomElement(using: &generator),
                 let other = corpus.randomElement(using: &generator)
             else { return }

@@ -4,7 +4,8 @@ import SwarmCore
 import SwarmModel
 import Testing
 
-@Suite(.timeLimit(.minutes(1))) struct LogGathererTests {
+// The limit ends a hang. It is long because the pure suites get only the CPU time that the scenarios leave.
+@Suite(.timeLimit(.minutes(60))) struct LogGathererTests {
     @Test func `lines of all nodes arrive, each once, and then it is over`() {
         var world = GatheringWorld()
         for task in 0..<6 { world.add("t\(task)", on: "n\(task % 3)", (0..<5).map { "\(task):\($0)" }) }

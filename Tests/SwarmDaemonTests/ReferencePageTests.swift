@@ -16,7 +16,7 @@ import Testing
         let end = try #require(text.firstRange(of: "<!-- END GENERATED -->")).lowerBound
         let expected = "\n\(table)\n\n"
         guard ProcessInfo.processInfo.environment["UPDATE_MANUAL"] == "1" else {
-            #expect(text[start..<end] == expected, "run: UPDATE_MANUAL=1 swift test --filter ReferencePageTests")
+            #expect(text[start..<end] == expected, "run: UPDATE_MANUAL=1 Scripts/test --filter ReferencePageTests")
             return
         }
         text.replaceSubrange(start..<end, with: expected)

@@ -1,0 +1,98 @@
+# The compile cache that all checkouts of one user share. Source it after common.sh, from the repository's root.
+# SwiftPM compiles a file again when its path or time changes. So debug builds run in one copy of the checkout, at a
+# fixed path, where only files with new contents are rewritten.
+cached_tree=${cache:?}/build/swarm
+cached_products=$cached_tree/.build/debug
+
+# swift_build ARGS...: `swift build`, in the environment that every build should have.
+swift_build() {
+  # SwiftPM writes swift-protobuf's flags in the order of a set, and another order would compile it again.
+  # The compiler runs faster with huge pages and larger free lists.
+  SWIFT_DETERMINISTIC_HASHING=1 \
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=16777216 swift build "$@"
+}
+
+# Locks the cache until this script ends, on descriptor 9, and makes its copy equal to this checkout.
+open_compile_cache() {
+  local key
+  command -v rsync >/dev/null || die "rsync is not installed. Run Scripts/install-dependencies."
+  mkdir -p "$cache/build" || die "cannot create the compile cache in $cache. Set XDG_CACHE_HOME to another directory."
+  exec 9>"$cache/build.lock"
+  if ! flock --nonblock 9; then
+    echo "waiting for another build or test run to release $cache/build.lock" >&2
+    flock --wait 3600 9 || die "the compile cache was busy for an hour. End that run, or set XDG_CACHE_HOME."
+  fi
+  key=$(swift --version 2>&1 && realpath "$cache/build") || die "cannot run swift. Put the Swift toolchain on PATH."
+  if [ "$key" != "$(cat "$cache/build/key" 2>/dev/null)" ]; then
+    rm -rf "$cached_tree"
+    echo "$key" >"$cache/build/key"
+  fi
+  rsync --recursive --links --perms --checksum --delete --force \
+    --exclude /.git --exclude '/.build*' --exclude /Package.resolved ./ "$cached_tree"
+}
+
+# SwiftPM leaves a module importable after it is deleted from the manifest.
+remove_deleted_modules() {
+  local planned file name
+  planned=$(grep -o '^  "C\.[^"]*' "$cached_tree/.build/debug.yaml" 2>/dev/null) || return 0
+  for file in "$cached_tree"/.build/*/debug/Modules/*.swiftmodule; do
+    name=${file##*/} name=${name%.swiftmodule}
+    [[ $planned == *"\"C.$name-"* ]] || rm -rf "${file%.swiftmodule}".* "${file%/Modules/*}/${name:?}"{,.build,.product}
+  done
+}
+
+# SwiftPM watches only a module's sources and declared imports, while the compiler lists every file that it read. This
+# removes the code of each module for which one of those has changed or is gone, and prints the module's name.
+remove_outdated_code() {
+  local directory name inputs
+  for directory in "$cached_tree"/.build/*/debug/*.build; do
+    name=${directory##*/} name=${name%.build}
+    [[ -s $directory/$name.d && -e $directory/$name.dia ]] || continue
+    # shellcheck disable=SC2162 # the list escapes spaces with backslashes
+    read -a inputs <"$directory/$name.d"
+    # The compiler writes its diagnostics file last, in every run.
+    [ -n "$(find "${inputs[@]:2}" -maxdepth 0 -cnewer "$directory/$name.dia" 2>&1)" ] || continue
+    rm -f "$directory/$name.d" "$directory"/*.o
+    echo "$name"
+  done
+}
+
+# compile_in_cache ARGS...: makes a debug build of the copy, and puts the programs into this checkout's .build/debug.
+compile_in_cache() {
+  local flags=(-debug-info-format none --disable-index-store) more flag status program
+  # Each module is compiled in one piece. `-num-threads` keeps one object for each file, which SwiftPM expects.
+  for flag in -whole-module-optimization -no-emit-module-separately-wmo -num-threads 2 -disable-batch-mode \
+    -Xfrontend -disable-llvm-verify -Xfrontend -sil-verify-none; do
+    flags+=(-Xswiftc "$flag")
+  done
+  read -ra more <<<"${SWARM_BUILD_FLAGS:-}"
+  remove_outdated_code >/dev/null
+  # Each further pass compiles what the one before has made outdated.
+  for _ in {1..20}; do
+    status=0
+    # CORE_ONLY would delete the other packages from the cache. The filter drops what SwiftPM says of every module.
+    CORE_ONLY='' SWARM_TEST_INDEX=$cached_tree/.build/$(uname -m)-unknown-linux-gnu/debug/index/store \
+      swift_build --package-path "$cached_tree" "${flags[@]}" "${more[@]}" "$@" 2>&1 9>&- |
+      sed -uE "/^remark: Incremental compilation|^warning: ignoring '-enable-batch-mode'|\] (Wrapping AST|Write) /d" ||
+      status=$?
+    [[ $status != 0 || -n ${SWARM_ONLY:-} ]] || remove_deleted_modules
+    [ -z "$(remove_outdated_code)" ] || continue
+    [ $status = 0 ] || return $status
+    for program in swarmd swarmctl; do
+      [ -e "$cached_products/$program" ] || continue
+      install -D --compare "$cached_products/$program" ".build/debug/$program" || return
+    done
+    return 0
+  done
+  die "the compile cache is still outdated after 20 builds. Check the system's clock, and delete $cache/build."
+}
+
+build_programs() {
+  # A cache that the tests use stays optimized, because a change would compile most modules again.
+  if [ -e "$cached_tree/.build-optimized" ]; then compile_in_cache; else SWARM_UNOPTIMIZED=1 compile_in_cache; fi
+}
+
+build_tests() {
+  touch "$cached_tree/.build-optimized"
+  compile_in_cache --build-tests
+}

@@ -1,0 +1,48 @@
+# The compile cache never gives another result than a clean build. The real compiler builds a package of three lines.
+source "$(dirname "$0")/common.sh"
+export XDG_CACHE_HOME="$CLUSTER_DIR/a cache"
+unset SWARM_ONLY SWARM_BUILD_FLAGS
+mkdir -p "$CLUSTER_DIR"/first/{Scripts,Sources/{Inner,Outer,Unused,swarmd}}
+cd "$CLUSTER_DIR/first" || exit
+cp -r "$root"/Scripts/{build,lib.d} Scripts
+cat >Package.swift <<'END'
+// swift-tools-version: 6.3
+import PackageDescription
+let package = Package(name: "swarm", targets: [
+    .target(name: "Unused"),
+    .target(name: "Inner"),
+    .target(name: "Outer", dependencies: ["Inner"]),
+    .executableTarget(name: "swarmd", dependencies: ["Outer"]),
+])
+END
+touch Sources/Unused/Unused.swift
+echo 'public struct Content { var number: Int16 }' >Sources/Inner/Content.swift
+echo 'import Inner; public struct Box { var content: Content }' >Sources/Outer/Box.swift
+echo 'import Outer; print(MemoryLayout<Box>.size)' >Sources/swarmd/main.swift
+build() { output=$(Scripts/build 2>&1); }
+
+build || fail "a build with an empty cache: $output"
+is "the first program's output" 2 "$(.build/debug/swarmd)"
+
+echo "== another checkout"
+mkdir ../second
+cp -r Package.swift Scripts Sources ../second
+cd ../second || exit
+echo 'import Unused' >Sources/swarmd/Extra.swift
+build || fail "a build in another checkout: $output"
+is "the modules compiled again" swarmd "$(sed -nE 's/.* Compiling (\w+) .*/\1/p' <<<"$output" | sort -u | xargs)"
+
+echo "== a change in an indirect import, which keeps the file's size and time"
+touch -r Sources/Inner/Content.swift ../time
+sed -i s/Int16/Int64/ Sources/Inner/Content.swift
+touch -r ../time Sources/Inner/Content.swift
+build || fail "a build after a change: $output"
+is "the changed program's output" 8 "$(.build/debug/swarmd)"
+is "the first checkout's program" 2 "$(../first/.build/debug/swarmd)"
+
+echo "== a deleted module, and a deleted file"
+sed -i /Unused/d Package.swift
+! build || fail "a deleted module can still be imported"
+finds "no such module 'Unused'" <<<"$output" || fail "the build failed for another reason: $output"
+rm Sources/swarmd/Extra.swift
+build || fail "a build after the import was deleted: $output"
