@@ -29,12 +29,17 @@ import Testing
         }
     }
 
-    static let pure: Set<String> = [
-        "SwarmCore", "SwarmModel", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration", "Dispatching",
-        "Execution", "Overlay", "NameService", "SwarmNode", "Membership", "GoTemplate", "Simulation", "Compose",
-        "LogGathering", "Diagnosis", "LogDrivers", "NameMatching", "NodeLifecycle", "Tar", "AuditLog",
-        "Explaining", "Explanations", "DaemonLog",
-    ]
+    /// The tier of each module, from its row in the manifest.
+    static let tiers: [String: String] = {
+        let manifest = String(decoding: FileManager.default.contents(atPath: root + "/Package.swift") ?? Data(), as: UTF8.self)
+        let rows = manifest.matches(of: /Module\(\s*"(\w+)", \.(\w+)/).map { (String($0.1), String($0.2)) }
+        return Dictionary(uniqueKeysWithValues: rows)
+    }()
+
+    @Test func `the manifest gives every module a tier`() {
+        #expect(Set(Self.files(under: "Sources").map(\.module)).subtracting(Self.tiers.keys) == [])
+        #expect(Self.tiers["SwarmCore"] == "pure")
+    }
 
     @Test func `there are sources to check`() { #expect(Self.files(under: "Sources").count > 50) }
 
@@ -56,11 +61,10 @@ import Testing
             "import Foundation", "import NIO", " async ", "await ", " Task {", "Task.detached", ".random(in: ",
             ".shuffled()", ".randomElement()", "Logger", "Mutex", "fatalError(", "ContinuousClock", "Glibc",
         ]
-        for file in Self.files(under: "Sources") where Self.pure.contains(file.module) {
+        for file in Self.files(under: "Sources") where Self.tiers[file.module] == "pure" {
             // Ports are protocols of the outside world: their methods are asynchronous by nature.
-            if file.path.hasSuffix("SwarmNode/Ports.swift") || file.path.hasSuffix("SwarmNode/ControlPlane.swift") {
-                continue
-            }
+            let isPort = file.module == "Ports" || ["/ControlPlane.swift", "/ImagePeers.swift"].contains(where: file.path.hasSuffix)
+            let banned = banned.filter { !isPort || ![" async ", "await "].contains($0) }
             for (index, line) in file.lines.enumerated() where !line.containsBytes(of: "//") {
                 for word in banned where line.containsBytes(of: word) && !line.containsBytes(of: "using:") {
                     Issue.record("\(file.path):\(index + 1) contains '\(word)'")
