@@ -9,10 +9,13 @@ struct Scenario: Sendable {
         var summary: String
         var output: String
 
-        /// The failed checks, then the end of the output. They come first because long reports get cut off.
+        /// The failed checks and the script's last lines, then more of the output. Long reports get cut off.
         var excerpt: String {
             let failures = output.split(separator: "\n").filter { $0.contains("FAILED: ") }.prefix(3)
-            return (failures.map { $0.prefix(1000) } + [output.suffix(2500)]).joined(separator: "\n")
+            let own = output.split(separator: "\n").prefix { !$0.hasPrefix("--- the end of ") }
+            let last = own.filter { !$0.contains("FAILED: ") }.suffix(2)
+            return ((failures + last).map { $0.prefix(1000) } + ["--- its output ended with:", output.suffix(2500)])
+                .joined(separator: "\n")
         }
     }
 

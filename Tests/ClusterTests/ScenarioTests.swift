@@ -3,6 +3,8 @@ import Testing
 
 /// The runner of the scenarios, on small scripts.
 @Suite struct ScenarioTests {
+    private let root = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+
     private func run(_ script: String, timeLimitSeconds: Int = 60) throws -> Scenario.Result {
         let path = NSTemporaryDirectory() + "swarm-script-\(UUID().uuidString).sh"
         try script.write(toFile: path, atomically: false, encoding: .utf8)
@@ -22,6 +24,44 @@ import Testing
         #expect(result.excerpt.hasPrefix("FAILED: the check\n"))
         #expect(result.excerpt.hasSuffix("\n100000\n"))
         #expect(result.excerpt.count < 5000)
+    }
+
+    @Test(.enabled(if: getuid() == 0)) func `a command that fails outside a check is named`() throws {
+        let result = try run(
+            """
+            source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
+            harmless=$(false; true)
+            ctl node ls >/dev/null
+            """)
+        let lines = result.excerpt.split(separator: "\n")
+        #expect(lines[0].hasPrefix("FAILED: status 1 at ") && lines[0].hasSuffix(".sh:3: ctl node ls >/dev/null"))
+        #expect(lines[1].hasPrefix("cluster: "))
+    }
+
+    @Test(.enabled(if: getuid() == 0)) func `a wait that ends without success shows what it found`() throws {
+        let result = try run(
+            """
+            source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
+            has_three() { SECONDS=$((SECONDS + 100)); [ "$(echo 2)" = 3 ]; }
+            eventually 1 "three tasks" has_three
+            """)
+        let line = result.excerpt.prefix { $0 != "\n" }
+        #expect(line.hasPrefix("FAILED: three tasks: not within 30 s") && line.contains("2 = 3"))
+    }
+
+    @Test func `the summary of a run has room for a crash beside many long failures`() throws {
+        let result = try run(
+            """
+            cd "$(mktemp -d)" && trap 'rm -r "$PWD"' EXIT || exit
+            for i in $(seq 50); do echo "✘ Test t$i recorded an issue"; echo "FAILED: check $i"; seq 99; done >many
+            echo '✘ Test run with 50 tests failed' >>many
+            printf '%s\\n' '◇ Test a started.' '✔ Test a passed after 1' '◇ Test b started.' 'Fatal error: range' >crash
+            seq 99 >>crash
+            python3 '\(root)/Scripts/test.d/failures.py' many crash
+            """)
+        #expect(result.output.split(separator: "\n").count <= 32)
+        #expect(result.output.hasPrefix("✘ Test t1 recorded an issue\nFAILED: check 1\n"))
+        #expect(result.output.hasSuffix("early:\nFatal error: range\nunfinished: b\n47 more failures are above.\n"))
     }
 
     @Test func `a background job does not delay the result, and is killed`() throws {

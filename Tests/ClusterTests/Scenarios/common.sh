@@ -19,28 +19,45 @@ finish() {
   local status=$?
   trap - EXIT
   if [ $status != 0 ]; then
+    [ -n "${has_failed:-}" ] || tail -2 "$scenario_dir/errors" 2>/dev/null || true
     echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -8 | cut -c 17-220 || true
   fi
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
+  rm -f "$scenario_dir/errors"
   [ -n "${ON_DISK:-}" ] || umount --lazy "$scenario_dir"
   rmdir "$scenario_dir" || true
   exit $status
 }
 trap finish EXIT
+# record_error CAUSE: notes the scenario's lines that are running, for `finish`. Their own output may be redirected.
+record_error() {
+  local frame file line places=()
+  for ((frame = 1; frame < ${#BASH_SOURCE[@]}; frame++)); do
+    file=${BASH_SOURCE[frame]} line=${BASH_LINENO[frame - 1]}
+    [[ $file != */common.sh && $file != */lib/* ]] || continue
+    places+=("${file##*/}:$line: $(sed -n "${line}s/^ *//p" "$file" | cut -c -150)")
+  done
+  echo "FAILED: $1 at ${places[0]:-$0}${places[1]:+, called at ${places[1]}}" >>"$scenario_dir/errors"
+} 2>/dev/null
+# A command substitution goes on after an error, and has no `e` among its options.
+set -E
+trap 'error_status=$?; [[ $- != *e* ]] || record_error "status $error_status" || true' ERR
 
-fail() { echo "FAILED: $*" >&2; exit 1; }
+fail() { has_failed=1; echo "FAILED: $*" >&2; exit 1; }
 # is WHAT EXPECTED ACTUAL
 is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
 # finds WORDS...: grep that reads to the end. With -q it leaves early, and who writes to it may die of that: with pipefail a
 # failure, now and then.
 finds() { grep "$@" >/dev/null; }
+# trace_of CMD...: the last commands that CMD runs, with their values and output, on one line.
+trace_of() { (trap - ERR; set -x; "$@") 2>&1 | tail -4 | cut -c -200 | paste -sd' '; }
 # eventually SECONDS WHAT CMD...: CMD succeeds in time. SECONDS is enough on an idle machine. Scenarios share the cores,
 # which may be slow, so the limit is three times that and 30 s at least. Scripts/trials measures how long things take.
 eventually() {
   local seconds=$(($1 < 10 ? 30 : 3 * $1)) what=$2 tries=0; shift 2
   local deadline=$((SECONDS + seconds))
   until "$@" >/dev/null 2>&1; do
-    [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s"
+    [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s. One more try: $(trace_of "$@")"
     # Each try starts several programs, which take the CPU from whatever is awaited.
     if ((++tries < 4)); then sleep 0.1; else sleep 0.3; fi
   done
@@ -62,6 +79,9 @@ who='mkdir -p /www/cgi-bin; printf "#!/bin/sh\necho; a=\${REMOTE_ADDR##*:}; echo
 ask() { local task=$1; shift; cluster enter 1 "$task" dig +short +time=2 +tries=1 "$@" @127.0.0.11; }
 # on_host NODE CMD...: CMD with the node's own /run and network.
 on_host() { nsenter -t "$(cat "$CLUSTER_DIR/n$1/holder.pid")" -m -n -- "${@:2}"; }
+# serve_in_background ARGS...: runs `cluster ARGS...` until `stop_servers`.
+serve_in_background() { "$root/Scripts/cluster" "$@" </dev/null >/dev/null 2>&1 & background_servers+=($!); }
+stop_servers() { kill "${background_servers[@]}" 2>/dev/null || true; background_servers=(); }
 # conda_program NAME [PACKAGE]: prints the path of a program from conda-forge, which is installed on first use.
 conda_program() {
   local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-$1

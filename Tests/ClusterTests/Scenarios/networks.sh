@@ -24,7 +24,7 @@ datagrams='import socket, sys
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("0.0.0.0", 5300))
 while True: a = s.recvfrom(99)[1]; s.sendto(f"{sys.argv[1]} {a[0]}\n".encode(), a)'
 for task in udp.1 udp.2; do
-  cluster enter 1 $task python3 -c "$datagrams" $task </dev/null >/dev/null 2>&1 &
+  serve_in_background enter 1 $task python3 -c "$datagrams" $task
 done
 # Six datagrams, each from a socket of its own, and what comes back.
 six='import socket, sys
@@ -39,7 +39,7 @@ is "the datagrams' source" "$(ask both.1 both.1.app)" "$(answers | awk '{print $
 outside=$(cluster client python3 -c "$six" 198.18.0.11)
 is "the datagrams' source outside" 198.18.0.200 "$(awk '{print $2}' <<<"$outside" | sort -u)"
 is "tasks that answered outside" 2 "$(awk '{print $1}' <<<"$outside" | sort -u | wc -l)"
-pkill -f 'socket.SOCK_DGRAM); s.bind' || true
+stop_servers
 
 echo "== names"
 is "an alias" "$vip" "$(ask both.1 datagrams)"
@@ -62,26 +62,26 @@ grep -q 'Address already in use' <<<"$held" || fail "the range's second port is 
 echo "== who reaches whom"
 reaches() { cluster enter 1 "$1" socat -T 1 /dev/null "TCP4:$2,connect-timeout=1" 2>/dev/null; }
 address() { ask "$1" "$1"; }
-cluster enter 1 both.1 busybox nc -ll -p 7000 -e /bin/true </dev/null >/dev/null 2>&1 &
+serve_in_background enter 1 both.1 busybox nc -ll -p 7000 -e /bin/true
 eventually 5 "a server in both.1" bash -c "'$root/Scripts/cluster' enter 1 both.1 ss -ltn | grep -q :7000"
 reaches udp.1 "$(ask udp.1 both.1):7000" || fail "a task does not reach another on its network"
 reaches shut.1 "$(ask both.1 both.1):7000" && fail "an internal network has a way out"
 reaches lone.1 "$(ask both.1 both.1):7000" && fail "a container without a network reaches into one"
-pkill -f 'nc -ll -p 7000' || true
-cluster client socat TCP4-LISTEN:7100,fork,reuseaddr SYSTEM:'echo $SOCAT_PEERADDR' </dev/null >/dev/null 2>&1 &
+stop_servers
+serve_in_background client socat TCP4-LISTEN:7100,fork,reuseaddr SYSTEM:'echo $SOCAT_PEERADDR'
 eventually 5 "a server outside" bash -c "'$root/Scripts/cluster' client ss -ltn | grep -q :7100"
 for task in udp.1 lone.1; do
   is "the source of $task outside" 198.18.0.11 "$(cluster enter 1 $task socat -T 2 - TCP4:198.18.0.200:7100,connect-timeout=2 </dev/null)"
 done
 cluster enter 1 shut.1 socat -T 1 - TCP4:198.18.0.200:7100,connect-timeout=1 </dev/null >/dev/null 2>&1 && fail "an internal network leaves the node"
-pkill -f 'TCP4-LISTEN:7100' || true
+stop_servers
 is "interfaces without a network" lo "$(cluster enter 1 off.1 ip -o link | awk -F': ' '{print $2}' | xargs)"
 cluster enter 1 onhost.1 ip -4 addr | finds 198.18.0.11 || fail "--network host is not the host's"
 is "interfaces of both" 3 "$(cluster enter 1 both.1 ip -o -4 addr | wc -l)"
 
 echo "== an established connection outlives changes of its service"
-cluster enter 1 udp.1 socat TCP4-LISTEN:5400,fork,reuseaddr EXEC:cat </dev/null >/dev/null 2>&1 &
-cluster enter 1 udp.2 socat TCP4-LISTEN:5400,fork,reuseaddr EXEC:cat </dev/null >/dev/null 2>&1 &
+serve_in_background enter 1 udp.1 socat TCP4-LISTEN:5400,fork,reuseaddr EXEC:cat
+serve_in_background enter 1 udp.2 socat TCP4-LISTEN:5400,fork,reuseaddr EXEC:cat
 eventually 5 "servers" bash -c "for t in udp.1 udp.2; do '$root/Scripts/cluster' enter 1 \$t ss -ltn | grep -q :5400 || exit 1; done"
 mkfifo "$CLUSTER_DIR/in"; exec 9<>"$CLUSTER_DIR/in"
 cluster enter 1 both.1 socat -t 5 - "TCP4:$vip:5400" <"$CLUSTER_DIR/in" >"$CLUSTER_DIR/out" 2>/dev/null &
@@ -90,7 +90,7 @@ line first
 docker service scale -d udp=5 >/dev/null; eventually 20 "five tasks" runs udp 5
 line second
 exec 9>&-
-pkill -f 'TCP4-LISTEN:5400' || true
+stop_servers
 
 echo "== a network that each node has from its own configuration"
 docker network create --config-only --subnet 198.18.0.0/24 --ip-range 198.18.0.64/28 --gateway 198.18.0.200 -o parent=eth0 plan >/dev/null

@@ -45,13 +45,11 @@ is "mounts of the volume" 1 "$(mounts)"
 docker service rm mounted >/dev/null
 unmounted() { [ "$(mounts)" = 0 ]; }
 eventually 10 "the end of the volume's mount" unmounted
-cluster run 1 busybox nc -ll -p 9123 -e /bin/true </dev/null >/dev/null 2>&1 &
-holder=$!
+serve_in_background run 1 busybox nc -ll -p 9123 -e /bin/true
 eventually 2 "another process to hold the port" bash -c "'$root/Scripts/cluster' run 1 ss -ltn | grep -q :9123"
 create --name taken -p 9123:80 busybox:latest sleep 10
 eventually 2 "the taken port" told taken 'port 9123/tcp is already in use by another process on this host'
-kill $holder 2>/dev/null || true
-cluster run 1 pkill -f 'nc -ll -p 9123' || true
+stop_servers
 docker network create -d overlay --subnet 10.99.0.0/30 tiny >/dev/null
 create --name full --network tiny --replicas 3 --endpoint-mode dnsrr busybox:latest sleep 10
 eventually 2 "the exhausted pool" told full 'could not find an available IP on network tiny'
