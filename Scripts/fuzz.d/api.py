@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """Sends random and mutated requests to a daemon's API, and looks for crashes, hangs and leaks.
 
-  Scripts/fuzz api [SECONDS [SEED]]       the saved corpus, then SECONDS (600) of new cases
+  Scripts/fuzz api [SECONDS [SEED]]       every route, the saved corpus, then SECONDS (600) of new cases
   Scripts/fuzz api --replay FILE...       only these files
 
 A one-node cluster of Scripts/cluster ($SWARM_BIN's binaries) with services, containers, networks, files and volumes is
-fuzzed over its Unix socket. Each finding is printed with its seed and bytes, and saved as a file in
+fuzzed over its Unix socket. It has a network namespace of its own, with no route out.
+Each finding is printed with its seed and bytes, and saved as a file in
 Tests/ClusterTests/Corpus; the exit status is then 1. Every 30 s the requests pause and the daemon is measured.
 """
 import collections
+import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -18,6 +21,7 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import cases
@@ -43,6 +47,9 @@ class Daemon:
         os.environ.setdefault("CLUSTER_NAME", f"fz{os.getpid()}")
         os.environ.setdefault("CLUSTER_DIR", f"/tmp/swarm-fuzz-{os.getpid()}")
         os.environ.setdefault("DAEMON_WRAP", "env SWIFT_BACKTRACE=enable=yes,color=no,interactive=no,images=none")
+        for name in ("http_proxy", "https_proxy", "all_proxy"):
+            os.environ.pop(name, None)
+            os.environ.pop(name.upper(), None)
         self.dir = pathlib.Path(os.environ["CLUSTER_DIR"]) / "n1"
         self.path = str(self.dir / "swarmd.sock")
         self.kept = {}
@@ -55,8 +62,18 @@ class Daemon:
         print("fuzz: starting a node", flush=True)
         self.cluster("up", "1")
         self.life = self.alive()
+        self.require_isolation()
         self.fill()
         self.task = self.sentinel()
+
+    def require_isolation(self) -> None:
+        """Requests name registries, peers and scanners at random, so the daemon must reach nothing beyond its cluster."""
+        namespace = f"/proc/{self.life[0]}/ns/net"
+        if os.readlink(namespace) == os.readlink("/proc/self/ns/net"):
+            raise SystemExit("fuzz: the daemon has no network namespace of its own")
+        table = json.loads(subprocess.check_output(["nsenter", f"--net={namespace}", "ip", "-json", "route", "show", "table", "all"]))
+        if outward := [route for route in table if route["dst"] == "default" or "gateway" in route]:
+            raise SystemExit(f"fuzz: the daemon has a route out of its cluster: {outward}")
 
     def down(self):
         self.cluster("down", check=False)
@@ -92,6 +109,12 @@ class Daemon:
             if missing(f"/services/{name}"):
                 self.must("POST", "/services/create", {"Name": name, "TaskTemplate": {"ContainerSpec": container, "Networks": [{"Target": "net"}] if name == "web" else []},
                                                        "Mode": {"Replicated": {"Replicas": replicas}}})
+        for name, (mode, options) in routes.PENDING_SERVICES.items():
+            if missing(f"/services/{name}"):
+                self.must("POST", "/services/create", {"Name": name, "Mode": mode, "Labels": {f"com.swarmd.{key}": value for key, value in options.items()},
+                                                       "TaskTemplate": {"ContainerSpec": container, "Placement": {"Constraints": ["node.labels.absent==1"]}}})
+        if missing("/swarmd/tokens/kept"):
+            self.must("POST", "/swarmd/tokens", {"Name": "kept", "Role": "viewer"})
         if missing("/containers/solo/json"):
             self.must("POST", "/containers/create?name=solo", {"Image": "busybox:latest", "Cmd": ["sh", "-c", "trap exit TERM; while read line; do echo $line; done"], "OpenStdin": True, "StopTimeout": 1})
         status, answer = wire.ask(self.path, "GET", "/containers/solo/json")
@@ -109,6 +132,10 @@ class Daemon:
         def listed(target, key=None):
             answer = ask("GET", target)[1]
             return (answer[key] if key else answer) or []
+        ask("DELETE", "/swarmd/image-policies")
+        for prefix, key in (("image-policies/", "Stack"), ("policies/", "Name"), ("quarantines/", "ID"), ("peers/", "Name"), ("tokens/", "ID"), ("certificate-roles?name=", "Name")):
+            for entry in listed("/swarmd/" + re.split("[/?]", prefix)[0]):
+                ask("DELETE", f"/swarmd/{prefix}{urllib.parse.quote(entry.get(key, ''), safe='')}")
         for service in listed("/services"):
             if service["Spec"]["Name"] not in ("sentinel", "web", "target"):
                 ask("DELETE", f"/services/{service['ID']}")
@@ -242,7 +269,11 @@ class Fuzz:
                 self.slowest[case["kind"]] = (seconds, name)
         if outcome == "gone" or (outcome == "closed" and self.daemon.alive() != self.daemon.life):
             self.dead.set()
-            return
+            return answers
+        if re.match(rb"POST \S*/swarmd/image-policies[ ?]", cases.sent(case)):
+            # A policy for the whole swarm could refuse the images of all later cases.
+            with contextlib.suppress(TimeoutError):
+                wire.ask(self.daemon.path, "DELETE", "/swarmd/image-policies")
         fault = wire.judged(answers, case)
         if outcome == "hang":
             fault = fault or f"no answer and no end within {case.get('patience', 20)} s ({case['kind']}: {case['steps'][0][1][:80]!r})"
@@ -250,6 +281,34 @@ class Fuzz:
             fault = fault or f"closed after {len(answers.done)} of {case['expected']} answers ({case['kind']}: {case['steps'][0][1][:80]!r})"
         if fault:
             self.found(fault, name, case)
+        return answers
+
+    def visit_routes(self) -> None:
+        """Sends one plain request to every route, removals last. Each must reach its handler."""
+        unrouted = wire.ask(self.daemon.path, "GET", "/no-such-route")[1]["message"].encode()
+        statuses = []
+        for route in sorted(self.maker.routes, key=lambda route: route[0] == "DELETE" or route[1].endswith("/prune")):
+            name = " ".join(route)
+            answers = self.run_case(name, self.maker.plain(route))
+            head = answers.done[0] if answers.done else answers.head
+            if self.dead.is_set():
+                self.revive()
+            elif head is None or any(status == 404 and unrouted in body for status, _, body in answers.done):
+                self.found(f"no handler answered {name}", name, None)
+            else:
+                statuses.append(head[0])
+        print(f"fuzz: {len(statuses)} of {len(self.maker.routes)} routes answered, {sum(status < 400 for status in statuses)} with success", flush=True)
+
+    def mutate_routes(self) -> None:
+        """Sends mutated requests to every route, which a short run of random cases would not do."""
+        def send(route: routes.Route) -> None:
+            for case in self.maker.mutated(route):
+                if not self.dead.is_set():
+                    self.run_case(f"{self.seed}-{case['kind']}-{' '.join(route)}", case)
+        with concurrent.futures.ThreadPoolExecutor(WORKERS) as pool:
+            list(pool.map(send, sorted(self.maker.routes, key=lambda route: route[0] == "DELETE")))
+        if self.dead.is_set():
+            self.revive()
 
     def work(self, deadline):
         while time.monotonic() < deadline and not self.dead.is_set():
@@ -344,10 +403,14 @@ class Fuzz:
         print(f"fuzz: {len(paths)} kept cases replayed", flush=True)
 
     def run(self, kept, seconds):
+        if seconds:
+            self.visit_routes()
         self.round(min(3, seconds))  # every pool and cache has its size
         start = self.check(None)
         print(f"fuzz: seed {self.seed}, {len(self.maker.routes)} routes, at the start {start}", flush=True)
         self.replay(kept)
+        if seconds:
+            self.mutate_routes()
         self.check(start)
         end = time.monotonic() + seconds
         while time.monotonic() < end:

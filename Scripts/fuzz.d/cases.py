@@ -1,12 +1,16 @@
 """Makes the cases: case N of a seed is always the same bytes, apart from identifiers that the daemon draws."""
+import io
 import random
 import re
+import tarfile
+import urllib.parse
 
 import mutate
 import routes
 
 LENGTHS = {"ID": 25, "EXEC": 64}  # of what placeholders stand for
 HOLE = re.compile(rb"\{\{(ID|EXEC|VERSION)(?::([^}]*))?\}\}")
+CAPTURE = re.compile(r"\{\w+(?:\.\.\.)?\}")
 CHANGING = re.compile(r"/(stop|restart|kill|wait)$")
 
 
@@ -18,14 +22,35 @@ def length(body):
 def follows(method, target):
     """Whether such a request may rightly last for ever."""
     path = target.split("?")[0]
-    return path.endswith(("/events", "/logs", "/wait", "/stats", "/attach", "/start")) or "/images/create" in path and method == "POST"
+    return path.endswith(("/events", "/logs", "/wait", "/stats", "/attach", "/start", "/ws", "/port-forward", "/watch", "/audit")) or "/images/create" in path and method == "POST"
 
 
 def patience(target):
     # Names are looked up, registries asked; tasks that end are waited for; a container's grace is its client's to choose.
     if "/distribution" in target or "/services" in target or "/swarm/join" in target:
         return 60
+    if "/build" in target or "/doctor" in target:
+        return 90
     return 90 if CHANGING.search(target.split("?")[0]) or "/networks/" in target else 30
+
+
+def ends_swarm(case: dict) -> bool:
+    """Whether the case could rightly end the swarm that the other cases need."""
+    lowered = sent(case).lower()
+    return (b"leave" in lowered and b"force" in lowered) or b"forcenewcluster" in lowered or b"drain" in lowered
+
+
+def sent(case: dict) -> bytes:
+    return b"".join(step[1] for step in case["steps"] if step[0] == "send")
+
+
+def build_context(dockerfile: bytes) -> bytes:
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w") as archive:
+        info = tarfile.TarInfo("Dockerfile")
+        info.size = len(dockerfile)
+        archive.addfile(info, io.BytesIO(dockerfile))
+    return out.getvalue()
 
 
 class Maker:
@@ -33,9 +58,9 @@ class Maker:
         self.seed = seed
         self.routes, self.queries, self.filters = routes.declared()
         self.bodied = [route for route in self.routes if route[0] in ("POST", "PUT")]
-        self.hijacks = [route for route in self.routes if route[1] in ("/containers/{id}/attach", "/exec/{id}/start")]
+        self.hijacks = [route for route in self.routes if route[1] in ("/containers/{id}/attach", "/exec/{id}/start") or route[1].endswith("/ws")]
         self.long = [route for route in self.routes if follows(*route)]
-        self.tars = [("PUT", "/containers/{id}/archive"), ("POST", "/images/load"), ("POST", "/images/create")]
+        self.tars = [("PUT", "/containers/{id}/archive"), ("POST", "/images/load"), ("POST", "/images/create"), ("POST", "/build")]
 
     def case(self, index):
         rng = random.Random(f"{self.seed}:{index}")
@@ -43,12 +68,21 @@ class Maker:
         kind = rng.choices([name for name, _ in kinds], [weight for _, weight in kinds])[0]
         case = getattr(self, "_" + kind)(rng)
         case["kind"] = kind
-        # These would end the swarm that the other cases need, as they should.
-        whole = b"".join(step[1] for step in case["steps"] if step[0] == "send")
-        lowered = whole.lower()
-        if (b"leave" in lowered and b"force" in lowered) or b"forcenewcluster" in lowered or b"drain" in lowered:
-            return self.case(index + 1_000_000_000)
-        return case
+        return self.case(index + 1_000_000_000) if ends_swarm(case) else case
+
+    def plain(self, route: routes.Route) -> dict:
+        """A request to the route without mutations. It waits for the head of the answer, also if that is a stream."""
+        case = self._one(random.Random(str(route)), route, plain=True)
+        case["steps"].append(["await", case["patience"]])
+        return {**case, "kind": "plain"}
+
+    def mutated(self, route: routes.Route) -> list[dict]:
+        """A request to the route with a mutated query, and one with a mutated body if it takes one."""
+        rng = random.Random(f"{self.seed}:{route}")
+        made = [{**self._one(rng, route, wild=True), "kind": "query"}]
+        if route in self.bodied:
+            made.append({**self._json(rng, route), "kind": "json"})
+        return [case for case in made if not ends_swarm(case)]
 
     # Pieces.
 
@@ -56,22 +90,23 @@ class Maker:
         def name(match):
             if rng.random() < 0.1:
                 return mutate.escaped(rng, "!" + rng.choice(mutate.TEXTS))  # no prefix of an identifier
-            first = pattern.split("/")[1]
-            removes = method == "DELETE" or pattern.endswith(("/stop", "/kill"))
-            return rng.choice((routes.REMOVABLE if removes else {}).get(first) or routes.NAMED.get(first, ["absent"]))
-        target = re.sub(r"\{\w+(?:\.\.\.)?\}", name, pattern)
+            return rng.choice(routes.names(method, pattern))
+        target = CAPTURE.sub(name, pattern)
         return rng.choice(["", "/v1.41", "/v1.24", "/v1.44", "/v1.50"]) + target
 
-    def _asked(self, rng, pattern, wild):
+    def _asked(self, rng, pattern, wild, plain=False):
         honest = {"version": ["{{VERSION}}"], "tail": ["5", "all"], "stdout": ["1"], "stderr": ["1"], "follow": ["0", "1"], "path": ["/tmp", "/t", "/"], "h": ["24"], "w": ["80"],
                   "t": ["0", "1"], "signal": ["TERM", "0", "15"], "name": ["fuzzbox"], "tag": ["tag"], "repo": ["fuzz"], "fromImage": ["198.18.0.11:5000/x"], "fromSrc": ["-"],
                   "names": ["busybox:latest"], "since": ["0"], "until": ["1"], "stream": ["0", "1"], "one-shot": ["1"], "condition": ["not-running", "removed"], "logs": ["1"]}
-        pairs = []
+        pairs = list(routes.PARAMETERS.get(pattern, {}).items())
+        if wild and pairs:
+            name, value = pairs.pop(rng.randrange(len(pairs)))
+            pairs.append((name, rng.choice([mutate.some_bytes(rng, value.encode() or b"x").decode("latin-1"), rng.choice(mutate.TEXTS + mutate.NUMBERS)])))
         if pattern.endswith("/update"):
             pairs.append(("version", "{{VERSION}}"))
         if pattern.endswith("/archive"):
             pairs.append(("path", rng.choice(["/tmp", "/tmp", "/", "/absent", "/proc/self", "/dev/null"])))
-        if pattern.endswith(("/logs", "/attach")):
+        if pattern.endswith(("/logs", "/attach", "/attach/ws")):
             pairs += [("stdout", "1"), ("stderr", "1"), ("stream", "1"), ("stdin", "1")]
         if pattern.endswith("/wait") and rng.random() < 0.5:
             pairs.append(("condition", rng.choice(["removed", "next-exit"])))
@@ -79,7 +114,7 @@ class Maker:
             pairs += [("h", "24"), ("w", "80")]
         if pattern == "/images/get":
             pairs.append(("names", "busybox:latest"))
-        for _ in range(rng.choice([1, 2, 3, 6]) if wild else rng.choice([0, 0, 0, 1])):
+        for _ in range(rng.choice([1, 2, 3, 6]) if wild else 0 if plain else rng.choice([0, 0, 0, 1])):
             name = rng.choice(self.queries)
             if name == "force":
                 continue
@@ -88,7 +123,7 @@ class Maker:
         if wild and rng.random() < 0.4:
             pairs.append(("filters", mutate.filters(rng, self.filters, ["web", "net", "a=b", "running", "node1", "true", "solo"])))
         rng.shuffle(pairs)
-        text = "&".join(f"{name}={value if value == '{{VERSION}}' else mutate.escaped(rng, value)}" for name, value in pairs)
+        text = "&".join(f"{name}={value if value == '{{VERSION}}' else urllib.parse.quote(value) if plain else mutate.escaped(rng, value)}" for name, value in pairs)
         if wild and rng.random() < 0.1:
             text = rng.choice(["&", "&&=", "=", "a", "a&a=b&=c", "%", "%2", "?" + text, text + "#x", "filters={", "a=" + "y" * 5000]) + text
         return "?" + text if text else ""
@@ -102,13 +137,16 @@ class Maker:
             lines += ["Content-Type: application/json", f"Content-Length: {length(body)}"]
         return "\r\n".join(lines).encode("utf-8", "surrogateescape") + b"\r\n\r\n" + body
 
-    def _one(self, rng, route, body=None, wild=False):
+    def _one(self, rng, route, body=None, wild=False, plain=False):
         """One request with right framing, as a case."""
         method, pattern = route
-        target = self._target(rng, method, pattern) + self._asked(rng, pattern, wild)
+        target = CAPTURE.sub(routes.names(*route)[0], pattern) if plain else self._target(rng, method, pattern)
+        target += self._asked(rng, pattern, wild, plain)
+        if body is None and pattern == "/build":
+            body = build_context(routes.DOCKERFILE)
         if body is None:
             body = mutate.text_of(mutate.opened(routes.document(rng, method, pattern))) if method in ("POST", "PUT") else b""
-        case = {"steps": [["send", self._request(method, target, body)]], "methods": [method], "expected": 1, "patience": patience(target)}
+        case = {"steps": [["send", self._request(method, target, body, routes.HEADERS.get(pattern, ()))]], "methods": [method], "expected": 1, "patience": patience(target)}
         if pattern.endswith(("/load", "/create", "/import")) and "/images" in pattern:
             case["lines"] = True
         if follows(method, pattern):
@@ -117,8 +155,10 @@ class Maker:
 
     # Kinds.
 
-    def _json(self, rng):
-        method, pattern = rng.choice(self.bodied)
+    def _json(self, rng, route=None):
+        method, pattern = route or rng.choice(self.bodied)
+        if pattern == "/build":
+            return self._one(rng, (method, pattern), build_context(mutate.some_bytes(rng, routes.DOCKERFILE)))
         return self._one(rng, (method, pattern), mutate.json_text(rng, routes.document(rng, method, pattern)))
 
     def _life(self, rng):
@@ -198,9 +238,9 @@ class Maker:
     def _hijack(self, rng):
         method, pattern = rng.choice(self.hijacks)
         target = self._target(rng, method, pattern) + self._asked(rng, pattern, False)
-        body = b"" if pattern.endswith("/attach") else (mutate.json_text(rng, {"Detach": False, "Tty": False}) if rng.random() < 0.2 else b'{"Detach":false,"Tty":%s}' % rng.choice([b"true", b"false"]))
+        body = b"" if pattern.endswith(("/attach", "/ws")) else (mutate.json_text(rng, {"Detach": False, "Tty": False}) if rng.random() < 0.2 else b'{"Detach":false,"Tty":%s}' % rng.choice([b"true", b"false"]))
         upgrade = ["Connection: Upgrade", "Upgrade: " + rng.choice(["tcp", "tcp", "tcp", "h2c", "", "x" * 5000])] if rng.random() < 0.8 else []
-        steps = [["send", self._request(method, target, body, upgrade)]]
+        steps = [["send", self._request(method, target, body, routes.HEADERS.get(pattern, upgrade))]]
         if rng.random() < 0.8:
             steps.append(["await", 3])
         for _ in range(rng.randrange(5)):

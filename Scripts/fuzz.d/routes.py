@@ -1,33 +1,56 @@
 """The routes that the daemon's sources declare, and a valid document for each that takes one."""
+import base64
 import pathlib
 import re
 
-SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources/DockerAPI"
+SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources"
 # Routes that a loop declares: what the loop puts into them.
 LOOPS = {"\\(word)": ["pause", "unpause"]}
+# These have a listener of their own, and are not part of the API.
+OTHER_LISTENERS = {("GET", "/metrics")}
+Route = tuple[str, str]
 
 
-def declared():
+def routes_in(text: str) -> list[Route]:
+    """The routes that one Swift file declares. A pattern is a sum of string literals and constants."""
+    constants = dict(re.findall(r'let (\w+)(?:: String)? = "(/[^"]*)"', text))
+    routes = []
+    for method, expression in re.findall(r'\.on\(\s*(\.?\w+),\s*([^,]+),\s*access:', text):
+        methods = [method[1:]] if method.startswith(".") else ["GET", "HEAD"]
+        terms = [term.strip() for term in expression.split("+")]
+        pattern = "".join(constants.get(term, term.strip('"')) for term in terms)
+        patterns = [pattern.replace(hole, word) for hole, words in LOOPS.items() if hole in pattern for word in words]
+        routes += [(name, each) for name in methods for each in patterns or [pattern]]
+    return routes
+
+
+def check_complete(routes: set[Route]) -> None:
+    """Compares the routes with the manual's table, which ReferencePageTests keeps equal to the daemon's router."""
+    table = "".join(page.read_text() for page in SOURCES.rglob("reference/rights.md"))
+    served = set(re.findall(r"^\| `([A-Z]+) (/\S*)` \|", table, re.MULTILINE))
+    if not served or routes != served:
+        raise SystemExit("fuzz: the routes that Scripts/fuzz.d/routes.py finds differ from reference/rights.md\n"
+                         f"  not found in the sources: {sorted(served - routes)}\n"
+                         f"  not on that page: {sorted(routes - served)}")
+
+
+def declared() -> tuple[list[Route], list[str], list[str]]:
     """Every (METHOD, pattern), and the names that queries and filters are asked for."""
-    routes, queries, filters = [], set(), set()
-    for path in sorted(SOURCES.glob("*.swift")):
+    routes: set[Route] = set()
+    queries = {"version", "h", "w", "since", "until"}
+    filters: set[str] = set()
+    for path in SOURCES.rglob("*.swift"):
         text = path.read_text()
-        for method, pattern in re.findall(r'router\.on\(\s*(\.?\w+),\s*"([^"]+)"', text):
-            methods = [method[1:]] if method.startswith(".") else ["GET", "HEAD"]
-            for hole, words in LOOPS.items():
-                if hole in pattern:
-                    routes += [(m, pattern.replace(hole, word)) for m in methods for word in words]
-                    break
-            else:
-                if "\\(" in pattern:
-                    raise SystemExit(f"fuzz: {path.name} declares '{pattern}' in a loop that Scripts/fuzz.d/routes.py does not know")
-                routes += [(m, pattern) for m in methods]
-        queries |= set(re.findall(r'(?:value|flag)\("([A-Za-z-]+)"\)', text)) | {"version", "h", "w", "since", "until"}
-        for known in re.findall(r'filters\(\s*\[([^\]]*)\]', text) + re.findall(r'Set<String> = \[([^\]]*)\]', text):
-            filters |= set(re.findall(r'"([^"]+)"', known))
-    if len(routes) < 80:
-        raise SystemExit(f"fuzz: only {len(routes)} routes found in {SOURCES}: the expression that finds them is out of date")
-    return routes, sorted(queries), sorted(filters)
+        found = routes_in(text)
+        routes.update(found)
+        if found or "import EngineHTTP" in text:
+            queries |= set(re.findall(r'(?:value|flag)\("([A-Za-z-]+)"\)', text))
+            for known in re.findall(r'filters\(\s*\[([^\]]*)\]', text) + re.findall(r'Set<String> = \[([^\]]*)\]', text):
+                filters |= set(re.findall(r'"([\w.!-]+)"', known))
+    routes -= OTHER_LISTENERS
+    check_complete(routes)
+    # Sorted, so that moving a file does not change a seed's cases.
+    return sorted(routes), sorted(queries), sorted(filters)
 
 
 CONTAINER = {
@@ -93,6 +116,42 @@ def standalone(port):
 FILE = {"Name": "fuzzfile", "Data": "c2VjcmV0", "Labels": {"a": "b"}, "Templating": {"Name": "golang", "Options": {}}}
 EXEC = {"AttachStdin": True, "AttachStdout": True, "AttachStderr": True, "Tty": False, "Cmd": ["cat"], "Env": ["A=b"], "User": "0", "WorkingDir": "/tmp", "Privileged": False,
         "ConsoleSize": [24, 80], "DetachKeys": "ctrl-p"}
+IMAGE_POLICY = {"Allow": ["docker.io/library"], "RequireDigest": False, "Keys": []}
+SCANNER = {"URL": "http://127.0.0.1:1/check", "Token": "token", "Timeout": 1000000000}
+DOCKERFILE = b'ARG A=b\nFROM scratch AS app\nENV A="${A:-c}"\nCOPY --chmod=644 Dockerfile /file\nCMD ["/file"]\n'
+# Services for the routes of jobs, autoscaling and placement: the mode and the options of each. No node suits their tasks.
+PENDING_SERVICES = {
+    "job": ({"ReplicatedJob": {}}, {"cron.schedule": "@yearly", "cron.suspend": "true"}),
+    "scaled": ({"Replicated": {"Replicas": 1}}, {"autoscale.max": "2", "autoscale.memory": "1g"}),
+    "sticky": ({"Replicated": {"Replicas": 1}}, {"placement.sticky": "true"}),
+}
+# Valid parameters and headers, without which a request would not get past the first check of its route.
+PARAMETERS = {
+    "/build": {"t": "fuzz:built", "dockerfile": "Dockerfile", "target": "app", "buildargs": '{"A":"b"}', "labels": '{"a":"b"}', "networkmode": "none",
+               "extrahosts": "a:127.0.0.1", "memory": "0", "shmsize": "0", "platform": "", "swarmd-stack": ""},
+    "/images/search": {"term": "127.0.0.1:1/x", "limit": "5"},
+    "/swarmd/audit": {"tail": "5", "since": "0", "actor": "user", "action": "create", "result": "ok"},
+    "/swarmd/certificate-roles": {"name": "fuzz1"},
+    "/swarmd/containers/{id}/port-forward": {"port": "80"},
+    "/swarmd/doctor/cluster": {"wait": "0s"},
+    "/swarmd/jobs": {"runs": "2"},
+    "/swarmd/quarantines/{id}": {"reason": "fuzz"},
+    "/swarmd/schedule": {"schedule": "*/15 9-17 * * mon-fri", "timezone": "Europe/Berlin", "after": "2030-01-31T12:00:00Z", "count": "3"},
+    "/swarmd/services/{id}/reassign": {"slot": "1", "node": ""},
+    "/swarmd/services/{id}/retry": {"run": "1"},
+    "/swarmd/services/{id}/rollback": {"to": "1"},
+    "/swarmd/stacks/{name}/baseline": {"mark": "0" * 32},
+    "/swarmd/usage": {"service": "web"},
+    "/swarmd/usage/history": {"service": "web"},
+}
+PASSPHRASE = ["X-Swarmd-Passphrase: ZnV6eg=="]
+WEBSOCKET = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=="]
+HEADERS = {"/swarmd/backup": PASSPHRASE, "/swarmd/restore": PASSPHRASE, "/containers/{id}/attach/ws": WEBSOCKET, "/swarmd/exec/{id}/ws": WEBSOCKET}
+
+
+def in_stack() -> dict[str, object]:
+    """A service to which the policies of the stack `shop` apply."""
+    return {**service("shop_web", 1, True), "Labels": {"com.docker.stack.namespace": "shop"}}
 
 
 def document(rng, method, pattern):
@@ -113,6 +172,15 @@ def document(rng, method, pattern):
         "/secrets/create": lambda: {**FILE, "Name": f"fuzzfile{rng.randrange(50)}"}, "/secrets/{id}/update": lambda: {**FILE, "Name": "sec"}, "/secrets/{id}/matches": lambda: FILE, "/configs/create": lambda: {**FILE, "Name": f"fuzzfile{rng.randrange(50)}"},
         "/configs/{id}/update": lambda: {**FILE, "Name": "conf"},
         "/volumes/create": lambda: {"Name": f"fuzzvol{rng.randrange(9)}", "Driver": "local", "DriverOpts": {"type": "tmpfs", "device": "tmpfs", "o": "size=64k"}, "Labels": {"a": "b"}},
+        "/auth": lambda: {"username": "a", "password": "b", "serveraddress": "127.0.0.1:1"},
+        "/swarmd/tokens": lambda: {"Name": f"fuzz{rng.randrange(9)}", "Role": "deployer", "Stacks": ["shop"], "Expires": "24h"},
+        "/swarmd/certificate-roles": lambda: {"Name": "fuzz1", "Role": "viewer", "Stacks": ["shop"]},
+        "/swarmd/policies/{name}": lambda: {"Level": "baseline", "Mode": "warn", "Allowed": ["host-port"], "Shared": ["network:net"], "NanoCPUs": 10**9, "MemoryBytes": 2**30},
+        "/swarmd/admission/review": lambda: {"Networks": [document(rng, method, "/networks/create")], "Secrets": [FILE], "Configs": [FILE], "Services": [in_stack()]},
+        "/swarmd/image-policies": lambda: IMAGE_POLICY, "/swarmd/image-policies/{stack}": lambda: {**IMAGE_POLICY, "Scanner": SCANNER},
+        "/swarmd/image-review": in_stack,
+        "/swarmd/peers/{id}/token": lambda: {"Expires": "1h", "Gateways": ["127.0.0.1:2378"]},
+        "/swarmd/peers/{id}": lambda: {"Token": "SWMPEER-1-" + base64.b64encode(rng.randbytes(60)).decode(), "Gateways": ["127.0.0.1:2378"]},
     }
     if method not in ("POST", "PUT"):
         return {"a": "b"}
@@ -122,5 +190,16 @@ def document(rng, method, pattern):
 # Objects that a route may name. What must live on (the sentinel, its node and image) is never among what is removed.
 NAMED = {"services": ["target", "web", "fuzz1", "fuzz2"], "tasks": ["web.1", "web.2"], "nodes": ["node1"], "networks": ["net", "lan", "bridge", "ingress", "fuzznet1"],
          "secrets": ["sec", "fuzzfile1"], "configs": ["conf", "fuzzfile1"], "volumes": ["vol", "fuzzvol1"], "containers": ["solo", "quick", "fuzzbox"],
-         "images": ["busybox:latest", "fuzz:tag", "fuzz:loaded"], "distribution": ["busybox", "198.18.0.11:5000/x"], "exec": ["{{EXEC}}"]}
+         "images": ["busybox:latest", "fuzz:tag", "fuzz:loaded"], "distribution": ["busybox", "198.18.0.11:5000/x"], "exec": ["{{EXEC}}"],
+         "tokens": ["kept", "fuzz1"], "policies": ["shop", "blog"], "image-policies": ["shop", "blog"], "stacks": ["shop"], "peers": ["east", "west"],
+         "quarantines": ["target", "web.2"], "explain": ["web", "web.1", "node1", *PENDING_SERVICES]}
+# By the last segment of a route that needs a certain kind of service.
+SUITED = {"runs": ["job", "web"], "trigger": ["job", "web"], "retry": ["job", "web"], "autoscaling": ["scaled", "web"], "reassign": ["sticky", "web"]}
 REMOVABLE = {"services": ["target", "fuzz1", "fuzz2", "fuzz3"], "nodes": ["absent"], "images": ["fuzz:tag", "fuzz:loaded"], "containers": ["quick", "fuzzbox"]}
+
+
+def names(method: str, pattern: str) -> list[str]:
+    """The objects that a request to the route may name, the most suitable one first."""
+    segments = pattern.removeprefix("/swarmd").split("/")
+    removes = method == "DELETE" or segments[-1] in ("stop", "kill")
+    return (REMOVABLE if removes else {}).get(segments[1]) or SUITED.get(segments[-1]) or NAMED.get(segments[1], ["absent"])
