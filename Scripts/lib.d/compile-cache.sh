@@ -87,12 +87,20 @@ compile_in_cache() {
   die "the compile cache is still outdated after 20 builds. Check the system's clock, and delete $cache/build."
 }
 
-build_programs() {
-  # A cache that the tests use stays optimized, because a change would compile most modules again.
-  if [ -e "$cached_tree/.build-optimized" ]; then compile_in_cache; else SWARM_UNOPTIMIZED=1 compile_in_cache; fi
+# compile_optimized ARGS...: the same, with optimization for the code in which the tests spend their time.
+compile_optimized() {
+  local libraries wrapper=Scripts/lib.d/swift-frontend copy
+  libraries=$(swiftc -print-target-info | sed -nE 's/ *"runtimeResourcePath": "(.*)".*/\1/p')
+  # The checksum in its path makes SwiftPM notice a change.
+  copy=$cached_tree/.build-optimized/$(cksum <$wrapper | tr ' ' -)/swift-frontend
+  install -D --compare $wrapper "$copy"
+  SWARM_FRONTEND=${libraries%/lib/swift}/bin/swift-frontend \
+    compile_in_cache -Xswiftc -driver-use-frontend-path -Xswiftc "$copy" -Xswiftc -resource-dir -Xswiftc "$libraries" "$@"
 }
 
-build_tests() {
-  touch "$cached_tree/.build-optimized"
-  compile_in_cache --build-tests
+build_programs() {
+  # A cache that the tests use stays optimized, because a change would compile most modules again.
+  if [ -e "$cached_tree/.build-optimized" ]; then compile_optimized; else SWARM_UNOPTIMIZED=1 compile_in_cache; fi
 }
+
+build_tests() { compile_optimized --build-tests; }

@@ -130,7 +130,7 @@ final class LogTail {
         bytes.reserveCapacity(size)
         for number in [Self.mark, round, count, UInt64(sealed.count)] { bytes.append(bigEndian: number) }
         bytes += sealed
-        bytes.append(contentsOf: repeatElement(0, count: size - bytes.count))
+        bytes += Self.zeroBlock.prefix(size - bytes.count)
         return bytes
     }
 
@@ -241,6 +241,9 @@ final class LogTail {
         }
         return nil
     }
+
+    /// Padding is copied from here, which an unoptimized build does far faster than it appends single zeros.
+    private static let zeroBlock: [UInt8] = Array(repeating: 0, count: blockByteCount)
 
     private static func blocks(_ count: Int) -> Int {
         (count + blockByteCount - 1) / blockByteCount * blockByteCount
