@@ -16,7 +16,7 @@ refused() {
 as() {
   local config
   config=$(mktemp -d "$CLUSTER_DIR/client-XXXXXX")
-  jq -n --arg token "$1" '{HttpHeaders: {Authorization: "Bearer \($token)"}}' >"$config/config.json"
+  printf '{"HttpHeaders": {"Authorization": "Bearer %s"}}' "$1" >"$config/config.json"
   SWARMCTL_TOKEN=$1 DOCKER_CONFIG=$config "${@:2}"
 }
 # http_status NODE TOKEN PATH [CURL-ARGS...]: the status of one request on the node's socket.

@@ -9,7 +9,7 @@ clear() { grep -q 'PRIVATE KEY' "$(file "$1")" && ! grep -q 'SWARM SEALED KEYS' 
 node_is() { [ "$(on "$1" info -f '{{.Swarm.LocalNodeState}}')" = "$2" ]; }
 says 'no unlock key is set' docker swarm unlock-key
 says 'swarm is not locked' bash -c "echo x | '$root/Scripts/cluster' ctl 1 swarm unlock"
-docker service create -q -d --name web --replicas 3 busybox:latest sleep 10000 >/dev/null 2>&1
+docker service create -q -d --name web --stop-grace-period 1s --replicas 3 busybox:latest sleep 10000 >/dev/null 2>&1
 eventually 20 "three tasks" runs web 3
 key=$(docker swarm update --autolock=true | grep -o 'SWMKEY-1-[^ ]*')
 is "the key, asked again by docker and by swarmctl" "$key $key" "$(docker swarm unlock-key -q) $(cluster ctl 2 swarm unlock-key -q)"

@@ -72,7 +72,7 @@ cluster start 2
 eventually 30 "the quorum to return" on 1 service ls
 late() {
   on 1 service inspect late ||
-    on 1 service create -d --no-resolve-image --name late --constraint node.hostname==node3 busybox:latest sleep 10000
+    on 1 service create -d --no-resolve-image --name late --stop-grace-period 1s --constraint node.hostname==node3 busybox:latest sleep 10000
   has_tasks 1 late 1
 }
 eventually 30 "a service that the backups lack" late

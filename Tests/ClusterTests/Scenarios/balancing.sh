@@ -1,11 +1,11 @@
 # Names, balancing and publishing, first by docker and then by swarmctl.
 source "$(dirname "$0")/common.sh"
-cluster up 1 >/dev/null
+share_one_node
 for client in docker ctl; do
   echo "== by $client"
   $client network create -d overlay app >/dev/null
-  $client service create -d --name web --replicas 3 --network app -p 8080:80 busybox:latest sh -c "$who" >/dev/null 2>&1
-  $client service create -d --name box --network app busybox:latest sleep 10000 >/dev/null 2>&1
+  $client service create -d --stop-grace-period 0s --name web --replicas 3 --network app -p 8080:80 busybox:latest sh -c "$who" >/dev/null 2>&1
+  $client service create -d --stop-grace-period 0s --name box --network app busybox:latest sleep 10000 >/dev/null 2>&1
   eventually 20 "3 replicas" runs web 3
   eventually 20 "the box" runs box 1
   vip=$(ask box.1 web)

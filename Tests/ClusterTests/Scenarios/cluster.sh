@@ -11,8 +11,8 @@ grep -q "Worker nodes can't be used" <<<"$worker" || fail "a worker answers: $wo
 
 echo "== one overlay"
 on 2 network create -d overlay app >/dev/null
-on 3 service create -d --name web --network app --replicas 5 --constraint node.hostname!=node1 -p 8080:80 busybox:latest sh -c "$who" >/dev/null
-on 1 service create -d --name probe --mode global --network app busybox:latest sleep 10000 >/dev/null
+on 3 service create -d --name web --stop-grace-period 1s --network app --replicas 5 --constraint node.hostname!=node1 -p 8080:80 busybox:latest sh -c "$who" >/dev/null
+on 1 service create -d --name probe --stop-grace-period 1s --mode global --network app busybox:latest sleep 10000 >/dev/null
 eventually 40 "web" runs web 5
 eventually 40 "probe" runs probe 5
 # names I NAME: what the probe on node I is told of NAME.
@@ -23,7 +23,7 @@ names() { cluster enter "$1" "${probes[$1]}" dig +short +time=1 +tries=1 "$2" @1
 # hosts I: who answers node I's probe behind the virtual address.
 vip=$(names 1 web)
 hosts() {
-  local n; for n in $(seq 15); do cluster enter "$1" "${probes[$1]}" curl -sS -m 2 "http://$vip/cgi-bin/who" || true; done | awk '{print $1}' | sort -u
+  { cluster enter "$1" "${probes[$1]}" curl -sS -m 2 -H 'Connection: close' "http://$vip/cgi-bin/who?[1-15]" || true; } | awk '{print $1}' | sort -u
 }
 five() { [ "$(hosts "$1" | wc -l)" = 5 ]; }
 for i in 1 2 3 4 5; do
@@ -89,7 +89,7 @@ others=(); for i in 1 2 3; do [ $i = "$old" ] || others+=($i); done
 survivors() { local i; for i in 4 5; do cluster docker $i ps -q | xargs -r "$root/Scripts/cluster" docker $i inspect --format '{{.State.Pid}}'; done | sort; }
 before=$(survivors)
 cluster kill "$old"
-eventually 10 "a write through another manager" on "${others[0]}" service create -d --name "after" busybox:latest sleep 10000
+eventually 10 "a write through another manager" on "${others[0]}" service create -d --name "after" --stop-grace-period 1s busybox:latest sleep 10000
 gone() { [ "$(names 4 tasks.probe | wc -w)" = 4 ]; }
 eventually 5 "the dead node's tasks to leave the names" gone
 whole() { [ "$(on "${others[1]}" service ps --filter desired-state=running --format '{{.CurrentState}} {{.Node}}' web | grep -v "node$old\$" | grep -c ^Running)" = 5 ]; }

@@ -1,5 +1,7 @@
 # What every scenario shares: a cluster of its own that is gone at the end, checks that say what was wrong.
 set -euo pipefail
+# A scenario inside one-node.sh has all of this already.
+! declare -F share_one_node >/dev/null || return 0
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 scenario_dir=/tmp/swarm-test-$$
 export CLUSTER_NAME=t$$ CLUSTER_DIR=$scenario_dir/c PATH=$PATH:/usr/sbin:/sbin
@@ -14,6 +16,8 @@ unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 cluster() { "$root/Scripts/cluster" "$@"; }
 ctl() { cluster ctl 1 "$@"; }
 docker() { cluster docker 1 "$@"; }
+# For a scenario that needs one node and leaves its daemon as it is. The tests run it through one-node.sh.
+share_one_node() { [ -d "$CLUSTER_DIR/n1" ] || cluster up 1 >/dev/null; }
 
 finish() {
   local status=$?
@@ -59,7 +63,7 @@ eventually() {
   until "$@" >/dev/null 2>&1; do
     [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s. One more try: $(trace_of "$@")"
     # Each try starts several programs, which take the CPU from whatever is awaited.
-    if ((++tries < 4)); then sleep 0.1; else sleep 0.3; fi
+    if ((++tries < 4)); then sleep 0.2; elif ((tries < 12)); then sleep 0.4; else sleep 0.8; fi
   done
 }
 # running SERVICE: how many of its tasks run and are wanted.

@@ -1,6 +1,6 @@
 # Keys typed into shells: what TAB completes, with the names that a swarm has now.
 source "$(dirname "$0")/common.sh"
-cluster up 1 >/dev/null
+share_one_node
 export SWARM_HOST; SWARM_HOST=$(cluster sock 1)
 ctl network create --driver overlay backbone >/dev/null
 ctl service create -d --name webfront --network backbone --no-resolve-image --replicas 0 busybox true >/dev/null

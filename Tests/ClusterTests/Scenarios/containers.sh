@@ -191,7 +191,7 @@ one run --name work busybox:latest sh -c 'echo more >/new; rm /www/index.html; e
 is "what it has written" "C /etc C /etc/passwd A /new C /www D /www/index.html" "$(one diff work | xargs)"
 is "the same by swarmctl" "$(one diff work)" "$(cluster ctl 1 diff work)"
 one commit -m 'a note' -c 'ENV K=v' -c 'EXPOSE 8099' -c 'CMD ["cat", "/new"]' work made:1 >/dev/null
-one service create -d --name open --no-resolve-image --constraint node.hostname==node1 made:1 sleep 1000 >/dev/null
+one service create -d --name open --stop-grace-period 1s --no-resolve-image --constraint node.hostname==node1 made:1 sleep 1000 >/dev/null
 listed() { one ps --filter name=open. --format '{{.Ports}}' | finds -x 8099/tcp; }
 eventually 10 "the ports that a task's image exposes" listed
 one service rm open >/dev/null
@@ -269,7 +269,7 @@ echo "== an attachable overlay"
 one network create -d overlay --attachable app >/dev/null
 one network create -d overlay closed >/dev/null
 refused "leave --mac-address out" two run --rm --network app --mac-address 02:42:ac:11:99:0a busybox:latest true
-one service create -d --name site --network app --replicas 2 busybox:latest sh -c "$who" >/dev/null 2>&1
+one service create -d --name site --stop-grace-period 1s --network app --replicas 2 busybox:latest sh -c "$who" >/dev/null 2>&1
 eventually 20 "the service" runs site 2
 refused 'network closed not manually attachable' one run --rm --network closed busybox:latest true
 refused 'network nope not found' one run --rm --network nope busybox:latest true

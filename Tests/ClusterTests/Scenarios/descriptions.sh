@@ -1,6 +1,6 @@
 # What swarmctl prints for people is what the stock client prints, byte for byte.
 source "$(dirname "$0")/common.sh"
-cluster up 1 >/dev/null
+share_one_node
 docker network create -d overlay app >/dev/null
 echo x | docker secret create -l b=2 -l a=1 s1 - >/dev/null
 echo y | docker config create -l b=2 -l a=1 c1 - >/dev/null

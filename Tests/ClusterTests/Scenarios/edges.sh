@@ -40,7 +40,7 @@ cluster run 1 ip route del 10.0.2.0/24 dev eth0
 # Datagrams: balanced evenly by the virtual address and the ingress port, and published in host mode.
 docker network create -d overlay app >/dev/null
 docker service create -d --name udp --network app --replicas 3 -p 5300:5300/udp busybox:latest sleep 10000 >/dev/null 2>&1
-docker service create -d --name onhost --network app -p mode=host,published=5301,target=5301,protocol=udp busybox:latest sleep 10000 >/dev/null 2>&1
+docker service create -d --name onhost --stop-grace-period 1s --network app -p mode=host,published=5301,target=5301,protocol=udp busybox:latest sleep 10000 >/dev/null 2>&1
 eventually 20 "the servers of datagrams" runs udp 3
 eventually 20 "the server in host mode" runs onhost 1
 # Perl is in every Debian. A server that answers with its name and the sender's address, and a client that asks N times,
@@ -132,7 +132,7 @@ docker swarm leave --force >/dev/null
 docker swarm init --advertise-addr 198.18.0.11 --default-addr-pool 10.77.0.0/28 --default-addr-pool-mask-length 29 >/dev/null
 docker network create -d overlay last >/dev/null
 if words=$(docker network create -d overlay over 2>&1); then
-  docker service create -d --name over --network over busybox:latest sleep 100 >/dev/null 2>&1
+  docker service create -d --name over --stop-grace-period 1s --network over busybox:latest sleep 100 >/dev/null 2>&1
   eventually 3 "the exhausted pool" told over "pool"
 else
   grep -qi 'pool' <<<"$words" || fail "an exhausted pool: '$words'"

@@ -1,6 +1,6 @@
 # What the test suites of moby and of docker's SDK for Python ask of an engine, where ours once answered otherwise.
 source "$(dirname "$0")/common.sh"
-cluster up 1 >/dev/null
+share_one_node
 api() { curl -sS --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" -H 'Content-Type: application/json' "$@"; }
 field() { docker inspect --format "$1" "$2"; }
 
@@ -65,7 +65,7 @@ docker service create -q --no-resolve-image --name told --env A=1 --log-driver j
   sh -c 'echo line; exec sleep 1000' >/dev/null
 details() { docker service logs --details told | finds 'A=1 line'; }
 eventually 20 "the details" details
-docker service create -d --no-resolve-image --name ill --health-cmd 'echo sick; false' --health-interval 100ms --health-retries 1 \
+docker service create -d --no-resolve-image --name ill --stop-grace-period 1s --health-cmd 'echo sick; false' --health-interval 100ms --health-retries 1 \
   busybox:latest sleep 1000 >/dev/null
 unhealthy() { docker service ps --no-trunc --format '{{.Error}}' ill | finds -E '\(1[0-9]+\): sick: dockerexec: unhealthy container"?$'; }
 eventually 30 "the reason" unhealthy

@@ -25,7 +25,7 @@ mkdir -p "$disk"; in_8 mount -t tmpfs -o size=12m tmpfs "$disk"
 # What a kill in the midst of an earlier "swarm init" leaves.
 cluster stop 8 TERM; in_8 sh -c "echo left >$disk/raft.db"; cluster start 8
 on 8 swarm init --advertise-addr 198.18.0.18 >/dev/null
-on 8 service create -d --name kept --replicas 2 -p 8088:80 busybox:latest sh -c "$who" >/dev/null
+on 8 service create -d --name kept --stop-grace-period 1s --replicas 2 -p 8088:80 busybox:latest sh -c "$who" >/dev/null
 kept() { [ "$(on 8 service ps kept --format '{{.CurrentState}}' | grep -c ^Running)" = 2 ]; }
 eventually 20 "two tasks on node 8" kept
 
@@ -168,7 +168,7 @@ told() { cluster enter 4 "$probe" dig +short +time=1 +tries=1 "$1" @127.0.0.11; 
 vip=$(told web)
 balanced() {
   is "$1: the names" 6 "$(told tasks.web | wc -l)"
-  local n served; served=$(for n in $(seq 24); do cluster enter 4 "$probe" curl -sS -m 2 "http://$vip/cgi-bin/who" || true; done | awk '{print $1}')
+  local served; served=$({ cluster enter 4 "$probe" curl -sS -m 2 -H 'Connection: close' "http://$vip/cgi-bin/who?[1-24]" || true; } | awk '{print $1}')
   is "$1: answers behind the virtual address" 24 "$(wc -l <<<"$served")"
   [ "$(sort -u <<<"$served" | wc -l)" -ge 5 ] || fail "$1: only $(sort -u <<<"$served" | xargs) answer"
   is "$1: the page through node 5" 200 "$(cluster client curl -sS -m 5 -o /dev/null -w '%{http_code}' http://198.18.0.15:8080/cgi-bin/who)"

@@ -2,7 +2,7 @@
 source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
 docker network create -d overlay app >/dev/null
-docker service create -d --name web --network app busybox:latest sleep 10000 >/dev/null 2>&1
+docker service create -d --name web --stop-grace-period 1s --network app busybox:latest sleep 10000 >/dev/null 2>&1
 eventually 20 "the first task" runs web 1
 docker service scale -d web=100 >/dev/null
 eventually 120 "100 tasks" runs web 100

@@ -47,7 +47,7 @@ done
 curl -s --unix-socket "$(cluster sock 1 | sed s,unix://,,)" "http://d/services/talk/logs?stdout=1&details=1&tail=1" | tr -d '\0' |
   grep -aqE 'com\.docker\.swarm\.node\.id=[a-z0-9]{25},com\.docker\.swarm\.service\.id=[a-z0-9]{25},com\.docker\.swarm\.task\.id=[a-z0-9]{25} ' ||
   fail "the details of a line"
-ctl service create -d --name screen --tty --constraint node.hostname==node2 busybox:latest sh -c 'echo on a screen; exec sleep 10000' >/dev/null
+ctl service create -d --name screen --stop-grace-period 1s --tty --constraint node.hostname==node2 busybox:latest sh -c 'echo on a screen; exec sleep 10000' >/dev/null
 screen() { docker service logs --raw screen | finds '^on a screen'; }
 eventually 30 "a terminal's lines, as they are" screen
 

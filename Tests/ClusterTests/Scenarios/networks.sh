@@ -4,7 +4,7 @@ cluster up 1 >/dev/null
 docker network create -d overlay app >/dev/null
 docker network create -d overlay other >/dev/null
 docker network create -d overlay --internal closed >/dev/null
-create() { docker service create -d "$@" >/dev/null 2>&1 || fail "service create $*"; }
+create() { docker service create -d --stop-grace-period 1s "$@" >/dev/null 2>&1 || fail "service create $*"; }
 create --name udp --network name=app,alias=datagrams --replicas 2 -p 5300:5300/udp -p 5400-5401:5400-5401/tcp busybox:latest sleep 10000
 create --name both --network app --network other busybox:latest sleep 10000
 create --name shut --network closed busybox:latest sleep 10000

@@ -38,7 +38,7 @@ is "what --quiet prints" "$host/team/app" "$(ctl image push --quiet --all-tags "
 is "the registry's tags" '["1","2"]' "$(cluster client curl -s -u tester:secret "http://$host/v2/team/app/tags/list" | jq -c '.tags | sort')"
 
 echo "== on another node, by digest"
-docker service create -d --with-registry-auth --name app --constraint node.hostname==node2 "$host/team/app@$digest" sleep 1000 >/dev/null 2>&1
+docker service create -d --with-registry-auth --name app --stop-grace-period 1s --constraint node.hostname==node2 "$host/team/app@$digest" sleep 1000 >/dev/null 2>&1
 eventually 30 "the service" runs app 1
 
 echo "== a credential helper in swarmctl"

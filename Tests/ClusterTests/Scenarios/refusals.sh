@@ -3,7 +3,7 @@ source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
 # told SERVICE WORDS: some task of the service tells the cause.
 told() { docker service ps --no-trunc --format '{{.Error}}' "$1" | finds -F "$2"; }
-create() { docker service create -d "$@" >/dev/null 2>&1; }
+create() { docker service create -d --stop-grace-period 1s "$@" >/dev/null 2>&1; }
 create --name noimage nosuch:1 true
 eventually 2 "the missing image" told noimage 'No such image: nosuch:1'
 create --name nocommand busybox:latest nosuchcommand
@@ -37,7 +37,7 @@ ends volume Pending 'missing plugin on 1 node' --mount type=volume,src=v1,dst=/x
 ends volopt Rejected 'create v2: invalid option: "nope"' --mount type=volume,src=v2,dst=/x,volume-opt=nope=1 busybox:latest true
 ends volbind Failed 'failed to mount local volume: mount /nowhere:' --mount type=volume,src=v3,dst=/x,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/nowhere busybox:latest true
 # A volume that is a mount: there while a task has it, gone after the last.
-create --name mounted --stop-grace-period 1s \
+create --name mounted \
   --mount type=volume,src=v4,dst=/x,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size=1m busybox:latest sleep 100
 eventually 5 "the service with a mounted volume" runs mounted 1
 mounts() { nsenter -t "$(cat "$CLUSTER_DIR/n1/holder.pid")" -m grep -c "volumes/v4/_data tmpfs.*size=1024k" /proc/self/mounts; }

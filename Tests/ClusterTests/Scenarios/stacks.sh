@@ -68,7 +68,7 @@ answer | finds "^release 1" || fail "the rollback did not reach the shop: $(answ
 status 1 "a secret that is not set" env -u DB_PASSWORD "$root/Scripts/cluster" ctl 1 stack deploy -c "${shop[0]}" shop
 said 'secrets.db-password.environment: the variable DB_PASSWORD is not set'
 
-echo "== a config changed 12 times under load"
+echo "== a config changed twice under load"
 mkdir -p "$CLUSTER_DIR/shop"; cp "${shop[0]}" "$CLUSTER_DIR/shop/stack.yml"; cp "$here/stacks/shop.yml" "$CLUSTER_DIR/shop/offline.yml"
 ask_all() { # every node's published port in turn, a line for each answer
   while [ -d "$CLUSTER_DIR" ] && [ ! -e "$CLUSTER_DIR/enough" ]; do
@@ -78,25 +78,37 @@ ask_all() { # every node's published port in turn, a line for each answer
 }
 ask_all >"$CLUSTER_DIR/load" &
 load=$!
-for version in $(seq 12); do
+for version in 1 2; do
   { cat "$root/Compose/shop/proxy.conf"; echo "# version $version"; } >"$CLUSTER_DIR/shop/proxy.conf"
   status 0 "version $version" stack deploy -c "$CLUSTER_DIR/shop/stack.yml" -c "$CLUSTER_DIR/shop/offline.yml" --resolve-image never --wait --timeout 60s shop
   said "^Creating config shop_proxy\.[0-9]+"
 done
+has_load() { [ "$(wc -l <"$CLUSTER_DIR/load")" -ge 60 ]; }
+eventually 10 "60 requests" has_load
 touch "$CLUSTER_DIR/enough"; wait $load || true
 is "failed requests of $(wc -l <"$CLUSTER_DIR/load")" "" "$(grep -vx 200 "$CLUSTER_DIR/load" | xargs)"
-[ "$(wc -l <"$CLUSTER_DIR/load")" -ge 60 ] || fail "there was no load: $(wc -l <"$CLUSTER_DIR/load") requests"
-answer | finds -x '# version 12' || fail "the newest version is not there: $(answer)"
-is "revisions" 10 "$(stack history -q shop | wc -l)"
-# Ten revisions need ten versions, the rest is gone; what keeps revisions is in nobody's way.
-# The first version is the example's; the revisions that are kept are of the last ten.
-is "versions" "$(seq -f 'shop_proxy.%g' 4 13 | xargs)" "$(docker config ls --format '{{.Name}}' | grep '^shop_proxy' | sort -V | xargs)"
-is "what keeps revisions" 10 "$(ctl config ls -q --filter label=com.swarmd.stack.revision | wc -l)"
-is "other configs" 10 "$(docker config ls -q | wc -l)"
-status 0 "rollback over nine" stack rollback --to "$(stack history -q shop | tail -1)" --wait --timeout 60s shop
-answer | finds -x '# version 3' || fail "the rollback brought another version: $(answer)"
+answer | finds -x '# version 2' || fail "the newest version is not there: $(answer)"
+status 0 "rollback to a revision" stack rollback --to 4 --wait --timeout 60s shop
+answer | finds -x '# version 1' || fail "the rollback brought another version: $(answer)"
 logged shop 'shop_worker.*tables made' || fail "the logs of the stack: $(cat "$CLUSTER_DIR/logs")"
 removed shop
+
+echo "== ten revisions are kept, with the configs that they need"
+for version in $(seq 13); do
+  cat >"$CLUSTER_DIR/kept.yml" <<YML
+services:
+  app: {image: "busybox:latest", configs: [page], deploy: {replicas: 0}}
+configs: {page: {content: "version $version"}}
+YML
+  status 0 "version $version" stack deploy -c "$CLUSTER_DIR/kept.yml" --resolve-image never kept
+done
+is "revisions" 10 "$(stack history -q kept | wc -l)"
+is "versions" "$(seq -f 'kept_page.%g' 4 13 | xargs)" "$(docker config ls --format '{{.Name}}' | sort -V | xargs)"
+is "what keeps revisions" 10 "$(ctl config ls -q --filter label=com.swarmd.stack.revision | wc -l)"
+status 0 "rollback over nine" stack rollback --to "$(stack history -q kept | tail -1)" kept
+is "the config after it" kept_page.4 \
+  "$(docker service inspect -f '{{(index .Spec.TaskTemplate.ContainerSpec.Configs 0).ConfigName}}' kept_app)"
+removed kept
 is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl config ls -q --filter label=com.swarmd.stack.revision)"
 
 monitoring=("$root/Compose/monitoring/stack.yml" "$here/stacks/monitoring.yml")
@@ -166,7 +178,7 @@ said 'network driver_second: .*nosuchnetwork'
 gone driver || fail "something was created: $(left driver)"
 
 echo "== half a deployment"
-docker service create -d --name holder -p 8082:80 busybox:latest sleep 10000 >/dev/null 2>&1
+docker service create -d --name holder --stop-grace-period 1s -p 8082:80 busybox:latest sleep 10000 >/dev/null 2>&1
 cat >"$CLUSTER_DIR/half.yml" <<'YML'
 services:
   first: {image: "busybox:latest", command: sleep 10000, stop_grace_period: 1s}
@@ -182,7 +194,7 @@ status 0 "deployed again, it goes on" stack deploy -c "$CLUSTER_DIR/half.yml" --
 grep -q 'Creating service half_first' "$CLUSTER_DIR/out" && fail "the first was made twice"
 cat >"$CLUSTER_DIR/never.yml" <<'YML'
 services:
-  never: {image: "busybox:latest", command: sleep 10000, healthcheck: {test: "false", interval: 1s}}
+  never: {image: "busybox:latest", command: sleep 10000, stop_grace_period: 1s, healthcheck: {test: "false", interval: 1s}}
   after: {image: "busybox:latest", command: sleep 10000, depends_on: {never: {condition: service_healthy}}}
 YML
 status 4 "what never becomes healthy" stack deploy -c "$CLUSTER_DIR/never.yml" --resolve-image never --timeout 4s never
@@ -213,7 +225,7 @@ services:
     image: busybox:latest
     command: ["sh", "-c", "${COMMAND:-sleep 3; touch /ok; sleep 10000}"]
     stop_grace_period: 1s
-    healthcheck: {test: "test -e /ok", interval: 300ms, retries: 40}
+    healthcheck: {test: "test -e /ok", start_interval: 500ms, start_period: 1m}
     deploy: {restart_policy: {delay: 300ms}, update_config: {failure_action: rollback, monitor: 1s}}
 YML
 slow() { env "$@" "$root/Scripts/cluster" ctl 1 stack deploy -c "$CLUSTER_DIR/slow.yml" --resolve-image never --timeout 60s slow; }

@@ -7,7 +7,7 @@ source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
 is "the layout" 2 "$(docker info --format '{{.CgroupVersion}}')"
 docker network create -d overlay n >/dev/null
-docker service create -d --name s --network n --replicas 2 --restart-delay 100ms busybox:latest sleep 1000 >/dev/null 2>&1
+docker service create -d --name s --stop-grace-period 1s --network n --replicas 2 --restart-delay 100ms busybox:latest sleep 1000 >/dev/null 2>&1
 eventually 10 "two tasks" runs s 2
 container=$(docker ps -q | head -1); pid=$(docker inspect --format '{{.State.Pid}}' "$container")
 grep -q "^0::/.*$container" "/proc/$pid/cgroup" || fail "the process is in no group of its container: $(cat "/proc/$pid/cgroup")"

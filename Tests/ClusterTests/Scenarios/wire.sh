@@ -1,7 +1,7 @@
 # What Go's HTTP client and Docker's Go client are strict about, byte by byte: heads and content types, zero times,
 # addresses with their prefix, chunks that come at once, connections that are taken over and half closed.
 source "$(dirname "$0")/common.sh"
-cluster up 1 >/dev/null
+share_one_node
 docker network create -d overlay --attachable app >/dev/null
 docker service create -d --name web --network app -p 8080:80 busybox:latest sh -c 'echo hello; exec sleep 1000' >/dev/null 2>&1
 eventually 20 "web" runs web 1

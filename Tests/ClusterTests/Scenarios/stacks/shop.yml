@@ -1,5 +1,7 @@
 # Stand-ins from busybox, since a test has no registry to pull from: the same stack, ports, files and order. A static
 # busybox cannot look names up for wget; nslookup does. A shell as process 1 lets requests end before it goes.
+# Each check starts a process through runc, so frequent checks of six containers would occupy two cores.
+x-until-healthy: &until-healthy {start_interval: 500ms, start_period: 5m, interval: 30s}
 services:
   proxy:
     image: busybox:latest
@@ -17,7 +19,7 @@ services:
         wget -q -O - http://$$web:8000/cgi-bin/web
         CGI
         chmod +x /www/cgi-bin/shop; httpd -f -p 80 -h /www & trap 'sleep 1; exit 0' TERM; wait
-    healthcheck: {interval: 300ms}
+    healthcheck: *until-healthy
     deploy: {update_config: {monitor: 500ms}}
   web:
     image: busybox:latest
@@ -30,7 +32,7 @@ services:
         printf '#!/bin/sh\necho; cat /www/tables; echo "release %s"\n' $$RELEASE >/www/cgi-bin/web
         chmod +x /www/cgi-bin/web; httpd -f -p 8000 -h /www & trap 'sleep 1; exit 0' TERM; wait
     environment: {RELEASE: "${RELEASE:-1}"}
-    healthcheck: {interval: 300ms}
+    healthcheck: *until-healthy
     deploy: {update_config: {monitor: 500ms}}
   worker:
     image: busybox:latest
@@ -61,7 +63,7 @@ services:
         chmod +x /www/cgi-bin/make; sleep 1; touch /www/ready; httpd -f -p 5432 -h /www & trap 'exit 0' TERM; wait
     healthcheck:
       test: !override ["CMD", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:5432/ready"]
-      interval: 300ms
+      <<: *until-healthy
   cache:
     image: busybox:latest
     command: ["sh", "-c", "trap 'exit 0' TERM; while :; do sleep 1; done"]

@@ -1,0 +1,20 @@
+# Runs the scenarios that have the line `share_one_node` on one cluster. Each starts without services or other objects.
+source "$(dirname "$0")/common.sh"
+mapfile -t sharing < <(grep -lx share_one_node "$(dirname "$0")"/*.sh)
+[ ${#sharing[@]} != 0 ] || fail "no scenario shares the node"
+
+# remove_all KIND [FILTER...]
+remove_all() { docker "$1" ls -q "${@:2}" | xargs -r "$root/Scripts/cluster" docker 1 "$1" rm; }
+remove_objects() {
+  remove_all service || return
+  docker ps -aq | xargs -r "$root/Scripts/cluster" docker 1 rm -f || return
+  remove_all secret && remove_all config && remove_all volume && docker network prune -f &&
+    [ "$(docker network ls --format '{{.Name}}' | sort | xargs)$(docker ps -aq)" = "bridge host ingress none" ]
+}
+
+for scenario in "${sharing[@]}"; do
+  [ "$scenario" = "${sharing[0]}" ] || eventually 20 "the objects to be removed" remove_objects
+  echo "== ${scenario##*/} (at $SECONDS s)"
+  # shellcheck source=/dev/null
+  (source "$scenario")
+done
