@@ -1,8 +1,10 @@
 # Shared by the scripts that install, lint, package and test upgrades. Source it from the repository's root.
 # shellcheck disable=SC2034 # the scripts that source this file use its variables
 
-# The last release. Its files are exempt from lint, and upgrades from it are tested.
-released_commit=bc68bebb1c5f27cc25867afa9849f1485eb15aae
+# The releases, oldest first. Upgrades from each are tested.
+releases=(bc68bebb1c5f27cc25867afa9849f1485eb15aae 0d01c63f03db78e2442c962203a2cb330c2fae20)
+# The first release. Its files are exempt from lint.
+released_commit=${releases[0]}
 # Everything in the cache can be deleted: it is rebuilt on demand.
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd
 python_linters=(ruff==0.17.8 mypy==2.5.0)
@@ -15,11 +17,12 @@ die() { echo "${0##*/}: $*" >&2; exit 1; }
 # Prints the comment at the top of the running script and exits with status 2.
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "Scripts/${0##*/}" >&2; exit 2; }
 
-# A shallow clone lacks the released commit, so this fetches that one commit.
-require_released_commit() {
-  git cat-file -e "$released_commit^{tree}" 2>/dev/null && return
+# require_commit COMMIT: a shallow clone lacks the released commits, so this fetches that one.
+require_commit() {
+  git cat-file -e "$1^{tree}" 2>/dev/null && return
   [ "$(git rev-parse --is-shallow-repository 2>/dev/null)" = true ] &&
-    git fetch --quiet --depth 1 origin "$released_commit" && return
-  die "the released commit ${released_commit:0:7} is not in this clone and could not be fetched from origin." \
+    git fetch --quiet --depth 1 origin "$1" && return
+  die "the released commit ${1:0:7} is not in this clone and could not be fetched from origin." \
     "Run 'git fetch --unshallow', or use a full clone."
 }
+require_released_commit() { require_commit "$released_commit"; }

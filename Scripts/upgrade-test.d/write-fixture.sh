@@ -1,14 +1,131 @@
-# The second half of `Scripts/upgrade-test --write-fixture`: records what a one-node swarm of the release stores.
-fixture=Tests/ClusterTests/Scenarios/released-state
-cluster up 1 >/dev/null
+# The second half of `Scripts/upgrade-test --write-fixture`: records what the only manager of a swarm stores.
+# shellcheck disable=SC2154
+source Scripts/upgrade-test.d/fixture.sh
+# Every kind of custom resource that is stored. The other kinds are requests to the leader.
+resource_kinds=(token certificate-role stack-policy image-policy persisted-file peer peer-cross-signature removed-slots
+  feature-level)
 
-# A short interval puts the objects into a snapshot. The config that follows is only in the log.
-ctl swarm update --snapshot-interval 10 >/dev/null
-create_objects 1 >/dev/null
-ctl swarm update --snapshot-interval 10000 >/dev/null
-printf 'last' | ctl config create after-snapshot - >/dev/null
-describe_objects 1 >"$fixture/objects.json"
-cluster stop 1 TERM
 # containerd's own files, with the image, are left out for their size.
-tar -C "$CLUSTER_DIR/n1/data" --exclude ./containerd --sort name -c . | gzip -9n >"$fixture/data.tar.gz"
+archive() { tar -C "$data" --exclude ./containerd --sort name -c . | gzip -9n; }
+
+record_first_release() {
+  # A short interval puts the objects into a snapshot. The config that follows is only in the log.
+  ctl swarm update --snapshot-interval 10
+  create_objects 1
+  ctl swarm update --snapshot-interval 10000
+  printf 'last' | ctl config create after-snapshot -
+  describe_objects 1 >"$output/objects.json"
+  cluster stop 1 TERM
+  archive >"$output/data.tar.gz"
+}
+
+back_up() { ctl swarm backup "$output/swarm.backup" --passphrase-file "$credentials/passphrase"; }
+backup_holds() { backup_content "$output/swarm.backup" | finds -aF "$1"; }
+has_cross_signature() { back_up && backup_holds peer-cross-signature; }
+snapshots() { find "$data/swarm" -name 'raft.db-snapshot-*' | sort; }
+has_one_new_snapshot() { [[ $(snapshots) != "$1" && $(snapshots | wc -l) = 1 ]]; }
+
+# Node 2 is the peer `east`, and node 3 a worker that holds sticky slots. Both are gone at the end.
+create_remote_objects() {
+  local service
+  cluster add 2
+  cluster ctl 2 swarm init --advertise-addr 198.18.0.12
+  cluster ctl 2 network create --driver overlay app
+  cluster ctl 2 service create --detach --no-resolve-image --name api --replicas 0 --network app --export west busybox
+  cluster ctl 2 peer add west "$(ctl peer token --quiet east)"
+  ctl peer token --quiet --gateway 198.18.0.11:2378 invited
+  eventually 30 "the peer's catalog" reports /swarmd/peers 'any(.Imports | length > 0)'
+  cluster kill 2
+
+  cluster add 3
+  cluster ctl 3 swarm join --token "$(ctl swarm join-token -q worker)" 198.18.0.11:2377
+  eventually 30 "node 3" reports /nodes/node3 '.Status.State == "ready"'
+  for service in sticky removed; do
+    create_service $service --replicas 0 --placement-sticky
+    ctl service reassign --node node3 $service 1
+  done
+  ctl service rm removed
+  ctl service scale --detach sticky=1
+  eventually 60 "the worker's task" runs sticky 1
+  # The only manager of a swarm saves no assignments, so agent.db is recorded on the worker.
+  cluster stop 3 TERM
+  data=$CLUSTER_DIR/n3/data archive >"$output/worker.tar.gz"
+  ctl node update --availability drain node3
+
+  # The cross signature is stored during a rotation, which lasts while node 3 is away.
+  ctl swarm ca --rotate --detach
+  eventually 30 "the cross signature" has_cross_signature
+  cluster start 3
+  eventually 60 "the end of the rotation" reports /swarm '.RootRotationInProgress | not'
+  eventually 30 "the sticky slot to wait" waits_for_node sticky
+  cluster ctl 3 swarm leave
+  eventually 60 "node 3 to be down" reports /nodes/node3 '.Status.State == "down"'
+  cluster kill 3
+}
+
+create_local_objects() {
+  # shellcheck disable=SC2119 # it starts without volumes
+  start_volume_plugin
+  ctl volume create --driver mock --opt size=1 --label kept=yes remote
+  ctl volume create --opt type=tmpfs --opt device=tmpfs --opt o=size=64k scratch
+  ctl network create --subnet 172.30.0.0/24 --label kept=yes local
+  ctl run --name local-log --network local --log-driver local busybox:latest echo local line
+  # Nothing listens there, so the line stays in the buffer.
+  ctl run --name buffered --network none --log-driver syslog --log-opt syslog-address=tcp://127.0.0.1:5514 \
+    busybox:latest echo buffered line
+  is "the certificate's role" viewer "$(certificate_role)"
+  eventually 30 "the saved certificate roles" finds alice "$data/certificate-roles.json"
+}
+
+# Records one state three times: as log entries after a crash, as a snapshot under autolock, and as a backup.
+record_with_extensions() {
+  local first_snapshots kind
+  credentials=$output
+  echo throw-away >"$credentials/passphrase"
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=alice -days 3650 -keyout - \
+    >"$credentials/alice.pem" 2>/dev/null
+  cluster stop 1 TERM
+  DAEMON_ARGS=$dashboard_flags cluster start 1
+  eventually 30 "the dashboard's certificate" test -s "$data/dashboard.pem"
+  cluster stop 1 TERM
+  DAEMON_ARGS=$(tls_flags) cluster start 1
+  eventually 30 "the manager" ctl node ls
+  first_snapshots=$(snapshots)
+
+  create_remote_objects
+  create_objects 1
+  create_extensions
+  create_local_objects
+  describe_fixture | gzip -9n >"$output/objects.json.gz"
+  back_up
+  for kind in "${resource_kinds[@]}"; do backup_holds "$kind" || fail "the state has no $kind"; done
+
+  cluster stop 1 STOP
+  is "the snapshots while all objects must be in the log" "$first_snapshots" "$(snapshots)"
+  archive >"$output/log.tar.gz"
+  cluster start 1
+
+  ctl swarm update --snapshot-interval 1
+  eventually 30 "a snapshot" has_one_new_snapshot "$first_snapshots"
+  ctl swarm update --snapshot-interval 10000 --autolock=true
+  ctl swarm unlock-key --quiet >"$credentials/unlock-key"
+  cluster stop 1 TERM
+  archive >"$output/snapshot.tar.gz"
+  ! { zcat "$output"/*.gz; backup_content "$output/swarm.backup"; } | finds -aF -e "$root" -e "$old" ||
+    fail "the fixture contains the path of this checkout or of the programs"
+}
+
+cluster up 1 >/dev/null
+require_release
+# A failed recording leaves the old fixture as it is.
+output=$CLUSTER_DIR/fixture
+mkdir "$output"
+if has_extensions; then
+  fixture=$fixtures/$from
+  record_with_extensions >/dev/null
+else
+  fixture=$fixtures
+  record_first_release >/dev/null
+fi
+install -D -m 644 -t "$fixture" "$output"/*
 echo "wrote $fixture"

@@ -1,35 +1,118 @@
-# A daemon of this tree starts on the data directory of the last release, as after an upgrade and a reboot.
-# `Scripts/upgrade-test --write-fixture` recorded it. Its keys protect nothing.
+# A daemon of this tree starts on the data directory of each release, as after an upgrade and a reboot, and restores a
+# release's backup. `Scripts/upgrade-test --write-fixture` recorded them. Their keys and tokens protect nothing.
 source "$(dirname "$0")/common.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/objects.sh
 source "$root/Scripts/upgrade-test.d/objects.sh"
-fixture=$root/Tests/ClusterTests/Scenarios/released-state data=$CLUSTER_DIR/n1/data
+# shellcheck source=../../../Scripts/upgrade-test.d/extensions.sh
+source "$root/Scripts/upgrade-test.d/extensions.sh"
+# shellcheck source=../../../Scripts/upgrade-test.d/fixture.sh
+source "$root/Scripts/upgrade-test.d/fixture.sh"
+recorded=$CLUSTER_DIR/recorded.json
 
-# Only the image is kept of the new node.
+step() { echo "[$SECONDS s] $*"; }
+# boot [ARCHIVE]: reboots the node with only the image and the archive's files. `days` and `address` are optional.
+boot() {
+  local shift
+  cluster kill 1
+  rm -r "${data:?}"/*
+  cp -a "$CLUSTER_DIR/containerd" "$data"
+  [ $# = 0 ] || tar -C "$data" -xf "$1"
+  # Whatever today's date, the daemon's clock is a year after the recording: the node's certificate has expired, and
+  # the CA's has not.
+  shift=$(($(date -d "$(jq -r .swarm.CreatedAt "$recorded")" +%s) + ${days:-366} * 86400 - $(date +%s)))
+  DAEMON_WRAP="env LD_PRELOAD=$CLUSTER_DIR/clock.so CLOCK_SHIFT=$shift" \
+    cluster start 1 --address "${address:-198.18.0.11}"
+}
+# compare DESCRIBE [FILTER]: that function reports the recorded objects, as the jq filter changes them.
+compare() {
+  eventually 30 "the manager to serve its state" ctl node ls
+  jq "${2:-.}" "$recorded" >"$CLUSTER_DIR/expected.json"
+  "$1" 1 >"$CLUSTER_DIR/found.json"
+  is "changed objects" "" "$(changed_values "$CLUSTER_DIR"/{expected,found}.json)"
+}
+
+has_rows() { [ "$(in_service 1 store cat /data/rows | xargs)" = "$1" ]; }
+# check_services ROWS: each task of `store` has added a row to its volume.
+check_services() {
+  eventually 60 "a new task with '$1' in its volume" has_rows "$1"
+  is "the secret" "throw-away password" "$(in_service 1 store cat /run/secrets/password)"
+  is "the config" colour=blue "$(in_service 1 store cat /settings)"
+  eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
+  ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
+  is "the feature level of the upgraded swarm" 5 "$(ctl swarm features --format '{{.Level}}')"
+}
+check_node() {
+  is "the standalone container's log" "single started" "$(ctl logs single)"
+  is "its volume" note "$(cat "$(ctl volume inspect --format '{{.Mountpoint}}' notes)/text")"
+  check_services "row row"
+  is "log lines of the old and the new task" 2 "$(ctl service logs store | grep -c 'store started')"
+}
+resolves_import() { ask store api.east | finds -E '^(24[89]|25[01])\.'; }
+check_peers_and_slots() {
+  eventually 30 "the address of the peer's service" resolves_import
+  ctl service update --detach --force sticky >/dev/null
+  create_service removed --placement-sticky >/dev/null 2>&1
+  eventually 30 "the removed service's slot to return to its node" waits_for_node removed
+  eventually 30 "the sticky slot to wait for its node" waits_for_node sticky
+}
+
 cluster up 1 >/dev/null
 cluster kill 1
-find "$data" -mindepth 1 -maxdepth 1 ! -name containerd -exec rm -r {} +
-tar -C "$data" -xf "$fixture/data.tar.gz"
-# Whatever today's date, the daemon's clock is a year after the recording: the node's certificate has expired, and the
-# CA's has not.
+mv "$data/containerd" "$CLUSTER_DIR"
 "$(command -v clang || command -v cc)" -shared -fPIC -o "$CLUSTER_DIR/clock.so" "$root/Scripts/trials.d/shifted-clock.c"
-recorded=$(date -d "$(jq -r .swarm.CreatedAt "$fixture/objects.json")" +%s)
-DAEMON_WRAP="env LD_PRELOAD=$CLUSTER_DIR/clock.so CLOCK_SHIFT=$((recorded + 365 * 86400 - $(date +%s)))" cluster start 1
 
-eventually 30 "the manager to serve its state" ctl node ls
-describe_objects 1 >"$CLUSTER_DIR/objects.json"
-is "changed objects" "" "$(changed_values "$fixture/objects.json" "$CLUSTER_DIR/objects.json")"
-is "the standalone container's log" "single started" "$(ctl logs single)"
-is "its volume" note "$(cat "$(ctl volume inspect --format '{{.Mountpoint}}' notes)/text")"
+fixture=$fixtures/0d01c63 credentials=$fixtures/0d01c63
+zcat "$fixture/objects.json.gz" >"$recorded"
 
-has_both_rows() { [ "$(in_service 1 store cat /data/rows | xargs)" = "row row" ]; }
-eventually 60 "a new task with the old volume" has_both_rows
-is "the secret" "throw-away password" "$(in_service 1 store cat /run/secrets/password)"
-is "the config" colour=blue "$(in_service 1 store cat /settings)"
-is "log lines of the old and the new task" 2 "$(ctl service logs store | grep -c 'store started')"
-eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
-ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
-is "the feature level of the upgraded swarm" 5 "$(ctl swarm features --format '{{.Level}}')"
+step "0d01c63: every object in the log"
+DAEMON_ARGS=$(tls_flags) boot "$fixture/log.tar.gz"
+cluster run 1 setsid --fork socat -u TCP-LISTEN:5514,bind=127.0.0.1,fork - >"$CLUSTER_DIR/syslog" 2>&1
+start_volume_plugin remote
+compare describe_fixture
+check_node
+eventually 60 "the run that was missed during the year" has_succeeded upload 2
+check_extensions
+check_peers_and_slots
+is "the certificate's role" viewer "$(certificate_role)"
+is "the log of the driver local" "local line" "$(ctl logs local-log)"
+is "a container on the local network" "local line" "$(ctl run --rm --network local busybox:latest echo local line)"
+is "the options of two volumes" "size=64k 1" "$(ctl volume inspect scratch remote | jq '.[].Options | .o // .size' | xargs)"
+ctl service runs --logs 1 dump | finds dumped || fail "the log of the recorded run is missing"
+eventually 30 "the buffered log line" finds "buffered line" "$CLUSTER_DIR/syslog"
+
+# A backup holds a snapshot, so what only a running task can show of one is checked once, after the restore.
+step "0d01c63: every object in a snapshot, under autolock"
+DAEMON_ARGS=$dashboard_flags boot "$fixture/snapshot.tar.gz"
+start_volume_plugin remote
+refuses unlock ctl node ls
+ctl swarm unlock <"$credentials/unlock-key" >/dev/null
+compare describe_fixture '.swarm.Spec.EncryptionConfig.AutoLockManagers = true'
+with_token deployer whoami >/dev/null || fail "the token is refused"
+is "the dashboard's certificate" "$(tar -xOf "$fixture/snapshot.tar.gz" ./dashboard.pem | openssl x509)" \
+  "$(cluster client timeout 30 openssl s_client -connect 198.18.0.11:9000 </dev/null 2>/dev/null | openssl x509)"
+
+step "0d01c63: the backup"
+boot
+ctl swarm restore "$fixture/swarm.backup" --passphrase-file "$credentials/passphrase" --advertise-addr 198.18.0.11 >/dev/null
+compare describe_fixture 'del(.audit, .volumes, .localNetworks, .containers) | .nodes[].Spec.Role = "worker"'
+ctl node rm --force "$(jq -r '.nodes[] | select(.Spec.Role == "manager").ID' "$recorded")" >/dev/null
+check_services row
+check_extensions
+check_peers_and_slots
+
+step "0d01c63: a worker without a manager"
+days=1 address=198.18.0.13 boot "$fixture/worker.tar.gz"
+worker=$(jq '.nodes[] | select(.Spec.Role == "worker").ID' "$recorded")
+eventually 30 "the worker's identity" reports /info ".Swarm.NodeID == $worker"
+# It listens once it has read agent.db.
+eventually 30 "the worker's port" cluster client busybox nc -w 1 198.18.0.13 2377 -e true
+! cluster logs 1 | grep "task assignments" || fail "the worker cannot read its assignments"
+
+step bc68beb
+cp "$fixtures/objects.json" "$recorded"
+boot "$fixtures/data.tar.gz"
+compare describe_objects
+check_node
 
 # A file of a newer release stops the daemon before it changes anything.
 swarmd=$(readlink "/proc/$(<"$CLUSTER_DIR/n1/swarmd.pid")/exe")
