@@ -66,10 +66,11 @@ struct GatheredDevices: Sendable {
     /// The number's parts as makedev(3) puts them together.
     private static func node(_ path: String, _ about: stat) -> OCISpecification.Device {
         let number = UInt64(about.st_rdev)
+        let major: UInt64 = (number >> 8) & 0xfff | (number >> 32) & ~0xfff
+        let minor: UInt64 = number & 0xff | (number >> 12) & 0xffff_ff00
         return .init(
             path: path, type: about.st_mode & S_IFMT == S_IFCHR ? "c" : "b",
-            major: Int64((number >> 8) & 0xfff | (number >> 32) & ~0xfff),
-            minor: Int64(number & 0xff | (number >> 12) & 0xffff_ff00), fileMode: UInt32(about.st_mode) & 0o7777,
+            major: Int64(major), minor: Int64(minor), fileMode: UInt32(about.st_mode) & 0o7777,
             uid: about.st_uid, gid: about.st_gid)
     }
 
