@@ -1,13 +1,11 @@
 # What every scenario shares: a cluster of its own that is gone at the end, checks that say what was wrong.
 set -euo pipefail
-# A scenario inside one-node.sh has all of this already.
-! declare -F share_one_node >/dev/null || return 0
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 scenario_dir=/tmp/swarm-test-$$
 export CLUSTER_NAME=t$$ CLUSTER_DIR=$scenario_dir/c PATH=$PATH:/usr/sbin:/sbin
 mkdir -p "$scenario_dir"
 # Removing a container syncs the whole file system below it, so on a disk each cluster would wait for all others' writes.
-[ -n "${ON_DISK:-}" ] || mount -t tmpfs -o mode=755 tmpfs "$scenario_dir"
+[ -n "${ON_DISK:-}" ] || mountpoint -q "$scenario_dir" || mount -t tmpfs -o mode=755 tmpfs "$scenario_dir"
 # Debug builds that share two cores can be silent for a second, which the default profile takes for a failure.
 export SWARMD_GOSSIP_PROFILE=${SWARMD_GOSSIP_PROFILE:-wan}
 # The machine's proxy cannot be reached from the cluster's namespaces.
@@ -32,7 +30,8 @@ finish() {
   rmdir "$scenario_dir" || true
   exit $status
 }
-trap finish EXIT
+# A scenario in a subshell, as in one-node.sh, uses its parent's cluster.
+[ $BASHPID != $$ ] || trap finish EXIT
 # record_error CAUSE: notes the scenario's lines that are running, for `finish`. Their own output may be redirected.
 record_error() {
   local frame file line places=()
