@@ -164,11 +164,9 @@ extension ContainerdRuntimeService {
             let client = try ContainerdClient(socket: configuration.runDirectory + "/containerd.sock")
             async let ended = client.tasks.wait(
                 .with { $0.containerID = sleeper.id }, options: ContainerdClient.within(.seconds(60)))
-            for _ in 0...ContainerdClient.callsPerConnection {
+            for _ in 0...(2 * ContainerdTransport.callsPerConnection) {
                 _ = try await client.version.version(.init(), options: ContainerdClient.quick)
             }
-            // The moment itself, not a guess at it: its connection is retired at this age.
-            try await Task.sleep(for: ContainerdClient.retirement + .seconds(1))
             try await runtime.kill(sleeper.id, signal: "KILL")
             #expect(try await ended.exitStatus == 137)
             client.shutdown()
