@@ -1,7 +1,7 @@
 # The compile cache that all checkouts of one user share. Source it after common.sh, from the repository's root.
 # SwiftPM compiles a file again when its path or time changes. So debug builds run in one copy of the checkout, at a
 # fixed path, where only files with new contents are rewritten.
-cached_tree=${cache:?}/build/swarm
+cached_tree=$(realpath -m "${cache:?}/build/swarm")
 cached_products=$cached_tree/.build/debug
 
 # swift_build ARGS...: `swift build`, in the environment that every build should have.
@@ -16,6 +16,8 @@ swift_build() {
 open_compile_cache() {
   local key
   command -v rsync >/dev/null || die "rsync is not installed. Run Scripts/install-dependencies."
+  [[ $cached_tree/ != "$(pwd -P)"/* ]] ||
+    die "the compile cache $cached_tree would be copied into itself. Set XDG_CACHE_HOME outside the checkout."
   mkdir -p "$cache/build" || die "cannot create the compile cache in $cache. Set XDG_CACHE_HOME to another directory."
   exec 9>"$cache/build.lock"
   if ! flock --nonblock 9; then
@@ -78,6 +80,10 @@ compile_in_cache() {
     [[ $status != 0 || -n ${SWARM_ONLY:-} ]] || remove_deleted_modules
     [ -z "$(remove_outdated_code)" ] || continue
     [ $status = 0 ] || return $status
+    # A program that this build does not select is left from other sources.
+    for program in swarmd swarmctl swarmPackageTests.xctest; do
+      grep -q "^  \"C\.${program%.*}-" "$cached_tree/.build/debug.yaml" || rm -f "$cached_products/$program"
+    done
     for program in swarmd swarmctl; do
       [ -e "$cached_products/$program" ] || continue
       install -D --compare "$cached_products/$program" ".build/debug/$program" || return

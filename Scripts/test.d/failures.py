@@ -8,7 +8,7 @@ MAX_LINES: int = 32
 MAX_COLUMNS: int = 400
 ISSUE: re.Pattern[str] = re.compile(r"^✘ .* recorded an issue")
 OTHER_EVENT: re.Pattern[str] = re.compile(r"^[◇✔✘➜━] |^\S+\.sh (passed|failed|timed out|was killed) ")
-CRASH: re.Pattern[str] = re.compile(r"Fatal error|Precondition failed|\*\*\* Program crashed|^(/.*: |\S+: )?error: ")
+CRASH: re.Pattern[str] = re.compile(r"[Ff]atal error|Precondition failed|Program crashed|^(/.*: |\S+: )?error: ")
 TEST_EVENT: re.Pattern[str] = re.compile(
     r"^[◇✔✘━] Test (?!case |run )(.*?) (started\.|(with \d+ test cases? )?(passed|failed) after)"
 )

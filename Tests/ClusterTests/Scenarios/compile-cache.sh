@@ -46,3 +46,11 @@ sed -i /Unused/d Package.swift
 finds "no such module 'Unused'" <<<"$output" || fail "the build failed for another reason: $output"
 rm Sources/swarmd/Extra.swift
 build || fail "a build after the import was deleted: $output"
+
+echo "== a program that the manifest does not have, and a cache inside the checkout"
+sed -i /swarmd/d Package.swift
+rm -r .build
+build || fail "a build without a program: $output"
+[ ! -e .build/debug/swarmd ] || fail "the program of an earlier build was installed"
+! XDG_CACHE_HOME=inside build || fail "a cache inside the checkout was accepted"
+finds "Set XDG_CACHE_HOME outside the checkout" <<<"$output" || fail "it was refused without the remedy: $output"

@@ -97,17 +97,22 @@ echo "== ten revisions are kept, with the configs that they need"
 for version in $(seq 13); do
   cat >"$CLUSTER_DIR/kept.yml" <<YML
 services:
-  app: {image: "busybox:latest", configs: [page], deploy: {replicas: 0}}
+  app:
+    image: busybox:latest
+    command: sleep 10000
+    stop_signal: SIGKILL
+    configs: [page]
+    # Tasks run only in the revision to roll back to, and while old revisions are removed.
+    deploy: {replicas: $((version == 4 || version > 10)), placement: {constraints: [node.hostname==node1]}, update_config: {monitor: 100ms}}
 configs: {page: {content: "version $version"}}
 YML
-  status 0 "version $version" stack deploy -c "$CLUSTER_DIR/kept.yml" --resolve-image never kept
+  status 0 "version $version" stack deploy -c "$CLUSTER_DIR/kept.yml" --resolve-image never --wait --timeout 60s kept
 done
 is "revisions" 10 "$(stack history -q kept | wc -l)"
 is "versions" "$(seq -f 'kept_page.%g' 4 13 | xargs)" "$(docker config ls --format '{{.Name}}' | sort -V | xargs)"
 is "what keeps revisions" 10 "$(ctl config ls -q --filter label=com.swarmd.stack.revision | wc -l)"
-status 0 "rollback over nine" stack rollback --to "$(stack history -q kept | tail -1)" kept
-is "the config after it" kept_page.4 \
-  "$(docker service inspect -f '{{(index .Spec.TaskTemplate.ContainerSpec.Configs 0).ConfigName}}' kept_app)"
+status 0 "rollback over nine" stack rollback --to "$(stack history -q kept | tail -1)" --wait --timeout 60s kept
+is "the config after it" "version 4" "$(docker exec "$(docker ps -q --filter name=kept_app)" cat /page)"
 removed kept
 is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl config ls -q --filter label=com.swarmd.stack.revision)"
 
