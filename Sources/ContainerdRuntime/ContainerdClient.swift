@@ -28,7 +28,7 @@ package final class ContainerdClient: Sendable {
 
     deinit { shutdown() }
 
-    /// Begins no more calls. Those under way go on.
+    /// Begins no more calls. Those that have reached containerd go on.
     package func shutdown() { client.beginGracefulShutdown() }
 
     /// A client with a connection of its own, which ends with it: for a stream that cannot be begun again.

@@ -153,6 +153,9 @@ extension ContainerdRuntimeService {
     /// The container has ended; so do, once its pipes are empty, those who are attached.
     func endAttachments(of id: String) {
         let taps = pump.taps(of: id)
+        // The shim discards what it still holds when its task is deleted, so the pipes cannot wait for a slow client.
+        for tap in taps { tap.makeRoomForLastOutput() }
+        pump.resume(containerID: id)
         let session = table[id].input.take()
         Task {
             await session?.exited()

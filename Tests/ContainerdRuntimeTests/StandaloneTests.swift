@@ -84,6 +84,22 @@ extension ProcessStreams {
         }
     }
 
+    @Test("a slow client gets the output that was in the pipes at the exit", arguments: [false, true])
+    func slowClientGetsLastOutput(isRemoved: Bool) async throws {
+        try await withRuntime { runtime, _ in
+            // More than the client's buffer and one read, but little enough for the pipes, so the process can exit.
+            let size = OutputTap.bytesMax + 100_000
+            let asked = standalone(["head", "-c", "\(size)", "/dev/zero"])
+            try await runtime.create(asked)
+            let slow = try await runtime.attach(asked.id, input: false)
+            _ = try await runtime.start(asked.id)
+            #expect(try await runtime.wait(asked.id, for: .notRunning) == 0)
+            if isRemoved { try await runtime.remove(asked.id, force: false) }
+            while await !runtime.pump.taps(of: asked.id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+            #expect(try await slow.all()[.stdout]?.count == size)
+        }
+    }
+
     @Test func whatCannotBeStartedSaysWhyAndCanBeTriedAgain() async throws {
         try await withRuntime { runtime, _ in
             let asked = standalone(["/nope"])

@@ -73,10 +73,11 @@ final class LogPump: @unchecked Sendable {
         let (own, taps) = state.withLock { state in
             let own = state.sources.filter { $0.value.containerID == containerID }
             for (descriptor, var source) in own {
-                // A collector still gets the last lines of a container that is removed as soon as it ends.
+                // Clients and collectors still get the last output of a container that is removed as soon as it ends.
                 for _ in 0..<Self.finalReadsMax {
                     let count = unsafe read(descriptor, &buffer, buffer.count)
                     guard count > 0 else { break }
+                    for tap in state.taps[containerID] ?? [] { tap.put(source.stream, Array(buffer.prefix(count))) }
                     source.write(buffer.prefix(count))
                 }
                 source.writeUnfinishedLine()

@@ -8,10 +8,13 @@ import Synchronization
 /// as a process does for its terminal. What would be the alternative, losing bytes, spoils `docker run … > file`.
 final class OutputTap: Sendable {
     static let bytesMax = 1 << 20
+    /// The limit after the container's exit. It adds room for the container's and the shim's pipes.
+    static let bytesAfterExitMax = 4 << 20
 
     private struct State {
         var chunks: Queue<(LogLine.Stream, [UInt8])> = []
         var bytes = 0
+        var limit = OutputTap.bytesMax
         var hasEnded = false
         var waiter: CheckedContinuation<Void, Never>?
     }
@@ -20,7 +23,9 @@ final class OutputTap: Sendable {
 
     init(containerID: String) { self.containerID = containerID }
 
-    var isFull: Bool { state.withLock { $0.bytes >= Self.bytesMax && !$0.hasEnded } }
+    var isFull: Bool { state.withLock { $0.bytes >= $0.limit && !$0.hasEnded } }
+
+    func makeRoomForLastOutput() { state.withLock { $0.limit = Self.bytesAfterExitMax } }
 
     func put(_ stream: LogLine.Stream, _ bytes: [UInt8]) {
         wake { state in

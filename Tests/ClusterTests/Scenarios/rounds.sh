@@ -59,7 +59,6 @@ calm() { trace >"$CLUSTER_DIR/now"; cmp -s "$CLUSTER_DIR/before" "$CLUSTER_DIR/n
 deadline=$((SECONDS + 60))
 until calm || [ $SECONDS -ge $deadline ]; do sleep 0.2; done
 diff "$CLUSTER_DIR/before" "$CLUSTER_DIR/now" || fail "something is left, or gone"
-# A connection to containerd that its successor replaced stays for a few seconds.
 [ $(($(descriptors) - opened)) -le 4 ] || fail "descriptors grew from $opened to $(descriptors)"
 # Churn is no damage: nothing may have been repaired.
 cluster logs 1 | grep "network repaired" && fail "repairs in ordinary work"
