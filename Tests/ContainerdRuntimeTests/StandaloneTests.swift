@@ -89,7 +89,7 @@ extension ProcessStreams {
         try await withRuntime { runtime, _ in
             // More than the client's buffer and one read, but little enough for the pipes, so the process can exit.
             let size = OutputTap.bytesMax + 100_000
-            let asked = standalone(["head", "-c", "\(size)", "/dev/zero"])
+            let asked = standalone(["sh", "-c", "head -c \(size) /dev/zero"])
             try await runtime.create(asked)
             let slow = try await runtime.attach(asked.id, input: false)
             _ = try await runtime.start(asked.id)
