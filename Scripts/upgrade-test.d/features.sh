@@ -26,12 +26,13 @@ check_automation_refused() {
   SWARM_BIN=$new needs_automation cluster ctl "$1" service rebalance web
   SWARM_BIN=$new needs_automation cluster ctl "$1" build -t built "$context"
 }
+has_run() { ctl service ps --format '{{.CurrentState}}' "$1" | finds '^Running'; }
 # The autoscaler and the schedules work, and record their level.
 check_automation() {
   automated 1 autoscaled "${autoscaled[@]}" >/dev/null
   automated 1 scheduled "${scheduled[@]}" >/dev/null
   eventually 60 "the autoscaler's step" runs autoscaled 2
-  eventually 60 "a scheduled run" runs scheduled 1
+  eventually 60 "a scheduled run" has_run scheduled
   is "the level in use" 5 "$(ctl swarm features --format '{{.LevelInUse}}')"
 }
 
