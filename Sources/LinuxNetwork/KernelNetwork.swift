@@ -136,6 +136,8 @@ package actor KernelNetwork {
     package func apply(
         _ desired: DesiredNetworking, onNamespace: @Sendable (String) -> Void = { _ in }
     ) -> NetworkReport {
+        // Nothing is known of the kernel then, and a plan would replace the namespaces of running containers.
+        guard host != nil else { return NetworkReport(host: "the network adapter is not started") }
         let old = self.desired
         self.desired = desired
         // After the rules: a connection that chooses again must not find the same task.

@@ -45,6 +45,9 @@ package final class AgentStateStore: Sendable {
         Task { await worker.run() }
     }
 
+    /// Writes what waits without a pause, if the disk takes it.
+    package func flush() async { await worker.flush() }
+
     /// Writes what waits, if the disk takes it, and closes the file.
     package func shutdown() async { await worker.shutdown() }
 
@@ -70,6 +73,9 @@ private final class PendingAssignment: Sendable {
             return state.held
         }
     }
+
+    /// Leaves the worker running.
+    func takeEarly() -> HeldAssignment? { state.withLock { $0.held.take() } }
 
     /// Unless there is a newer one.
     func putBack(_ held: HeldAssignment) { state.withLock { $0.held = $0.held ?? held } }
@@ -185,6 +191,12 @@ private actor AgentStateWorker {
         }
     }
 
+    /// After a failure, ``run()`` warns and tries again.
+    func flush() {
+        guard !isClosed, !hasWarned, let held = pending.takeEarly() else { return }
+        if (try? write(held)) == nil { pending.putBack(held) }
+    }
+
     /// Returns what was written.
     private func write(_ held: HeldAssignment) throws(SwarmError) -> AssignmentDelta {
         let connection = try open()
@@ -269,7 +281,7 @@ private actor AgentStateWorker {
 
     func shutdown() {
         // What is lost here the next session brings.
-        if !isClosed, !hasWarned, let held = pending.take() { _ = try? write(held) }
+        flush()
         (isClosed, connection) = (true, nil)
     }
 

@@ -112,12 +112,12 @@ package enum Daemon {
         // They stop from last to first, each after the one below it has ended.
         let services: [any ServiceLifecycle.Service] = [
             StopAction { await tracing?.finish() },
-            // The driver runs until the process exits, and what it learns until here is saved.
             StopAction { await node.context.files.finish() },
             StopAction { await node.audit.writer.finish() },
             StopAction { await network.shutdown(removeEverything: false) },
             StopAction { await service.shutdown(everything: false) },
             StopAction { await names.shutdown() },
+            StopAction { await node.driver.stop() },
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
                 { await node.scheduledBackups.run() }, { await node.audit.run() },

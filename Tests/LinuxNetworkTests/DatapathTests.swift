@@ -251,6 +251,8 @@ extension DesiredNetworking {
             let before = node.inside("c1", "ip -o link show eth0")
             // A second daemon on the same directory, as after `kill -9` of the first.
             await network.shutdown(removeEverything: false)
+            // A change that was under way during the shutdown.
+            #expect(await network.apply(.example()).host != nil)
             let heir = node.makeNetwork()
             try await heir.start()
             #expect(await heir.apply(.example()).isClean)

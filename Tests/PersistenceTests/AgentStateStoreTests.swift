@@ -61,6 +61,23 @@ import Testing
         return assignment
     }
 
+    @Test func `a flushed assignment survives a crash`() async throws {
+        let writing = store(Rings.first)
+        for count in 1...3 {
+            let held = HeldAssignment(epoch: 2, assignment: assignment(tasks: 1...count))
+            writing.save(held)
+            await writing.flush()
+            let copy = "\(scratch.path)/copy\(count)"
+            for suffix in ["", "-wal"] { Files.write(copy + suffix, Files.read(path + suffix)) }
+            let reading = AgentStateStore(path: copy, ring: KeyRing(purpose: .secret, primary: Rings.first)) {
+                Issue.record($0)
+            }
+            #expect(await reading.load() == held)
+            await reading.shutdown()
+        }
+        await writing.shutdown()
+    }
+
     @Test func `what was saved last is loaded`() async throws {
         let writing = store(Rings.first)
         #expect(await writing.load() == nil)

@@ -1,4 +1,5 @@
 import Consensus
+import Dispatching
 import Logging
 import Membership
 import NodeLifecycle
@@ -62,6 +63,7 @@ final class NodeDriver {
     /// The events for the next step.
     private var arrived: [NodeEvent] = []
     private var isStepDue = false
+    private var isStopped = false
     private var timer: (at: Instant, cancel: CancelTimer)?
     private var deadline: Instant?
     private var metrics = ConsensusMetrics()
@@ -99,6 +101,13 @@ final class NodeDriver {
         for key in watchers.keys { finishWatching(key, false) }
         timer?.cancel()
         (timer, deadline) = (nil, nil)
+    }
+
+    /// Stops the machine before the daemon exits, and saves its assignment. The runtime and the network close next, and
+    /// the machine would take their errors for those of its tasks.
+    func stop() async {
+        isStopped = true
+        await session?.agentState.flush()
     }
 
     // MARK: Stepping
@@ -142,6 +151,7 @@ final class NodeDriver {
 
     private func stepAll() {
         isStepDue = false
+        if isStopped { arrived = [] }
         guard !arrived.isEmpty else { return }
         let events = arrived
         arrived.removeAll(keepingCapacity: true)
@@ -150,9 +160,9 @@ final class NodeDriver {
         guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
         (isManager, leaderTerm) = (step.isManager, step.leaderTerm)
         tracer?.willPerform(step.effects)
+        if let assignment = step.assignment { session?.agentState.save(assignment) }
         for effect in step.effects { perform(effect) }
         metrics.record(step, at: now)
-        if let assignment = step.assignment { session?.agentState.save(assignment) }
         delegate?.didStep(attachments: step.attachments)
         if !watchers.isEmpty, let machine {
             for (key, watcher) in watchers where watcher.condition(machine) { finishWatching(key, true) }
@@ -221,10 +231,12 @@ final class NodeDriver {
         case .committed(let commit): delegate?.didCommit(commit)
         case .replayed(let commit): delegate?.didReplay(commit)
         case .send(let message, let route):
-            // Peers would count a manager's message under a worker's certificate as a violation.
-            guard let session, !message.needsManager || session.hasManagerCertificate else { return }
-            let message = loadExchange.annotate(message)
-            session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
+            guard case .toManager(.routesConfirmed) = message else { return send(message, to: route) }
+            // A restart must not bring back routes to the tasks that this message allows to stop.
+            Task {
+                await session?.agentState.flush()
+                if generation == self.generation { send(message, to: route) }
+            }
         case .gossip(let effect): gossip(effect)
         case .askHost(let id, let address):
             Task { [peers = context.ports.peers] in
@@ -237,6 +249,13 @@ final class NodeDriver {
         case .fatal(let error): terminate(error)
         case .agent(let effect): delegate?.perform(effect)
         }
+    }
+
+    private func send(_ message: PeerMessage, to route: PeerRoute) {
+        // Peers would count a manager's message under a worker's certificate as a violation.
+        guard let session, !message.needsManager || session.hasManagerCertificate else { return }
+        let message = loadExchange.annotate(message)
+        session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
     }
 
     private func saveSnapshot(_ store: ObjectStore, _ index: LogIndex, _ term: Term, _ members: ClusterConfiguration) {
