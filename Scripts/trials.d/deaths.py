@@ -155,7 +155,7 @@ def death(report, ground, options, of_leader, silence=0):
     what = "cut" if silence else "leader's death" if of_leader else "worker's death"
     for client in ["swarmctl", "docker"] if ground.engine == "ours" else ["docker"]:
         report.value(f"{what} to {client} service create", results.get(client), 2)
-    report.value(f"{what} to running replacements", results.get("replaced"), 5)
+    report.value(f"{what} to running replacements", results.get("replaced"), 22)
     until = float("inf")
     if silence:
         heal(report, ground, victim, {t["ID"] for t in lost})

@@ -1,11 +1,12 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
-import deaths, endurance, followers, lossless, security, speed
+import deaths, endurance, followers, lossless, outages, security, speed
 from ground import Ground, Late, Refused
 from report import Report
 
 # name: (function, nodes, managers, rounds by default, what it shows)
 TRIALS = {
+    "ordinary-faults": (outages.ordinary_faults, 4, 3, 50, "blips, freezes, daemon restarts, upgrades (RELEASED_BIN), a reboot"),
     "leader-death": (deaths.leader_death, 5, 3, 20, "the leader's node dies"),
     "worker-death": (deaths.worker_death, 5, 3, 20, "a worker dies"),
     "worker-cut": (deaths.worker_cut, 5, 3, 20, "a worker is partitioned for 60 s (--seconds)"),

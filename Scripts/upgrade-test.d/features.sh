@@ -45,9 +45,9 @@ has_levels() {
 # check_feature_level NODE OUTDATED: the upgraded manager NODE refuses a new feature while any host is outdated.
 check_feature_level() {
   local message
-  # A release with extensions has this tree's level, so nothing is refused beside it.
+  # A release with extensions has level 5, so none of these features is refused beside it.
   if [ -z "$2" ] || has_extensions; then
-    eventually 30 "the feature level to rise" has_levels "$1" 5 ""
+    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 6)) ""
     SWARM_BIN=$new cluster ctl "$1" swarm features
     return
   fi

@@ -2,7 +2,6 @@ import SwarmModel
 
 /// The ways in which a mount can reach a node's files.
 enum MountCheck {
-    private static let networkFileSystems: Set = ["nfs", "nfs4", "cifs", "smb3"]
     private static let safeTmpfsOptions: Set = [
         "exec", "noexec", "nosuid", "nodev", "ro", "rw", "noatime", "relatime", "size", "mode", "uid", "gid",
         "nr_inodes",
@@ -58,7 +57,7 @@ enum MountCheck {
     /// With the flag `bind`, the kernel ignores the type and takes the device for a path.
     private static func isNetworkShare(_ options: [String: String]) -> Bool {
         let flags = (options["o"] ?? "").lowercased()
-        return networkFileSystems.contains(options["type"] ?? "") && !flags.contains("{{")
+        return Mount.networkFileSystems.contains(options["type"] ?? "") && !flags.contains("{{")
             && !flags.split(separator: ",").contains { !$0.contains("=") && $0.contains("bind") }
     }
 }

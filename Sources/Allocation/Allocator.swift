@@ -239,7 +239,7 @@ package struct Allocator {
     private mutating func reclaimAddress(for task: SwarmTask, on network: Network) {
         guard let id = predecessorIDs[task.id], var lost = draft.store.tasks[id], lost.isAbandoned == true,
             !lost.status.state.isTerminal, lost.address(on: network.id) != nil,
-            draft.store.nodes[lost.nodeID ?? ""]?.status.state == "down", draft.accepts(.task, id)
+            draft.store.nodes[lost.nodeID ?? ""]?.cannotStop(lost) == true, draft.accepts(.task, id)
         else { return }
         (lost.status.state, lost.status.timestamp) = (.orphaned, now)
         lost.status.message = "node is down and the replacement task needs the IP address"

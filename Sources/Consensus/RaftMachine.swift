@@ -28,6 +28,8 @@ package struct RaftMachine: Sendable {
     /// Until then, members learn what is agreed from the next entries or heartbeat.
     var tellsCommitFrom = Instant.zero
     var leaderHeardAt: Instant?
+    /// How much longer than the election timeout each starved member may be silent. It affects no safety rule.
+    package var allowances: [MemberID: Duration] = [:]
     /// Who votes for this member in the present term; empty unless it has stood for election in it.
     var votes: Set<MemberID> = []
     /// Who would vote for it in the next one.
@@ -96,7 +98,7 @@ package struct RaftMachine: Sendable {
 
     /// The instant at which the driver must deliver `.deadlineReached`, if nothing else arrives first.
     package var nextDeadline: Instant? {
-        let own = role == .leader ? heartbeatDeadline : electionDeadline
+        let own = role == .leader ? heartbeatDeadline : campaignDeadline
         return [own, change?.catchUpBy, transfer?.abandonsAt, reads.nextDeadline].compactMap { $0 }.min()
     }
 
@@ -155,7 +157,7 @@ package struct RaftMachine: Sendable {
             guard let due = heartbeatDeadline, due <= now else { return effects }
             return effects + heartbeat(at: now)
         }
-        guard let due = electionDeadline, due <= now else { return effects }
+        guard let due = campaignDeadline, due <= now else { return effects }
         // An election is as slow as the disks are; one in a later term would void the votes that they are writing.
         guard leader != nil || termSequence == nil else {
             electionDeadline = nil
@@ -168,7 +170,8 @@ package struct RaftMachine: Sendable {
         heartbeatDeadline = now + configuration.heartbeatInterval
         // CheckQuorum: a leader that cannot reach a majority for an election time-out steps down.
         let isBacked = membership.hasQuorum { member in
-            member == id || progress[member].map { now - $0.lastHeard <= configuration.electionTimeout } ?? false
+            let timeout = configuration.electionTimeout + (allowances[member] ?? .zero)
+            return member == id || progress[member].map { now - $0.lastHeard <= timeout } ?? false
         }
         guard isBacked else { return becomeFollower(term: hardState.term, leader: nil, at: now) }
         for peer in peers { progress[peer]?.passHeartbeat() }

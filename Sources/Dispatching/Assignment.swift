@@ -75,6 +75,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var isDualStack: Bool?
     /// True if the task is cut off from its networks.
     package var isQuarantined: Bool?
+    /// True if the task's node is down, but the task has not been replaced. Its connections are kept.
+    package var isAwaited: Bool?
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -141,6 +143,9 @@ extension TaskEndpoint {
             task, containerID: serves ? task.status.containerStatus?.containerID ?? "" : "",
             node: node?.description.hostname ?? "")
         isServing = serves
+        if node?.status.state == "down", task.desiredState <= .running, task.options.rescheduleAfter != nil {
+            isAwaited = true
+        }
         if task.quarantine != nil { isQuarantined = true }
         nodeAddress = node?.status.addr.flatMap { IPv4Address($0) }
     }

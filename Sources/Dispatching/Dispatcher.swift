@@ -56,6 +56,7 @@ package struct Dispatcher: Sendable {
     private var lastHeard: [ObjectID: Instant] = [:]
     /// How many times the configured patience the cluster's settings ask for.
     private var stretch = 1.0
+    private var massOutage = MassOutage()
     /// The nodes when the store last changed. Each has been told who leads, and every session of all of them.
     private var knownNodes: [ObjectID] = []
     private var nextNumber: UInt64 = 1
@@ -407,7 +408,7 @@ package struct Dispatcher: Sendable {
     /// What sessions say of a node, with what gossip says.
     package func presence(of node: ObjectID, _ liveness: Liveness, at now: Instant) -> Presence {
         let silence = now - (lastHeard[node] ?? startedAt)
-        if silence >= silenceMax(of: node, liveness) { return .silent }
+        if now - startOfSilence(of: node) >= silenceMax(of: node, liveness) { return .silent }
         if liveness == .dead || liveness == .absent || silence >= stretched(configuration.doubtAfter) {
             return .doubted
         }
@@ -418,8 +419,26 @@ package struct Dispatcher: Sendable {
     package func nextChange(of node: ObjectID, _ liveness: Liveness, at now: Instant) -> Instant {
         let heard = lastHeard[node] ?? startedAt
         let doubted = heard + stretched(configuration.doubtAfter)
-        let down = heard + silenceMax(of: node, liveness)
+        let down = startOfSilence(of: node) + silenceMax(of: node, liveness)
         return doubted > now ? min(doubted, down) : down
+    }
+
+    /// Must precede questions about presence. `others` are the nodes that are not down, without the leader.
+    /// - Returns: whether most nodes are silent.
+    package mutating func countSilent(_ others: [ObjectID], at now: Instant, liveness: (ObjectID) -> Liveness) -> Bool {
+        let silent = others.count { [.doubted, .silent].contains(presence(of: $0, liveness($0), at: now)) }
+        massOutage.update(silent: silent, of: others.count + 1, at: now)
+        return massOutage.isActive
+    }
+
+    /// How long a silent node's outage has lasted at least. It is negative at first.
+    package func outage(of node: ObjectID, at now: Instant) -> Duration {
+        now - startOfSilence(of: node) - configuration.outageMargin
+    }
+
+    private func startOfSilence(of node: ObjectID) -> Instant {
+        massOutage.startOfSilence(
+            lastHeard: lastHeard[node] ?? startedAt, delay: stretched(configuration.replacementDelay))
     }
 
     /// This process did not run for so long: what it did not hear in that time says nothing about the nodes.
@@ -435,8 +454,7 @@ package struct Dispatcher: Sendable {
         case .alive: return stretched(configuration.isolationMax)
         case .absent, .unknown:
             return stretched(isNew ? configuration.leaderChangeGrace : configuration.silenceMax)
-        // Gossip has given it up, however patient the cluster is with heartbeats.
-        case .dead: return isNew ? configuration.deathGrace : configuration.silenceConfirmation
+        case .dead: return stretched(configuration.replacementDelay) + configuration.outageMargin
         }
     }
 

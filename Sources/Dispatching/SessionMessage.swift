@@ -130,7 +130,7 @@ package struct DispatchMutations: OptionSet, Sendable {
 /// Times and bounds of sessions.
 package struct DispatchConfiguration: Sendable {
     /// The `--dispatcher-heartbeat` for which the patience with silent nodes below is meant; any other stretches or
-    /// shortens it, but not for nodes that are held for dead.
+    /// shortens it.
     package var heartbeatPeriod: Duration = .seconds(5)
     /// Agents give a sign of life so often.
     package var beatInterval: Duration = .seconds(1)
@@ -139,17 +139,17 @@ package struct DispatchConfiguration: Sendable {
     package var detourAfter: Duration = .milliseconds(1500)
     /// A node that has been silent for so long is given no new tasks until it is heard again: two beats are missing.
     package var doubtAfter: Duration = .milliseconds(2500)
-    /// A node that is held for dead and has been silent for so long is down.
-    package var silenceConfirmation: Duration = .milliseconds(1500)
+    /// A node that gossip reports dead is down once its outage has lasted this long: three heartbeats.
+    package var replacementDelay: Duration = .seconds(15)
+    /// Silence is longer than the outage behind it: it starts at the last beat, and a node needs a moment to reconnect.
+    package var outageMargin: Duration = .seconds(2)
     /// A node of which gossip knows nothing, or whose daemon is away, is down after so long without a sign of life.
-    package var silenceMax: Duration = .seconds(15)
+    package var silenceMax: Duration = .seconds(30)
     /// A node that gossip hears is down after so long without a sign of life through any manager: whatever keeps it
     /// from its leader, what became of its tasks is not known.
     package var isolationMax: Duration = .seconds(300)
     /// After a change of leader nodes have so long to come back.
     package var leaderChangeGrace: Duration = .seconds(30)
-    /// A node that is held for dead has so long after a change of leader to open its session.
-    package var deathGrace: Duration = .seconds(2)
     /// A beat that still names an old version so long after a newer one must have arrived: that one is lost.
     package var updatePatience: Duration = .seconds(1)
     /// More of an assignment than about so many bytes goes in parts, each when the one before has arrived. Any link

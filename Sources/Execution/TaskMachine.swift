@@ -319,6 +319,8 @@ package struct TaskMachine: Sendable, Equatable {
                 return proceed(at: time)
             }
             step = .running
+            // SIGKILL and SIGTERM are how a host that goes down ends a process.
+            if code == 137 || code == 143 { status.isInterrupted = true }
             return receive(.exited(code: code, oomKilled: false), at: time)
         case .missing:
             // Preparation begins anew: the image may have come in part, and the namespace is gone.
@@ -328,6 +330,7 @@ package struct TaskMachine: Sendable, Equatable {
                 return proceed(at: time)
             }
             guard status.state > .preparing else { return begin(at: time) }
+            status.isInterrupted = true
             return end(.failed, "started", error: "the container was lost while the node was down", at: time)
         }
     }

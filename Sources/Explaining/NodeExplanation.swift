@@ -34,7 +34,8 @@ struct NodeExplanation {
         finding.details = [
             node.isDown
                 ? "It gets no tasks, and those of replicated services are replaced on other nodes."
-                : "It gets no new tasks. Its tasks are replaced only if it is marked down."
+                : "It gets no new tasks. Its tasks are replaced only if it is marked down.",
+            "A service with reschedule.after has its tasks replaced after that time instead.",
         ]
         let address = node.status.addr.map { " (\($0))" } ?? ""
         finding.remedies = ["Check that the machine\(address) is up, and run `swarmctl doctor` on it."]

@@ -13,6 +13,13 @@ struct PendingFindings {
         if case .slotNode(let node) = requirements.last {
             return StickyFindings(context: context).waiting(tasks, for: node, requirements)
         }
+        if tasks.allSatisfy(\.waitsForVolumeNode) {
+            let message = context.sentence(
+                tasks, "waits for the node with its volumes", "wait for the nodes with their volumes")
+            var finding = context.finding(.waiting, .scheduling, "volume-node", message, tasks: tasks)
+            finding.details = context.lines(tasks) { "\(context.label($0)): \($0.status.err ?? "")" }
+            return finding
+        }
         let (serviceID, service) = (tasks[0].serviceID ?? "", context.serviceName(of: tasks[0]))
         // A global service's task can only run on the node that it was created for.
         let own = Set(tasks.compactMap(\.nodeID))

@@ -81,6 +81,8 @@ struct PlacementFindings {
                 "the task is on \(node) because its slot is sticky"
             } else if let move = task.move, move.target == own.node.id {
                 "rebalancing moved the slot from \(context.nodeName(move.source)) to \(node)"
+            } else if task.volumeNode == own.node.id {
+                "the task is on \(node) because its slot's volumes are there"
             } else if eligible == 1 {
                 "\(node) is the only eligible node"
             } else {

@@ -31,6 +31,7 @@ extension Workspace {
             task.createdAt = min(known.createdAt, moment(position))
             task.status.timestamp = min(known.status.timestamp, now)
             task.runningSince = known.runningSince.map { min($0, now) }
+            task.handoverAt = known.handoverAt.map { min($0, now) }
             task.startAfter = known.startAfter.map { min($0, now + known.longestRestartDelay) }
             draft.put(.task(task))
         }
@@ -42,6 +43,7 @@ extension SwarmTask {
     /// A task may be due later, but by no more than its restart policy's delay.
     fileprivate func isDated(after now: Timestamp) -> Bool {
         if createdAt > now || status.timestamp > now { return true }
+        if let handoverAt, handoverAt > now { return true }
         if let runningSince, runningSince > now { return true }
         return startAfter.map { $0 > now && $0 > now + longestRestartDelay } ?? false
     }

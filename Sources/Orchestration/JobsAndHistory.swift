@@ -40,8 +40,10 @@ extension Workspace {
             if let last = slot.newest {
                 guard RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 want(.shutdown, of: last)
-                backoff = RestartBackoff.delay(after: last, spec: service.spec)
-                startAfter = last.status.timestamp + (backoff ?? service.spec.taskTemplate.restartDelay)
+                if last.status.isInterrupted != true {
+                    backoff = RestartBackoff.delay(after: last, spec: service.spec)
+                    startAfter = last.status.timestamp + (backoff ?? service.spec.taskTemplate.restartDelay)
+                }
             }
             createTask(of: service, in: key, desired: .ready, startAfter: startAfter, backoff: backoff)
             room -= 1

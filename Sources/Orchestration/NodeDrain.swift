@@ -36,7 +36,7 @@ extension Workspace {
     ///
     /// A move that has begun is finished even if the node becomes active again, so that the slot ends with one task.
     mutating func replaceBeforeEvicting(_ task: SwarmTask, in slot: Slot, of service: Service) -> Bool {
-        guard let node = store.nodes[task.nodeID ?? ""], node.status.state != "down", task.desiredState == .running,
+        guard let node = store.nodes[task.nodeID ?? ""], !node.cannotStop(task), task.desiredState == .running,
             task.status.state == .running, !task.status.isWithdrawn, task.status.isNotReady != true,
             NodeDrain.allowsOverlap(service, leaving: task)
         else { return false }

@@ -21,7 +21,7 @@ struct ProgressDeadline {
     mutating func note(new task: SwarmTask, delay: Duration = .zero) {
         let moments: [Timestamp?] = [
             task.createdAt, task.startAfter, task.runningSince.map { $0 + delay }, task.notReadySince,
-            task.isStopped ? task.status.timestamp : nil,
+            task.handoverAt, task.isStopped ? task.status.timestamp : nil,
         ]
         for case let moment? in moments { lastProgress = max(lastProgress, moment) }
     }
@@ -67,6 +67,7 @@ struct ProgressDeadline {
         case .accepted, .preparing:
             let image: String = Self.shortened(task.spec.containerSpec?.image ?? "")
             return "is still pulling image \(image) or being prepared on node \(node)"
+        case .ready where task.isStandby == true: return "waits for a silent node before the old task is stopped"
         case .ready: return "has not been started on node \(node)"
         case .starting, .running:
             if let message = task.status.message, message.hasPrefix("not ready") {
@@ -82,7 +83,7 @@ struct ProgressDeadline {
 
     /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
     private func isSelfBlocked(_ task: SwarmTask) -> Bool {
-        guard task.status.state == .pending, let error = task.status.err else { return false }
+        guard task.status.state == .pending, task.isStandby != true, let error = task.status.err else { return false }
         let needsPort: Bool = error.contains("host-mode port already in use")
         let needsPlace: Bool = error.contains("max replicas per node")
         guard needsPort || needsPlace else { return false }

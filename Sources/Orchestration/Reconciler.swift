@@ -67,6 +67,7 @@ extension Workspace {
         restart(service)
         updateProgress(service)
         guard let service = store.services[service.id]?.forSlots else { return }
+        advanceHandovers(of: service)
         if service.spec.isGlobal { fillNodes(service) } else { scale(service) }
         promote(service, to: .running)
         startMoves(of: service)
@@ -80,7 +81,9 @@ extension Workspace {
             for task in slot.current where !task.isStopped && !task.isHeld {
                 if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
                     let placement = service.spec.taskTemplate.placement
-                    let suits = isSuitable[id] ?? store.nodes[id].map { $0.mayKeepTasks && $0.satisfies(placement) }
+                    let suits = isSuitable[id] ?? store.nodes[id].map {
+                        $0.status.state == "ready" && $0.mayKeepTasks && $0.satisfies(placement)
+                    }
                     isSuitable[id] = suits
                     if suits == true { continue }
                 }
@@ -93,7 +96,10 @@ extension Workspace {
                 let hasSuccessor = slot.current.contains {
                     $0.id != task.id && $0.createdAt >= task.createdAt
                 }
-                if !service.spec.isGlobal && !hasSuccessor {
+                // The update makes another standby for as long as the old task is there.
+                let hasPredecessor =
+                    task.isStandby == true && slot.tasks.contains { store.tasks[$0.id]?.isCurrent == true }
+                if !service.spec.isGlobal && !hasSuccessor && !hasPredecessor {
                     createTask(of: service, in: slot.key, desired: .ready)
                 }
             }
@@ -116,6 +122,11 @@ extension Workspace {
                 guard !hasSuccessor, task.id == slot.current.last?.id,
                     RestartDecision.shouldRestart(task, in: slot, spec: service.spec), isOpen(slot.key)
                 else { continue }
+                guard task.status.isInterrupted != true else {
+                    // Without a start time, the new task counts as no restart attempt.
+                    createTask(of: service, in: slot.key, desired: .ready)
+                    continue
+                }
                 // A lost task is replaced without the policy's delay: nothing is gained by waiting.
                 let backoff = mustLeaveNode(task) ? nil : RestartBackoff.delay(after: task, spec: service.spec)
                 let delay = mustLeaveNode(task) ? .zero : backoff ?? service.spec.taskTemplate.restartDelay
@@ -127,7 +138,7 @@ extension Workspace {
     /// Lets prepared tasks start once their delay is over and the tasks before them have stopped.
     mutating func promote(_ service: Service, to state: TaskState) {
         for slot in slots(of: service).values {
-            for task in slot.tasks where task.desiredState == .ready && !task.isStopped {
+            for task in slot.tasks where task.desiredState == .ready && !task.isStopped && task.isStandby != true {
                 let start = max(task.startAfter ?? .zero, .zero)
                 if start > now {
                     revisit(at: start)
@@ -164,6 +175,10 @@ extension Workspace {
         let isSticky = service.spec.options.placementSticky
         let leaving =
             isSticky ? Array(free.sorted { $0.key < $1.key }.dropFirst(kept)) : victims(among: free, keeping: kept)
+        if let stored = store.services[service.id] {
+            guard draft.accepts(.service, service.id) else { return revisit(at: now) }
+            draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))
+        }
         for victim in leaving {
             for task in victim.tasks {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }

@@ -12,7 +12,7 @@ enum RestartDecision {
         if condition == "none" { return false }
         if condition == "on-failure" && task.status.state == .complete { return false }
         let limit = spec.taskTemplate.restartMaxAttempts
-        guard limit > 0 else { return true }
+        guard limit > 0, task.status.isInterrupted != true else { return true }
         // The policy's own delays do not count: a window no longer than one of them would never hold two attempts.
         let longest = RestartBackoff.longestDelay(spec.taskTemplate, spec.options)
         let delays = longest * Int(min(limit, Reconciler.restartsRememberedMax))

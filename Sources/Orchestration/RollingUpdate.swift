@@ -99,6 +99,8 @@ extension Workspace {
         guard !slots.isEmpty else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
+        // An older leader would start a standby beside the task that it replaces.
+        let usesStandby = store.featureLevel >= .resilience
         for slot in slots {
             guard !draft.isFull else {
                 revisit(at: now)
@@ -106,7 +108,7 @@ extension Workspace {
             }
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
-            replace(slot, of: service, startFirst: startFirst)
+            replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby)
         }
         awaitsAddress = verdict != .available
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
@@ -120,7 +122,7 @@ extension Workspace {
         return nil
     }
 
-    private func isCurrentVersion(_ task: SwarmTask, of service: Service) -> Bool {
+    func isCurrentVersion(_ task: SwarmTask, of service: Service) -> Bool {
         task.isUpToDate(with: service, taskCopy: taskEndpoint(of: service), on: store.nodes[task.nodeID ?? ""])
     }
 
@@ -133,13 +135,16 @@ extension Workspace {
         return [last]
     }
 
-    private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool) {
+    private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) {
         if startFirst {
             createTask(of: service, in: slot.key, desired: .running)
             return
         }
-        for task in slot.current { want(.shutdown, of: task) }
-        createTask(of: service, in: slot.key, desired: .ready)
+        let kept = usesStandby ? Handover.protectedTasks(in: slot, of: service, store).map(\.id) : []
+        for task in slot.current where !kept.contains(task.id) { want(.shutdown, of: task) }
+        var task = createTask(of: service, in: slot.key, desired: .ready)
+        if !kept.isEmpty { task.isStandby = true }
+        draft.put(.task(task))
     }
 
     /// Start-first: the old task goes once every balancer has the new one. A task that has not started goes at once.

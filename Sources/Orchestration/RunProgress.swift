@@ -58,7 +58,7 @@ struct RunProgress {
     /// Whether nothing will be heard of the task for now. A draining node lets a job's tasks finish.
     static func isLost(_ task: SwarmTask, nodes: Table<Node>) -> Bool {
         guard !task.isStopped, let node = task.nodeID else { return false }
-        return task.isAbandoned == true || nodes[node].map { $0.status.state == "down" } ?? true
+        return task.isAbandoned == true || nodes[node].map { $0.hasLost(task) } ?? true
     }
 
     private static func reason(_ history: [SwarmTask], nodes: Table<Node>) -> String {

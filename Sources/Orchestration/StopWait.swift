@@ -11,10 +11,10 @@ package struct StopWait {
     /// Returns nil if no task of the slot is stopping. A task on a node that is down does not count.
     package init?(of task: SwarmTask, among slot: [SwarmTask], in store: ObjectStore) {
         stopping = slot.filter { other in
-            !other.isCurrent && !other.isStopped && store.nodes[other.nodeID ?? ""]?.status.state != "down"
+            !other.isCurrent && !other.isStopped && store.nodes[other.nodeID ?? ""]?.cannotStop(other) != true
         }
         guard let longest = stopping.map(\.longestStop).max() else { return nil }
         let wait = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
-        deadline = max(task.startAfter ?? .zero, task.createdAt) + wait
+        deadline = max(task.startAfter ?? .zero, task.handoverAt ?? task.createdAt) + wait
     }
 }

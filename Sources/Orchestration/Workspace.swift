@@ -17,6 +17,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
     /// The current service's update waits for an address, which any other service may free.
     var awaitsAddress = false
+    /// Of the current service.
+    private(set) var volumeNodes = VolumeNodes()
     /// Made when the first service needs it, so that all moves of a plan count against the same resources.
     var rebalancer: Rebalancer?
 
@@ -42,6 +44,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
     mutating func begin(_ service: Service) {
         endpoint = (service.spec.endpointSpec ?? EndpointSpec(), taskEndpoint(of: service))
         awaitsAddress = false
+        volumeNodes = VolumeNodes(of: service, in: store)
     }
 
     func taskEndpoint(of service: Service) -> EndpointSpec {
@@ -74,6 +77,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
         task.desiredState = desired
         task.isCanary = isCanary ? true : nil
+        task.volumeNode = isCanary ? nil : volumeNodes[key]
         task.startAfter = startAfter
         task.restartBackoff = backoff?.wholeNanoseconds
         task.jobIteration = service.jobStatus?.jobIteration
@@ -106,7 +110,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
                 task.status.timestamp = now
                 task.status.message = "shutdown"
                 task.status.err = nil
-            } else if store.nodes[task.nodeID ?? ""]?.status.state == "down" {
+            } else if store.nodes[task.nodeID ?? ""]?.cannotStop(task) == true {
                 task.isAbandoned = true
             }
         }
@@ -132,10 +136,10 @@ struct Workspace<Generator: RandomNumberGenerator> {
         return known?.canaries ?? []
     }
 
-    /// Whether a task's node is gone, down or draining, so that the task must go.
+    /// Whether a task's node is gone, has been silent for too long or is draining, so that the task must go.
     func mustLeaveNode(_ task: SwarmTask) -> Bool {
         guard let id = task.nodeID else { return false }
-        return store.nodes[id]?.mayKeepTasks != true
+        return store.nodes[id].map { $0.hasLost(task) || $0.spec.availability == "drain" } ?? true
     }
 
     /// Whether the place of a slot takes new tasks: a global service's only while its node is up and active.
@@ -155,7 +159,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
             var generic = GenericPool(offer)
             var tasks: [SwarmTask] = []
             store.forEachTask(onNode: node.id) { task in
-                guard task.isCurrent, !task.isStopped, task.status.state >= .assigned,
+                guard task.isCurrent, !task.isStopped, task.status.state >= .assigned, task.isStandby != true,
                     task.spec.resources?.reservations != nil
                 else { return }
                 tasks.append(task)

@@ -18,6 +18,8 @@ struct NodeLedger {
     private(set) var freeMemory: [Int64]
     private(set) var freeGeneric: [GenericPool]
     private(set) var hostPorts: [Set<PortConfig>]
+    /// The nodes on which `add` has booked a standby, whose predecessor may be booked there too.
+    private(set) var standbyNodes: Set<Int> = []
 
     init(of store: ObjectStore) {
         nodes = store.nodes.sorted
@@ -55,7 +57,25 @@ struct NodeLedger {
             hostPorts[position].formUnion(task.fixedHostPorts)
         }
         if task.takesRoom { totals[position] += 1 }
+        if task.isStandby == true { standbyNodes.insert(position) }
         return given
+    }
+
+    /// The ledger as it will be when these tasks have stopped.
+    func without(_ tasks: [SwarmTask]) -> NodeLedger {
+        var ledger = self
+        for task in tasks {
+            guard let position = task.nodeID.flatMap({ positions[$0] }) else { continue }
+            let reserved = task.spec.reservedResources
+            ledger.freeNanoCPUs[position] = ledger.freeNanoCPUs[position].saturatingSubtract(-(reserved.nanoCPUs ?? 0))
+            ledger.freeMemory[position] = ledger.freeMemory[position].saturatingSubtract(-(reserved.memoryBytes ?? 0))
+            // A device that the node no longer offers is not handed on.
+            let offered = GenericPool(nodes[position].description.resources)
+            ledger.freeGeneric[position].release((task.genericResources ?? []).filter { offered.holds([$0]) })
+            ledger.hostPorts[position].subtract(task.fixedHostPorts)
+            ledger.totals[position] -= 1
+        }
+        return ledger
     }
 
     /// A task is being moved off the node. It no longer counts there, but keeps its reservations until it has stopped.

@@ -13,20 +13,25 @@ package struct Scheduler {
 
     /// A plan's last step: what it decides is in the draft's actions, not in its store.
     package static func schedule(_ draft: inout StoreDraft, at now: Timestamp, loads: [ObjectID: NodeLoad] = [:]) {
-        var pending: [ObjectID: [(slot: Int, id: ObjectID)]] = [:]
+        var pending: [ObjectID: [(turn: Int, slot: Int, id: ObjectID)]] = [:]
+        var (withVolumes, withStandbys): (Set<ObjectID>, Set<ObjectID>) = ([], [])
         draft.store.forEachPendingTask { task in
             guard task.desiredState <= .complete else { return }
-            pending[task.serviceID ?? "", default: []].append((task.slot ?? 0, task.id))
+            let service = task.serviceID ?? ""
+            pending[service, default: []].append((task.volumeNode == nil ? 1 : 0, task.slot ?? 0, task.id))
+            if task.volumeNode != nil { withVolumes.insert(service) }
+            if task.isStandby == true { withStandbys.insert(service) }
         }
         guard !pending.isEmpty else { return }
         var scheduler = Scheduler(draft: draft, now: now, loads: loads)
         // Service by service: what a search knows of all nodes is still true when the next task of its service comes,
         // and would not be after another service's.
-        for service in scheduler.ordered(pending.keys) {
+        for service in scheduler.ordered(pending.keys, withVolumes: withVolumes) {
             var order = (pending[service] ?? []).filter { scheduler.draft.accepts(.task, $0.id) }
             guard !order.isEmpty else { continue }
-            order.sort { $0.slot != $1.slot ? $0.slot < $1.slot : $0.id < $1.id }
-            scheduler.place(order.map(\.id), of: service)
+            order.sort { $0 < $1 }
+            let hasSuccessors = withVolumes.contains(service) || withStandbys.contains(service)
+            scheduler.place(order.map(\.id), of: service, hasSuccessors: hasSuccessors)
         }
         draft = scheduler.draft
     }
@@ -39,7 +44,8 @@ package struct Scheduler {
     }
 
     /// Sticky slots go first, because they have one node each. A service goes after those that it needs on its node.
-    private func ordered(_ services: some Sequence<ObjectID>) -> [ObjectID] {
+    /// Within a turn, tasks that return to their volumes go before those that could take their room.
+    private func ordered(_ services: some Sequence<ObjectID>, withVolumes: Set<ObjectID>) -> [ObjectID] {
         let keyed = services.map { id in
             var turn = 1
             draft.store.services.visit(id) { service in
@@ -49,16 +55,17 @@ package struct Scheduler {
                     turn = locations.graph.group(of: service.spec.name.lowercased()).count
                 }
             }
-            return (turn: turn, id: id)
+            return (turn: turn, rank: withVolumes.contains(id) ? 0 : 1, id: id)
         }
         return keyed.sorted { $0 < $1 }.map(\.id)
     }
 
-    private mutating func place(_ tasks: [ObjectID], of service: ObjectID) {
-        var placer = ServicePlacer(of: service, ledger, locations, load: load, at: now)
+    private mutating func place(_ tasks: [ObjectID], of service: ObjectID, hasSuccessors: Bool) {
+        var placer = ServicePlacer(of: service, hasSuccessors: hasSuccessors, ledger, locations, load: load, at: now)
         for id in tasks {
             guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
-            switch placer.decide(task, ledger, locations) {
+            let predecessors = placer.predecessors(of: task, in: draft.store)
+            switch placer.decide(task, after: predecessors, ledger, locations) {
             case .node(let position):
                 task.nodeID = ledger.nodes[position].id
                 task.status.state = .assigned
@@ -66,6 +73,10 @@ package struct Scheduler {
                 task.status.err = nil
                 placer.add(task, at: position)
                 locations.add(service, at: position)
+                if !predecessors.isEmpty {
+                    var pool = ledger.without(predecessors).freeGeneric[position]
+                    task.genericResources = task.takeGenericResources(from: &pool)
+                }
                 task.genericResources = ledger.add(task, at: position)
             case .waits(let reason):
                 guard task.status.err != reason else { continue }

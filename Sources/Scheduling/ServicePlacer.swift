@@ -30,19 +30,53 @@ struct ServicePlacer {
     private var slotNodes: [Int: ObjectID]?
     private let history: SlotHistory
     private var kinds: [Kind] = []
+    /// Whether a rule limits the service's tasks on one node.
+    private let isLimited: Bool
 
-    init(of id: ObjectID, _ ledger: NodeLedger, _ locations: ServiceLocations, load: LoadScorer, at now: Timestamp) {
+    /// `hasSuccessors` says that some pending task is a standby, or has a node with its volumes.
+    init(
+        of id: ObjectID, hasSuccessors: Bool, _ ledger: NodeLedger, _ locations: ServiceLocations, load: LoadScorer,
+        at now: Timestamp
+    ) {
         let service = locations.store.services[id]
         let (options, name) = (ServiceOptions(labels: service?.spec.labels), service?.spec.name ?? "")
         tally = ServiceTally(of: id, in: locations.store, ledger, at: now)
         ranking = Ranking(strategy: options.placementStrategy, load: load)
         (affinities, needed) = (locations.requirements(of: name), locations.nodes(needing: name))
         slotNodes = options.placementSticky ? service?.slotNodes : nil
-        let needsHistory = !affinities.isEmpty || needed != nil || slotNodes != nil
+        let needsHistory = !affinities.isEmpty || needed != nil || slotNodes != nil || hasSuccessors
         history = needsHistory ? SlotHistory(of: id, in: locations.store) : SlotHistory()
+        isLimited = !affinities.isEmpty || service?.spec.taskTemplate.maxReplicasPerNode ?? 0 > 0
+        for handover in history.handovers { discount(handover.from, handingOverTo: handover.to, ledger) }
     }
 
-    mutating func decide(_ task: SwarmTask, _ ledger: NodeLedger, _ locations: ServiceLocations) -> Decision {
+    /// The tasks that stop before this one starts, although they are still meant to run.
+    func predecessors(of task: SwarmTask, in store: ObjectStore) -> [SwarmTask] {
+        task.isStandby == true ? history.predecessors(of: task).compactMap { store.tasks[$0] } : []
+    }
+
+    /// Places a task as if its predecessors had stopped. Only their own successor may count on that.
+    mutating func decide(
+        _ task: SwarmTask, after predecessors: [SwarmTask], _ ledger: NodeLedger, _ locations: ServiceLocations
+    ) -> Decision {
+        guard !predecessors.isEmpty else { return decide(task, ledger, locations) }
+        // A search assumes that nodes only fill up, so it cannot be shared.
+        kinds = []
+        var placer = self
+        let nodes = predecessors.compactMap(\.nodeID)
+        for position in nodes.compactMap({ ledger.positions[$0] }) { placer.tally.counts[position] -= 1 }
+        let decision = placer.decide(task, ledger.without(predecessors), locations)
+        guard case .node(let position) = decision else { return decision }
+        for node in nodes { discount(node, handingOverTo: ledger.nodes[position].id, ledger) }
+        return decision
+    }
+
+    /// A slot counts on its standby's node. Under a limit it also counts on the old node, in case the standby fails.
+    private mutating func discount(_ node: ObjectID, handingOverTo target: ObjectID, _ ledger: NodeLedger) {
+        if node == target || !isLimited, let position = ledger.positions[node] { tally.counts[position] -= 1 }
+    }
+
+    private mutating func decide(_ task: SwarmTask, _ ledger: NodeLedger, _ locations: ServiceLocations) -> Decision {
         let index = kind(of: task, locations)
         if let node = task.slot.flatMap({ slotNodes?[$0] }) {
             return decide(task, inStickySlotOn: node, kinds[index].filters, ledger)
@@ -51,6 +85,11 @@ struct ServicePlacer {
             guard let position = ledger.positions[node] else { return .refused([:]) }
             return refusal(of: task, at: position, kinds[index].filters, ledger).map { .refused([$0: 1]) }
                 ?? .node(position)
+        }
+        if let position = task.volumeNode.flatMap({ ledger.positions[$0] }),
+            let decision = decide(task, withVolumesAt: position, kinds[index].filters, ledger, locations.store)
+        {
+            return decision
         }
         // A replacement stays with the tasks that were placed beside its predecessor.
         if let needed, let position = history.lastNode(of: task).flatMap({ ledger.positions[$0] }), needed[position],
@@ -92,13 +131,38 @@ struct ServicePlacer {
         return history.isVacating(task, node) ? waits(name, "where its last task is stopping") : .node(position)
     }
 
+    /// Returns nil if the node with the slot's volumes is not eligible, and is not about to be.
+    private func decide(
+        _ task: SwarmTask, withVolumesAt position: Int, _ filters: FilterChain, _ ledger: NodeLedger,
+        _ store: ObjectStore
+    ) -> Decision? {
+        let node = ledger.nodes[position]
+        func waits(_ cause: String) -> Decision {
+            .waits(SwarmTask.volumeWaitPrefix + "\(node.description.hostname ?? node.id), \(cause))")
+        }
+        switch refusal(of: task, at: position, filters, ledger) {
+        case nil: return history.isVacating(task, node.id) ? waits("where its last task is stopping") : .node(position)
+        case .notAvailable:
+            let isExcluded = filters.refusal(ifAvailable: position, ledger, tally) == .constraints
+            guard node.spec.availability == "active", !node.hasLost(task), !isExcluded else { return nil }
+            return waits("which is not available; drain that node to start without them")
+        case .resources, .hostPort, .maxReplicas:
+            var isFreeing = ledger.standbyNodes.contains(position)
+            store.forEachTask(onNode: node.id) { other in
+                if other.holdsResources, !other.takesRoom || other.isStandby == true { isFreeing = true }
+            }
+            return isFreeing ? waits("where another task is about to stop") : nil
+        default: return nil
+        }
+    }
+
     /// Affinities do not keep a task from starting beside the task that it replaces. That adds no neighbour to the
     /// node, and a start-first update of a service with one task on each node could not go on otherwise.
     private func refusal(
         of task: SwarmTask, at position: Int, _ filters: FilterChain, _ ledger: NodeLedger
     ) -> Refusal? {
         let refusal = filters.refusal(at: position, ledger, tally)
-        guard refusal == .with || refusal == .avoid else { return refusal }
+        guard refusal == .with || refusal == .avoid, task.isStandby != true else { return refusal }
         return history.servingNode(of: task) == ledger.nodes[position].id ? nil : refusal
     }
 

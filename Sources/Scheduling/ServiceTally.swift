@@ -25,6 +25,7 @@ struct ServiceTally {
         store.forEachTask(ofService: service) { task in
             guard let position = task.nodeID.flatMap({ ledger.positions[$0] }) else { return }
             if task.takesRoom { counts[position] += 1 }
+            guard task.status.isInterrupted != true else { return }
             if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now, task.spec == template {
                 failures[position] += 1
                 hasFailures = true

@@ -18,6 +18,7 @@ struct SlotHistory {
         let node: ObjectID
         let takesRoom: Bool
         let isVacating: Bool
+        let isStandby: Bool
     }
 
     /// Oldest first.
@@ -32,7 +33,7 @@ struct SlotHistory {
             entries[Key(task), default: []].append(
                 Entry(
                     id: task.id, createdAt: task.createdAt, node: node, takesRoom: task.takesRoom,
-                    isVacating: isVacating))
+                    isVacating: isVacating, isStandby: task.isWaitingStandby))
         }
         entries = entries.mapValues { $0.sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) } }
     }
@@ -42,6 +43,17 @@ struct SlotHistory {
 
     /// The node of the task that goes on running until this one replaces it.
     func servingNode(of task: SwarmTask) -> ObjectID? { entries[Key(task)]?.first(where: \.takesRoom)?.node }
+
+    /// The tasks that stop before this standby starts.
+    func predecessors(of task: SwarmTask) -> [ObjectID] { entries[Key(task)]?.filter(\.takesRoom).map(\.id) ?? [] }
+
+    /// The node of each task whose standby has been placed, and that standby's node.
+    var handovers: [(from: ObjectID, to: ObjectID)] {
+        entries.values.flatMap { slot -> [(from: ObjectID, to: ObjectID)] in
+            guard let standby = slot.last(where: \.isStandby) else { return [] }
+            return slot.filter { $0.takesRoom && !$0.isStandby }.map { ($0.node, standby.node) }
+        }
+    }
 
     /// Whether the node still runs a task of the slot that a new task's start would not wait for: one that a scale-down
     /// has removed, or one that was given up while the node was down. Both would use the same volumes.

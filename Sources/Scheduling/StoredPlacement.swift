@@ -19,6 +19,11 @@ extension Service {
 }
 
 extension SwarmTask {
+    static let volumeWaitPrefix = "no suitable node (the slot's volumes are on "
+
+    /// Whether the scheduler holds the task back for ``volumeNode``, although other nodes may fit.
+    package var waitsForVolumeNode: Bool { status.err?.hasPrefix(Self.volumeWaitPrefix) == true }
+
     /// The move for which this task is starting; nil if there is none, or it is over.
     package var activeMove: TaskMove? {
         move?.state == .started && desiredState <= .running && !status.state.isTerminal ? move : nil

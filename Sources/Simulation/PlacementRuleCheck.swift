@@ -35,7 +35,13 @@ struct PlacementRuleCheck {
         }
         let apart: [SwarmTask] = after.tasks(named: "apart").filter { $0.isWanted && $0.nodeID != nil }
         let others: [SwarmTask] = apart + after.tasks(named: "rival").filter(\.isWanted)
-        for task in apart where others.contains(where: { $0.id != task.id && $0.nodeID == task.nodeID }) {
+        func clash(_ task: SwarmTask, _ other: SwarmTask) -> Bool {
+            // A standby starts only after its predecessor has stopped.
+            let takesTurns: Bool =
+                task.displayName == other.displayName && (task.isWaitingStandby || other.isWaitingStandby)
+            return task.id != other.id && task.nodeID == other.nodeID && !takesTurns
+        }
+        for task in apart where others.contains(where: { clash(task, $0) }) {
             throw Violation(text: "task \(task.id) shares its node with a task that it avoids")
         }
         try checkMoves(before, after)
@@ -81,9 +87,7 @@ struct PlacementRuleCheck {
         guard !moved.isEmpty else { return }
         for task in moved where task.runningSince == nil {
             guard after.tasks[task.move?.original ?? ""]?.status.state == .running,
-                after.nodes[task.move?.source ?? ""].map({
-                    $0.status.state != "down" && $0.spec.availability != "drain"
-                })
+                after.nodes[task.move?.source ?? ""].map({ !$0.cannotStop(task) && $0.spec.availability != "drain" })
                     == true
             else { continue }
             throw Violation(text: "the original of task \(task.id) is stopped before that task has run")

@@ -78,11 +78,15 @@ struct PlacementWorkload: Workload {
     private static func spec(_ name: String, _ world: inout World) -> ServiceSpec {
         var spec = ServiceSpec(name: name, labels: [:])
         for (key, value) in services[name] ?? [:] { spec.labels?[ServiceOptionTable.prefix + key] = value }
+        spec.labels?[ServiceOptionTable.prefix + "reschedule.after"] = [nil, "1s", "20s"][world.below(3)]
         let replicas: Int = name.hasPrefix("even") ? 2 + world.below(6) : 1 + world.below(2)
         spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: UInt64(replicas)))
         spec.taskTemplate.containerSpec = ContainerSpec(image: "busybox:\(world.below(2))")
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "any", delay: 500_000_000)
         if name == "even-a" { spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "front")] }
+        if ["packed", "beside", "rival"].contains(name) {
+            spec.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: name, target: "/data")]
+        }
         spec.updateConfig = UpdateConfig(
             parallelism: UInt64(world.below(3)), failureAction: "continue", monitor: 500_000_000)
         return spec

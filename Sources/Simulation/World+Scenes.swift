@@ -70,8 +70,9 @@ extension World {
     /// Whether the node knows that it is of the cluster no more.
     package func knowsOfItsRemoval(_ node: Int) -> Bool { nodes[node].isRemoved }
 
-    package mutating func createService(replicas: UInt64) throws(Violation) {
+    package mutating func createService(replicas: UInt64, labels: [String: String]? = nil) throws(Violation) {
         var spec = ServiceSpec(name: "scene")
+        if let labels { spec.labels = labels }
         spec.taskTemplate.containerSpec = ContainerSpec(image: "busybox")
         spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "front")]
         spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: replicas))

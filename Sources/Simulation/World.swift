@@ -383,6 +383,8 @@ package struct World {
         if !plan.sharesSteps { setup.batchesMax = 4 }
         // So do its times on a LAN.
         if plan.sharesSteps { setup.raft.pace(electionTimeout: .milliseconds(700)) }
+        // Random faults last a few seconds, and would hardly ever take a node down with the default delay.
+        if plan.hasFaults, seed % 3 != 0 { setup.dispatch.replacementDelay = .zero }
         setup.raft.trailingEntriesMax = 8
         setup.raft.snapshotPieceBytesMax = 2
         // Every other life of a leader sends what its nodes are to hold by a few objects at a time.

@@ -124,7 +124,8 @@ extension ObjectStore {
                 downNodes.remove(node.id)
             }
             guard case .node(let old)? = before, case .node(let new)? = after, old.spec == new.spec,
-                old.status.state == new.status.state, old.description.matters(like: new.description)
+                old.status.state == new.status.state, old.status.expiredDelay == new.status.expiredDelay,
+                old.description.matters(like: new.description)
             else {
                 surroundingsChangedAt = index
                 return

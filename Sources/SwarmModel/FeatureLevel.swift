@@ -14,8 +14,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let security = FeatureLevel(rawValue: 4)
     /// Scheduled jobs, autoscaling, rebalancing, placement options, image builds and peers.
     package static let automation = FeatureLevel(rawValue: 5)
+    /// `com.swarmd.reschedule.after`, and stop-first updates that prepare the new task first.
+    package static let resilience = FeatureLevel(rawValue: 6)
     /// The level of this build.
-    package static let newest = automation
+    package static let newest = resilience
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

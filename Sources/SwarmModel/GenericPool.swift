@@ -51,6 +51,16 @@ package struct GenericPool: Sendable, Equatable {
         }
     }
 
+    /// Returns what a task was given.
+    package mutating func release(_ given: [GenericResource]) {
+        for resource in given {
+            if let discrete = resource.discrete { take(-discrete.value, of: discrete.kind) }
+            guard let named = resource.named else { continue }
+            take(-1, of: named.kind)
+            names[named.kind]?.insert(named.value, at: 0)
+        }
+    }
+
     private mutating func take(_ count: Int64, of kind: String) {
         counts[kind] = (counts[kind] ?? 0).saturatingSubtract(count)
     }

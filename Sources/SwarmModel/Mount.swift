@@ -2,6 +2,9 @@ package import SwarmCore
 
 /// A file system mounted into a container.
 package struct Mount: Sendable, Hashable, Codable {
+    /// Values of the local volume driver's option `type` whose data is on a server.
+    package static let networkFileSystems: Set<String> = ["nfs", "nfs4", "cifs", "smb3"]
+
     /// `volume` (default), `bind`, `tmpfs`.
     package var type: String?
     package var source: String?

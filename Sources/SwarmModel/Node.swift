@@ -118,6 +118,8 @@ package struct NodeStatus: Sendable, Hashable, Codable {
     package var state: String
     package var message: String?
     package var addr: String?
+    /// The longest `reschedule.after` that the node's present silence has exceeded, in nanoseconds.
+    package var expiredDelay: Int64?
 
     package init(state: String = "unknown", message: String? = nil, addr: String? = nil) {
         self.state = state
@@ -126,7 +128,7 @@ package struct NodeStatus: Sendable, Hashable, Codable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case state = "State", message = "Message", addr = "Addr"
+        case state = "State", message = "Message", addr = "Addr", expiredDelay = "ExpiredDelay"
     }
 }
 

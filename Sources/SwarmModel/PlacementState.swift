@@ -22,6 +22,8 @@ package struct PlacementState: Sendable, Hashable, Codable {
 
     /// The node of each sticky slot, by the slot's number. An empty ID marks a slot that was released.
     package var slotNodes: [String: ObjectID]?
+    /// The node with the local volumes of each slot that a scale-down has removed, by the slot's number.
+    package var volumeNodes: [String: ObjectID]?
     /// True from `service rebalance` until nothing is left to move.
     package var isRebalanceRequested: Bool?
     /// By the ID of the node that was to get the task.
@@ -31,6 +33,7 @@ package struct PlacementState: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case slotNodes = "SlotNodes"
+        case volumeNodes = "VolumeNodes"
         case isRebalanceRequested = "RebalanceRequested"
         case moveFailures = "MoveFailures"
     }

@@ -40,6 +40,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var portStatus: PortStatus
     /// True while a running task's readiness probe fails.
     package var isNotReady: Bool?
+    /// True if the task ended with its node, as in a reboot, and not by its own fault.
+    package var isInterrupted: Bool?
 
     package init(
         timestamp: Timestamp = .zero, state: TaskState = .new, message: String? = nil,
@@ -61,7 +63,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",
-            containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady"
+            containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
+            isInterrupted = "Interrupted"
     }
 }
 
@@ -169,6 +172,12 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var volumeRule: VolumeRule?
     /// As ``Service/isRestricted`` when the task was created.
     package var isRestricted: Bool?
+    /// The node that had the slot's named local volumes when the task was created.
+    package var volumeNode: ObjectID?
+    /// True while a stop-first update prepares this task, and the task that it replaces is still meant to run.
+    package var isStandby: Bool?
+    /// When the task stopped being a standby. The wait for its predecessor's end counts from here.
+    package var handoverAt: Timestamp?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -214,7 +223,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
-            move = "Move",
+            move = "Move", volumeNode = "VolumeNode", isStandby = "Standby", handoverAt = "HandoverAt",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 
@@ -232,6 +241,9 @@ extension SwarmTask {
         task.status.err = Self.unfitError
         return task
     }
+
+    /// Whether the task is a standby that has neither failed nor been cancelled.
+    package var isWaitingStandby: Bool { isStandby == true && desiredState == .ready && !status.state.isTerminal }
 
     /// `web.1`, or `web.<node id>` for a global service.
     package var displayName: String {

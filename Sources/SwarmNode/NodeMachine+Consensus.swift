@@ -36,7 +36,9 @@ extension NodeMachine {
             for node in store.nodes.sorted { nodeIDs[Self.memberID(of: node.id)] = node.id }
         }
         guard let node = nodeIDs[message.to], manager?.levels.outdated.contains(node) != true else { return [] }
-        return post(.raft(message, epoch: epoch), to: node)
+        let plain = PeerMessage.raft(message, epoch: epoch)
+        let allowance = starvation.allowance?.wholeNanoseconds
+        return post((try? plain.setting(.stallAllowance, to: allowance)) ?? plain, to: node)
     }
 
     mutating func interpret(_ effects: [RaftEffect], at now: Instant, _ time: Timestamp) -> [NodeEffect] {

@@ -124,6 +124,7 @@ extension NodeMachine {
         -> [NodeEffect]
     {
         if hasLeft { leftNodes.insert(id) }
+        raft.allowances[Self.memberID(of: id)] = nil
         hosts[id] = nil
         mustCheck(id)
         return deadNodes.insert(id).inserted ? tellAgent(at: now, time) : []

@@ -298,7 +298,7 @@ extension StoreChange {
         guard old.desiredState == new.desiredState, old.nodeID == new.nodeID, old.status.state >= .assigned else {
             return false
         }
-        if new.status.state < .running { return true }
+        if new.status.state < .running { return new.status.state != .ready || new.isStandby != true }
         // Only the task's own node acts on the progress of a drain.
         if new.desiredState >= .shutdown, old.status.state == new.status.state { return true }
         guard old.status.state < .running, new.status.state == .running, let service = new.serviceID else {

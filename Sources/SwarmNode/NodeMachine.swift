@@ -83,6 +83,7 @@ package struct NodeMachine: Sendable {
     /// Its leader says that this node is not a manager, though its own log does not.
     var isDismissed = false
     var stalls: StallDetector
+    var starvation: Starvation
     var demotions: [PendingDemotion] = []
 
     // Gossip
@@ -117,6 +118,7 @@ package struct NodeMachine: Sendable {
         self.setup = setup
         facts = allocationFacts
         stalls = StallDetector(heartbeatInterval: setup.raft.heartbeatInterval)
+        starvation = Starvation(electionTimeout: setup.raft.electionTimeout)
         (epoch, isForced) = (setup.epoch, setup.isForced)
         generator = SeededGenerator(seed: seed)
         // Not from 1: what was asked before a restart may be answered after it, and is no answer to what is asked then.
@@ -221,7 +223,11 @@ package struct NodeMachine: Sendable {
         _ events: some Collection<NodeEvent>, at now: Instant, time: Timestamp
     ) -> [NodeEffect] {
         manager?.noticeOwnPause(at: now)
-        if let stall = stalls.step(at: now) {
+        let stall = stalls.step(at: now)
+        // A node that has asked for no timer was idle, not stalled.
+        starvation.record(stall != nil && keepsTime && raft.nextDeadline != nil ? stall : nil, at: now)
+        raft.allowances[raft.id] = starvation.allowance
+        if let stall {
             raft.discount(stall: stall)
             departure?.discount(stall: stall)
         }
@@ -351,6 +357,9 @@ package struct NodeMachine: Sendable {
             guard isManager || departure == nil else { return [] }
             extendDeparture(at: now)
             nodeIDs[message.from] = source
+            raft.allowances[message.from] = (try? fields.value(of: .stallAllowance)).map {
+                min(.nanoseconds(max($0, 0)), Starvation.maximumAllowance)
+            }
             if case .append = message.body { isDismissed = false }
             let effects = interpret(raft.receive(.received(message), at: now), at: now, time)
             // A leader that counts on this node's vote may have missed the farewell, and let other voters go instead.
@@ -390,7 +399,7 @@ package struct NodeMachine: Sendable {
     /// quorum may wait for what it says.
     private func isRefused(_ message: PeerMessage, from source: ObjectID) -> Bool {
         guard message.isBelieved, isExpelled(source) else { return false }
-        guard case .raft = message else { return true }
+        guard case .raft = message.withoutFields else { return true }
         return !raft.membership.isMember(Self.memberID(of: source))
     }
 

@@ -171,7 +171,7 @@ import Testing
         let harmless: Set<Substring> = [
             "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
             "cron", "export", "failover", "persist",
-            "placement", "rebalance",
+            "placement", "rebalance", "reschedule",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }
         #expect(

@@ -268,16 +268,17 @@ import Testing
         #expect(dispatcher.nextChange(of: "w2", .alive, at: .zero + .seconds(3)) == limit)
     }
 
-    @Test mutating func `a longer heartbeat makes patient with the silent, and not with the dead`() throws {
+    @Test mutating func `a longer heartbeat stretches every delay`() throws {
         open()
         var cluster = try #require(store.cluster)
         cluster.spec.dispatcher = DispatcherConfig(heartbeatPeriod: 20_000_000_000)
         apply([.update(.cluster(cluster))])
         _ = changed()
-        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(59)) == .doubted)
-        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(61)) == .silent)
+        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(119)) == .doubted)
+        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(121)) == .silent)
         #expect(dispatcher.presence(of: "w1", .alive, at: now + .seconds(1199)) == .doubted)
-        for node in ["w1", "w2"] { #expect(dispatcher.presence(of: node, .dead, at: now + .seconds(2)) == .silent) }
+        #expect(dispatcher.presence(of: "w1", .dead, at: now + .seconds(60)) == .doubted)
+        #expect(dispatcher.presence(of: "w1", .dead, at: now + .seconds(63)) == .silent)
     }
 
     // MARK: Coming back

@@ -80,6 +80,13 @@ struct TestSwarm {
             change(&service.spec)
             if !service.spec.options.canarySteps.isEmpty { service.canary = CanaryProgress(at: start) }
         }
+        prepareStandbys()
+    }
+
+    private mutating func prepareStandbys() {
+        for task in store.tasks.sorted where task.isWaitingStandby && task.status.state == .assigned {
+            report(task, .ready)
+        }
     }
 
     mutating func changeNode(_ id: ObjectID?, _ change: (inout Node) -> Void) throws {
@@ -114,6 +121,7 @@ struct TestSwarm {
 
     /// Reports every task that is to stop as stopped.
     mutating func stopTasks() {
+        prepareStandbys()
         for task in store.tasks.sorted where !task.isWanted && !task.hasEnded { report(task, .shutdown) }
     }
 

@@ -183,7 +183,7 @@ import Testing
         try world.advance(by: 3_000_000_000)
         #expect(world.leader.map { !lost.contains($0) } == true)
         try world.scaleService(to: 8)
-        try world.advance(by: 8_000_000_000)
+        try world.advance(by: 20_000_000_000)
         #expect((0..<10).filter { !lost.contains($0) }.map { world.runningContainers(of: $0).count }.reduce(0, +) == 8)
         for node in lost { world.revive(node) }
         try world.settle()

@@ -61,7 +61,7 @@ import Testing
     @Test mutating func `a node that is down counts with its last level until it is removed`() throws {
         try leader.demand(Self.join("n2", .base))
         try leader.demand(Self.join("n3", .newest))
-        leader.advance(.seconds(60))
+        leader.advance(.seconds(90))
         leader.restart()
         let create = ControlRequest.createService(Self.gated(), registryAuth: nil)
         #expect(try refusal(create).hasSuffix("swarm: host-n2 (n2, down)"))

@@ -1,61 +1,112 @@
-import Overlay
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import SwarmNode
-
-/// What passes from one task to the next, and when.
+/// A stop-first update prepares the new task before it stops the old one.
 @Suite struct HandoverTests {
-    private func hosted(_ published: UInt32?, replicas: UInt64 = 1) throws -> (node: NodeHarness, service: ObjectID) {
-        var node = NodeHarness()
-        node.start()
-        var spec = NodeHarness.spec("web", replicas: replicas)
-        spec.endpointSpec = EndpointSpec(
-            ports: [PortConfig(proto: "tcp", targetPort: 80, publishedPort: published, publishMode: "host")])
-        let id = try node.createService(spec)
-        return (node, id)
+    private var swarm = PlacementSwarm(nodes: 2)
+
+    private var running: [SwarmTask] { swarm.wanted("web").filter { $0.status.state == .running } }
+    private var state: String? { try? swarm.service("web").updateStatus?.state }
+
+    private mutating func deploy(_ image: String) throws {
+        try swarm.update("web") { $0.taskTemplate.containerSpec?.image = image }
     }
 
-    @Test func `an update hands a host-mode port from the old task to the new one`() throws {
-        let made = try hosted(8088)
-        let id = made.service
-        var node = made.node
-        let service = try #require(node.store.services[id])
-        var spec = service.spec
-        spec.taskTemplate.forceUpdate = 1
-        try node.demand(.updateService(id: id, version: service.version.index, spec, .init()))
-        node.advance(.seconds(30))
-        #expect(node.store.services[id]?.updateStatus?.state == "completed")
-        #expect(node.tasks(id).allSatisfy { $0.status.state != .rejected })
-        #expect(node.networking.publishedPorts.map(\.publishedPort) == [8088])
-        #expect(node.networking.publishedPorts.first?.backends.count == 1)
+    @Test(arguments: [false, true], ["pause", "continue", "rollback"])
+    mutating func `an image that cannot be pulled stops nothing`(isGlobal: Bool, action: String) throws {
+        try swarm.create("web", 2) {
+            if isGlobal { $0.mode = ServiceMode(global: .init()) }
+            $0.updateConfig = UpdateConfig(parallelism: 0, failureAction: action)
+        }
+        let before = running.map(\.id)
+        swarm.images["typo"] = .rejected
+        try deploy("typo")
+        swarm.advance(700)
+        #expect(before.count == 2 && swarm.wanted("web").map(\.id) == before)
+        #expect(state == (action == "rollback" ? "rollback_completed" : "paused"))
+        try deploy("v2")
+        swarm.advance(60)
+        #expect(running.map(\.image) == ["v2", "v2"] && state == "completed")
     }
 
-    @Test func `each task has a host-mode port of its own when none is named, and keeps it over a restart`() throws {
-        let made = try hosted(nil, replicas: 3)
-        var node = made.node
-        let opened = node.networking.publishedPorts
-        #expect(Set(opened.map(\.publishedPort)).count == 3)
-        #expect(opened.allSatisfy { $0.targetPort == 80 && $0.backends.count == 1 })
-        let told = node.running(made.service).compactMap { $0.status.portStatus.ports?.first?.publishedPort }
-        #expect(Set(told) == Set(opened.map { UInt32($0.publishedPort) }))
-        node.restart()
-        node.advance(.seconds(5))
-        #expect(node.networking.publishedPorts == opened)
+    @Test mutating func `a new task that fits no node stops nothing`() throws {
+        try swarm.create("web", 1)
+        let before = running.map(\.id)
+        try swarm.update("web") { $0.taskTemplate.resources?.reservations?.nanoCPUs = 64_000_000_000 }
+        swarm.advance(700)
+        #expect(swarm.wanted("web").map(\.id) == before && state == "paused")
     }
 
-    @Test func `a task of which no other node knows is told to stop at once`() throws {
-        var node = NodeHarness()
-        node.start()
-        try node.demand(.createNetwork(NetworkSpec(name: "front")))
-        let joined = try node.createService(NodeHarness.spec("web", networks: ["front"]))
-        try node.demand(.removeService(id: joined))
-        #expect(node.containers.isEmpty)
-        let alone = try node.createService(NodeHarness.spec("alone"))
-        node.send(.agent(.peers(["n2": IPv4Address(0xC612_0002)])))
-        try node.demand(.removeService(id: alone))
-        #expect(node.containers.isEmpty)
+    @Test mutating func `after a long pull the new task still waits for the old one to stop`() throws {
+        try swarm.create("web", 1)
+        swarm.images["v2"] = .assigned
+        try deploy("v2")
+        swarm.advance(300)
+        #expect(running.map(\.image) == ["v1"])
+        (swarm.images, swarm.ignoresStops) = ([:], true)
+        swarm.settle()
+        swarm.advance(30)
+        #expect(swarm.wanted("web").map(\.desiredState) == [.ready])
+        swarm.ignoresStops = false
+        swarm.settle()
+        #expect(running.map(\.image) == ["v2"])
+    }
+
+    @Test(arguments: [UInt64(0), 1])
+    mutating func `the new task takes over the CPUs, port, device and place of the old`(parallelism: UInt64) throws {
+        for node in ["n1", "n2"] {
+            let gpu = try GenericResource.parse(["gpu=card-\(node)"])
+            try swarm.changeNode(node) { $0.description.resources.genericResources = gpu }
+        }
+        let claim = try GenericResource.parse(["gpu=1"])
+        try swarm.create("web", 2, ["placement.avoid": "web"], cpus: 4) {
+            $0.endpointSpec = EndpointSpec(ports: [PortConfig(targetPort: 80, publishedPort: 80, publishMode: "host")])
+            $0.taskTemplate.placement = Placement(maxReplicas: 1)
+            $0.taskTemplate.resources?.reservations?.genericResources = claim
+            $0.updateConfig = UpdateConfig(parallelism: parallelism)
+        }
+        let devices = running.map(\.genericResources)
+        try deploy("v2")
+        swarm.advance(60)
+        #expect(running.map(\.image) == ["v2", "v2"] && running.map(\.genericResources) == devices)
+    }
+
+    @Test(arguments: [UInt64(0), 1])
+    mutating func `a forced update spreads the tasks over a new node`(parallelism: UInt64) throws {
+        try swarm.create("web", 6) { $0.updateConfig = UpdateConfig(parallelism: parallelism) }
+        swarm.addNode()
+        try swarm.update("web") { $0.taskTemplate.forceUpdate = 1 }
+        swarm.advance(60)
+        #expect(swarm.counts("web") == [2, 2, 2])
+    }
+
+    @Test mutating func `the old task stays when the node that pulls is lost`() throws {
+        try swarm.create("web", 1)
+        let old = try #require(running.first)
+        try swarm.changeNode(old.nodeID ?? "") { $0.spec.availability = "pause" }
+        swarm.images["v2"] = .assigned
+        try deploy("v2")
+        try swarm.changeNode(try #require(swarm.nodes("web").last)) { $0.status.state = "down" }
+        #expect(swarm.wanted("web").map(\.desiredState) == [.running, .ready] && running.map(\.id) == [old.id])
+    }
+
+    @Test mutating func `the new task takes the slot if the old one crashes during the pull`() throws {
+        try swarm.create("web", 1)
+        swarm.images["v2"] = .assigned
+        try deploy("v2")
+        swarm.crash(try #require(running.first))
+        swarm.images = [:]
+        swarm.settle()
+        #expect(swarm.wanted("web").count == 1 && running.map(\.image) == ["v2"])
+    }
+
+    @Test mutating func `no standby is made beside a node of an earlier release`() throws {
+        try swarm.changeNode("n2") { $0.description.featureLevel = .automation }
+        try swarm.create("web", 1)
+        swarm.images["v2"] = .assigned
+        try deploy("v2")
+        #expect(swarm.wanted("web").map(\.isStandby) == [nil])
     }
 }

@@ -159,7 +159,7 @@ import Testing
             .updateService(
                 id: id, version: version, NodeHarness.spec("web", replicas: 3, image: "bad:1"), .init()))
         node.advance(.seconds(30))
-        #expect(node.running(id).count == 2)
+        #expect(node.running(id).count == 3)
         let status = try #require(node.store.services[id]?.updateStatus)
         #expect(status.state == "paused")
         // The task itself may be history by now; nothing stands behind its identifier.
@@ -198,8 +198,8 @@ import Testing
         try change("node.role==manager")
         #expect(Set(node.running(id).map(\.id)) == before)
         try change("node.role==worker")
-        // The update waits for the first to find a node before it takes the second.
-        #expect(node.running(id).count == 1)
+        // The update waits for the first to find a node before it stops any.
+        #expect(Set(node.running(id).map(\.id)) == before)
         let waiting = "no suitable node (scheduling constraints not satisfied on 1 node)"
         #expect(node.tasks(id).contains { $0.desiredState <= .running && $0.status.err == waiting })
     }

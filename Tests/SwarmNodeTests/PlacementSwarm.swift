@@ -15,6 +15,9 @@ struct PlacementSwarm {
     var loads: [ObjectID: NodeLoad] = [:]
     /// The state that a node reports for its new tasks, if it is not `running`.
     var outcomes: [ObjectID: TaskState] = [:]
+    /// Images that cannot be pulled (`rejected`), or are still being pulled (`assigned`).
+    var images: [String: TaskState] = [:]
+    var ignoresStops = false
     /// The attributes of all `rebalance` events.
     private(set) var events: [[String: String]] = []
     private var generator = SeededGenerator(seed: 1)
@@ -94,6 +97,14 @@ struct PlacementSwarm {
         settle()
     }
 
+    /// The task ends as in a reboot of its node.
+    mutating func interrupt(_ task: SwarmTask) {
+        var status = TaskStatus(timestamp: time, state: .failed)
+        status.isInterrupted = true
+        commit(StatusUpdate.statusActions(store, updates: [(task.id, status)], at: time))
+        settle()
+    }
+
     /// Plans only at the times that the planner has asked for, as the leader does.
     mutating func advance(_ seconds: Int) {
         let end = time + .seconds(seconds)
@@ -138,11 +149,16 @@ struct PlacementSwarm {
         guard let node = store.nodes[task.nodeID ?? ""], node.status.state == "ready", task.status.state >= .assigned,
             !task.status.state.isTerminal
         else { return nil }
-        if task.desiredState >= .shutdown { return .shutdown }
-        return task.desiredState == .running && task.status.state == .assigned ? outcomes[node.id] ?? .running : nil
+        if task.desiredState >= .shutdown { return ignoresStops ? nil : .shutdown }
+        if task.status.state == .assigned {
+            if let state = images[task.spec.containerSpec?.image ?? ""] { return state == .assigned ? nil : state }
+            if task.isStandby == true { return .ready }
+        }
+        let isPrepared = task.status.state == .assigned || task.status.state == .ready
+        return task.desiredState == .running && isPrepared ? outcomes[node.id] ?? .running : nil
     }
 
-    private mutating func settle() {
+    mutating func settle() {
         for _ in 0..<200 {
             time = time + .microseconds(1)
             let plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: generator.next(), loads: loads)

@@ -96,7 +96,9 @@ import Testing
         #expect(pair.state == "unknown")
         try pair.serve(replicas: 6)
         #expect(pair.tasks.count == 1)
-        pair.pass(seconds: 2)
+        pair.pass(seconds: 15)
+        #expect(pair.state == "unknown")
+        pair.pass(seconds: 3)
         #expect(pair.state == "down")
     }
 
@@ -106,7 +108,7 @@ import Testing
         try pair.serve(replicas: 2)
         #expect(pair.tasks.count == 1)
         #expect(pair.leader.store.tasks(onNode: "n2").map(\.isAbandoned) == [nil, nil])
-        pair.pass(seconds: 20)
+        pair.pass(seconds: 35)
         #expect(pair.state == "down")
         #expect(pair.leader.store.tasks(onNode: "n2").map(\.isAbandoned) == [true, true])
         #expect(pair.leader.store.tasks(onNode: "n1").allSatisfy { $0.isAbandoned == nil })

@@ -43,8 +43,9 @@ import Testing
         #expect(try web.history.map(\.outcome) == ["completed", "rolled back", "completed"])
     }
 
-    @Test func `continue tries each slot once, and pauses if old tasks remain`() throws {
-        var web: RolloutHarness = try stuck(order: "start-first", action: "continue")
+    @Test(arguments: ["start-first", "stop-first"])
+    func `continue tries each slot once, and pauses if old tasks remain`(order: String) throws {
+        var web: RolloutHarness = try stuck(order: order, action: "continue")
         web.pass(40)
         #expect(web.wanted.filter { $0.image == "v2" }.map(\.slot) == [2])
         web.pass(40)
@@ -53,7 +54,13 @@ import Testing
     }
 
     @Test func `continue with stop-first completes and counts the tasks that wait`() throws {
-        var web: RolloutHarness = try stuck(order: "stop-first", action: "continue")
+        var web: RolloutHarness = try RolloutHarness(replicas: 2)
+        try web.update { spec in
+            spec.set("update.deadline", "30s")
+            spec.set("ready.tcp", "80")
+            spec.updateConfig = UpdateConfig(failureAction: "continue", order: "stop-first")
+            spec.taskTemplate.containerSpec?.image = "v2"
+        }
         web.pass(80)
         #expect(web.state == "completed")
         #expect(web.message.hasPrefix("update completed: 2 of 2 tasks have not started: no progress for 30s"))

@@ -23,10 +23,6 @@ struct SessionOpener {
         case rewritten
     }
 
-    /// How long a daemon whose machine is up may be away (a restart, an upgrade, a pause) before its tasks are
-    /// replaced. They keep serving meanwhile. Gossip notices a lost machine in about a second.
-    static let daemonAbsenceMax: Duration = .seconds(30)
-
     let calls: ClusterCallServer
     private let context: NodeContext
     private let driver: NodeDriver
@@ -185,7 +181,6 @@ struct SessionOpener {
         setup.isFounder = record.isFounder && hasLog
         (setup.epoch, setup.isForced) = (record.epoch, record.isForced)
         setup.raft.pace(electionTimeout: configuration.gossipProfile.electionTimeout)
-        setup.dispatch.silenceMax = Self.daemonAbsenceMax
         setup.managers = record.peers.filter(\.isManager).map(\.nodeID)
         let metadata = MemberMetadata(
             role: .worker, addresses: [record.advertiseAddress], dataPathAddress: record.dataPathAddress,

@@ -212,6 +212,10 @@ package struct ServiceOptionTable: Sendable {
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
         help: "Double the restart delay after each short run, up to this limit")
 
+    package let rescheduleAfter = ServiceOption<Duration?>(
+        "reschedule.after", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil, since: .resilience,
+        help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
+
     package let persistFile = ServiceOption<String?>(
         "persist.file", .optional(.filePath), default: nil, since: .automation, replacesTasks: true,
         help: "Keep this small file of the task in the swarm, and restore it for the next task on any node")

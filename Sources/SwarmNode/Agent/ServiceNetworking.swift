@@ -51,7 +51,7 @@ struct ServiceNetworking: Sendable {
             guard let node = peer ?? endpoint.nodeAddress else { continue }
             nodes.insert(node)
             // A node that has left is no peer any more, and lets its tasks finish.
-            let isLost = !endpoint.isServing && isUnreachable && peer != nil
+            let isLost = !endpoint.isServing && isUnreachable && peer != nil && endpoint.isAwaited != true
             for (network, address) in endpoint.addresses {
                 remotes[network, default: [:]][address] = node
                 if isLost { lost[network, default: []].insert(address) }

@@ -36,6 +36,9 @@ extension ManagerMachine {
         let nodes = nodesToCheck.nodes(in: store)
         nodesToCheck = .none
         var actions: [StoreAction] = []
+        let gone = view.left.union(store.nodesDown.map(\.id) + [view.nodeID])
+        let isMassOutage = dispatcher.countSilent(
+            store.nodes.ids.filter { !gone.contains($0) }, at: now, liveness: view.liveness)
         for node in nodes {
             var wanted = node
             let liveness = view.liveness(of: node.id)
@@ -62,12 +65,23 @@ extension ManagerMachine {
                         wanted.status.state = "unknown"
                         wanted.status.message =
                             isDead ? "the node does not answer" : "no heartbeat for a few seconds"
+                    case .doubted where node.status.state == "unknown" && isMassOutage && isDead:
+                        wanted.status.message = "most nodes do not answer, so the leader waits longer"
                     case .silent where node.status.state != "down":
                         wanted.status.state = "down"
                         wanted.status.message = isDead ? "the node does not answer" : "heartbeat failure"
                     case .silent, .doubted, .unknown: break
                     }
                 }
+            }
+            if wanted.status.state == "ready" {
+                wanted.status.expiredDelay = nil
+            } else if isDead || wanted.status.state == "down" {
+                let silence = isOutdated || view.left.contains(node.id) ? nil : dispatcher.outage(of: node.id, at: now)
+                wanted.status.expiredDelay = RescheduleDelays(of: node.id, in: store)
+                    .expired(after: silence, stored: node.status.expiredDelay)
+                let next = now + RescheduleDelays.checkInterval
+                checkNodesAt = min(checkNodesAt ?? next, next)
             }
             // Also this leader itself: it may have been elected on its way out, or found nobody to hand over to.
             if view.left.contains(node.id), node.spec.role == "manager",

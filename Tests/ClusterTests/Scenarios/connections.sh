@@ -1,4 +1,5 @@
-# What becomes of open connections when their task's node goes: they finish if it leaves, and are reset if it is lost.
+# What becomes of open connections when their task's node goes: they finish if it leaves, outlast a blip, and are reset
+# once the task is replaced.
 export SWARMD_GOSSIP_PROFILE=lan
 source "$(dirname "$0")/common.sh"
 cluster up 3 --managers 1 >/dev/null
@@ -35,8 +36,18 @@ done
 exec 3>&-
 wait $leaving
 
-echo "== a node is lost"
+echo "== a link blips"
 connect 7003
+cluster cut 3
+echo "during the blip" >&3
+is_withdrawn() { { cluster client socat /dev/null TCP4:198.18.0.11:7003,connect-timeout=0.3 2>&1 || true; } | finds refused; }
+eventually 4 "the task to leave the balancer" is_withdrawn
+cluster heal 3
+eventually 10 "the echo on the same connection" finds "during the blip" "$heard"
+is "the tasks after the blip" 1 "$(ctl service ps -q echo3 | wc -l)"
+
+echo "== a node is lost"
+ctl service update -d --reschedule-after 0s echo3 >/dev/null
 cluster cut 3
 echo "unheard" >&3
 eventually 15 "a reset" finds -i "reset by peer" "$heard"

@@ -39,7 +39,7 @@ check_services() {
   is "the config" colour=blue "$(in_service 1 store cat /settings)"
   eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
   ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
-  is "the feature level of the upgraded swarm" 5 "$(ctl swarm features --format '{{.Level}}')"
+  is "the feature level of the upgraded swarm" 6 "$(ctl swarm features --format '{{.Level}}')"
 }
 check_node() {
   is "the standalone container's log" "single started" "$(ctl logs single)"
