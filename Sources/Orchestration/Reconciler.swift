@@ -130,7 +130,8 @@ extension Workspace {
                 // A lost task is replaced without the policy's delay: nothing is gained by waiting.
                 let backoff = mustLeaveNode(task) ? nil : RestartBackoff.delay(after: task, spec: service.spec)
                 let delay = mustLeaveNode(task) ? .zero : backoff ?? service.spec.taskTemplate.restartDelay
-                createTask(of: service, in: slot.key, desired: .ready, startAfter: now + delay, backoff: backoff)
+                let next = version(after: task, in: slot, of: service)
+                createTask(of: next, in: slot.key, desired: .ready, startAfter: now + delay, backoff: backoff)
             }
         }
     }

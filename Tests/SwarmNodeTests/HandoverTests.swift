@@ -31,6 +31,15 @@ import Testing
         #expect(running.map(\.image) == ["v2", "v2"] && state == "completed")
     }
 
+    @Test mutating func `a task that crashes after a failed pull comes back with its old image`() throws {
+        try swarm.create("web", 1)
+        swarm.images["typo"] = .rejected
+        try deploy("typo")
+        swarm.crash(try #require(running.first))
+        swarm.advance(15)
+        #expect(running.map(\.image) == ["v1"] && state == "paused")
+    }
+
     @Test mutating func `a new task that fits no node stops nothing`() throws {
         try swarm.create("web", 1)
         let before = running.map(\.id)
