@@ -12,6 +12,12 @@ struct ContainerProcess: Sendable {
         return ShimProcess.read(parent)?.id == containerID ? parent : nil
     }
 
+    /// False for a zombie, and for a number that has passed to a process outside the container.
+    var isAlive: Bool { isInContainer && ![nil, "Z", "X"].contains(ProcessTable.state(in: "/proc/\(pid)")) }
+
+    /// An init system moves itself to a cgroup below the container's.
+    private var isInContainer: Bool { TextFile.read("/proc/\(pid)/cgroup")?.contains("/" + containerID) == true }
+
     /// Signals it without containerd, which starts a runc for each signal: a fifth of a second on a busy machine.
     ///
     /// - Returns: false when nothing was sent, since the number is not, or no longer, of a process of this container.
@@ -20,8 +26,6 @@ struct ContainerProcess: Sendable {
         let descriptor = clinux_pidfd_open(Int32(clamping: pid))
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
-        let groups = TextFile.read("/proc/\(pid)/cgroup")?.split(separator: "\n") ?? []
-        guard groups.contains(where: { $0.hasSuffix("/" + containerID) }) else { return false }
-        return clinux_pidfd_send_signal(descriptor, number) == 0
+        return isInContainer && clinux_pidfd_send_signal(descriptor, number) == 0
     }
 }

@@ -51,6 +51,9 @@ struct ContainerRecord: Codable, Sendable {
         return byPath.values.filter { $0.count > 1 }.joined().map(\.name).filter(anonymousVolumes.contains).sorted()
     }
 
+    /// Whether it had a process when the record was saved. A task's container has one from its creation.
+    var hadProcess: Bool { finishedAt == nil && (standalone == nil || startedAt != nil) }
+
     /// Whether its output is kept.
     var isLogged: Bool { logDriver != "none" || spec.tty == true }
 
@@ -58,7 +61,7 @@ struct ContainerRecord: Codable, Sendable {
     ///   - path: where ``write(to:)`` put it.
     ///   - privatePath: where ``writePrivate(to:)`` put the rest; after a reboot that is gone, and so is every process
     ///     that could need it.
-    /// - Returns: nil for a record that cannot be read: its container was never finished and is to be removed.
+    /// - Returns: nil for a record that is missing or cannot be read.
     static func read(_ path: String, private privatePath: String) -> ContainerRecord? {
         func decode<Value: Decodable>(_ type: Value.Type, _ path: String) -> Value? {
             FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode(type, from: $0) }

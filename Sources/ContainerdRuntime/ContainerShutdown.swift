@@ -44,7 +44,7 @@ package struct ContainerShutdown: Sendable {
 
     /// - Returns: Whether the container and its shim are gone.
     private func stop(_ id: String, isPaused: Bool) async -> Bool {
-        let record = runtime.recordFiles.read(of: id)
+        let record = try? runtime.recordFiles.read(of: id)
         let signal = record.flatMap { try? SignalName.number($0.stopSignal) } ?? UInt32(SIGTERM)
         // A frozen process cannot handle its stop signal. If this fails, SIGKILL follows.
         if isPaused { try? await runtime.client.resume(id) }
@@ -64,7 +64,7 @@ package struct ContainerShutdown: Sendable {
     }
 
     private static func gracePeriod(of record: ContainerRecord?) -> Duration {
-        guard let record else { return .zero }
+        guard let record else { return ContainerSpec().effectiveStopGracePeriod }
         let requested = record.standalone?.stopTimeout.map { Duration.seconds($0) }
         let period = requested ?? record.spec.effectiveStopGracePeriod
         // A negative stop timeout means no limit.

@@ -32,6 +32,21 @@ extension ContainerdClient {
         }
     }
 
+    /// Does nothing if the process has exited.
+    func signalExec(_ execID: String, in id: String, _ signal: Int32) async {
+        try? await containerd("Tasks.Kill") {
+            _ = try await tasks.kill(
+                .with { ($0.containerID, $0.execID, $0.signal) = (id, execID, UInt32(signal)) }, options: Self.quick)
+        }
+    }
+
+    /// A failure is ignored: the exec never existed, or goes with its container.
+    func deleteExec(_ execID: String, in id: String) async {
+        try? await containerdOnce("Tasks.DeleteProcess") {
+            _ = try await tasks.deleteProcess(.with { ($0.containerID, $0.execID) = (id, execID) }, options: Self.quick)
+        }
+    }
+
     func resizeTerminal(of id: String, execID: String = "", width: Int, height: Int) async throws(SwarmError) {
         try await containerd("Tasks.ResizePty") {
             _ = try await tasks.resizePty(

@@ -167,19 +167,20 @@ extension ContainerdClient {
     /// Starts a created container or exec.
     /// - Returns: its process id.
     func startProcess(_ containerID: String, execID: String = "") async throws(SwarmError) -> Int {
-        let pid = try await containerd(
-            "Tasks.Start",
-            lost: {
-                let found = try await self.tasks.get(
-                    .with { ($0.containerID, $0.execID) = (containerID, execID) }, options: Self.quick
-                ).process
-                guard found.status != .created else {
-                    throw SwarmError(.unavailable, "failed to start the process: containerd did not respond")
-                }
-                return found.pid
+        @Sendable func lookUp() async throws -> UInt32 {
+            let found = try await tasks.get(
+                .with { ($0.containerID, $0.execID) = (containerID, execID) }, options: Self.quick
+            ).process
+            guard found.status != .created, found.status != .unknown else {
+                throw SwarmError(.unavailable, "failed to start the process: containerd did not respond")
             }
-        ) {
-            try await self.tasks.start(
+            return found.pid
+        }
+        var wasSent = false
+        let pid = try await containerd("Tasks.Start", lost: { try await lookUp() }) {
+            // A second start of an exec whose first one failed crashes the shim, which ends the container.
+            if exchange(&wasSent, with: true), !execID.isEmpty { return try await lookUp() }
+            return try await self.tasks.start(
                 .with { ($0.containerID, $0.execID) = (containerID, execID) }, options: Self.slow
             ).pid
         }

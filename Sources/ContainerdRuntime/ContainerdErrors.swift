@@ -35,6 +35,12 @@ extension RPCError {
         message.contains("executable file not found") || message.contains("no such file or directory")
     }
 
+    /// runc got as far as the container, and could not start the process there. A full disk is the node's fault.
+    var isProcessRefused: Bool {
+        (message.contains("unable to start container process") || message.contains("starting container process caused"))
+            && !isDiskFull && !message.contains("too many open files in system")
+    }
+
     /// runc's message without containerd's prefixes, or nil if the error is not runc's.
     var runcMessage: String? { message.firstRange(of: "OCI runtime").map { String(message[$0.lowerBound...]) } }
 }
@@ -52,4 +58,17 @@ extension SwarmError {
 
     /// Nil unless this error comes from containerd.
     var rpc: RPCError? { origin as? RPCError }
+
+    /// containerd did not answer, so the call may or may not have taken effect.
+    var isUnanswered: Bool { code == .unavailable || code == .deadlineExceeded }
+}
+
+/// Like `try?`, for something that may be missing or damaged, but throws if containerd did not answer.
+nonisolated(nonsending) func unlessMissing<Value>(
+    _ body: nonisolated(nonsending) () async throws -> Value
+) async throws(SwarmError) -> Value? {
+    do { return try await body() } catch {
+        if let error = error as? SwarmError, error.isUnanswered { throw error }
+        return nil
+    }
 }

@@ -189,9 +189,22 @@ extension ContainerdRuntimeService {
 
     /// Starts the process of a task that containerd has, and notes it.
     func startProcess(of containerID: String) async throws(SwarmError) -> Int {
-        let pid = try await client.startProcess(containerID)
+        let pid: Int
+        do throws(SwarmError) { pid = try await client.startProcess(containerID) } catch {
+            // The answer may be lost, or the previous daemon's call may have come first.
+            guard case .running(let found) = runc.state(of: containerID) else {
+                // A start that was reported as failed must not happen later, beside the task's replacement.
+                if error.isUnanswered { _ = runc.process(of: containerID)?.signal(SIGKILL) }
+                throw error
+            }
+            pid = found
+        }
         let events = table[containerID].started(pid: pid, at: Self.wallTime())
-        try saveRecord(of: containerID)
+        _ = try table.record(of: containerID)
+        do throws(SwarmError) { try saveRecord(of: containerID) } catch {
+            // It runs all the same, and the next daemon finds that out.
+            logger.warning("failed to save a container's start time", metadata: ["error": "\(error)"])
+        }
         for event in events { broadcast(event) }
         return pid
     }
@@ -222,7 +235,8 @@ extension ContainerdRuntimeService {
                     }, options: ContainerdClient.slow)
             }
         } catch  where error.code == .notFound || error.rpc?.isShimGone == true {
-            throw .notRunning(containerID)
+            // containerd may have lost a task that still runs.
+            if runc.process(of: containerID)?.signal(Int32(clamping: number)) != true { throw .notRunning(containerID) }
         }
     }
 
@@ -235,9 +249,12 @@ extension ContainerdRuntimeService {
         let isUrgent = gracePeriod < .seconds(1)
         do throws(SwarmError) {
             try await kill(containerID, signal: signal ?? record.stopSignal, isUrgent: isUrgent)
-            return try await waitForExit(containerID, within: gracePeriod)
         } catch {
+            // The grace period begins only when the signal has been delivered.
             if error.code == .conflict { return }
+            throw error
+        }
+        do throws(SwarmError) { return try await waitForExit(containerID, within: gracePeriod) } catch {
             guard error.code == .deadlineExceeded else { throw error }
         }
         do throws(SwarmError) {
@@ -264,8 +281,16 @@ extension ContainerdRuntimeService {
             }
         } catch {
             // Its shim may go between its end and the answer.
-            if error.code == .notFound || table[containerID].state == .exited { return }
-            throw error
+            if table[containerID].state == .exited { return }
+            guard error.code == .notFound else { throw error }
+            // containerd may have lost a task that still runs.
+            let process = table[containerID].pid.map { ContainerProcess(pid: $0, containerID: containerID) }
+            while process?.isAlive == true {
+                guard ContinuousClock.now < deadline else {
+                    throw SwarmError(.deadlineExceeded, "container \(containerID) did not exit in time")
+                }
+                try await Self.awaitTurn()
+            }
         }
     }
 
@@ -281,12 +306,12 @@ extension ContainerdRuntimeService {
 
     private func isRunning(_ id: String) async throws(SwarmError) -> Bool {
         do {
-            return try await containerd("Tasks.Get") {
-                try await client.tasks.get(.with { $0.containerID = id }, options: ContainerdClient.quick)
-                    .process
-            }.status == .running
+            let status = try await containerd("Tasks.Get") {
+                try await client.tasks.get(.with { $0.containerID = id }, options: ContainerdClient.quick).process
+            }.status
+            return status == .running || status == .unknown && table[id].isRunning
         } catch  where error.code == .notFound {
-            return false
+            return runc.process(of: id) != nil
         }
     }
 
@@ -317,6 +342,8 @@ extension ContainerdRuntimeService {
         table[id].operations.deletions += 1
         defer { table[id].operations.deletions -= 1 }
         await client.killTask(id)
+        // If containerd could not kill it, it must still not outlive its record and its files.
+        _ = runc.process(of: id)?.signal(SIGKILL)
         let taskIsGone = await deleteTask(of: id)
         let recordIsGone = await isGone(id, "Containers.Delete") {
             _ = try await client.containers.delete(.with { $0.id = id }, options: ContainerdClient.quick)

@@ -70,7 +70,7 @@ extension ContainerdRuntimeService {
     }
 
     private func isOrphan(_ id: String) -> Bool {
-        table[id].isOrphan && Self.isContainerIdentifier(id)
+        table[id].isOrphan && !unreadable.contains(id) && Self.isContainerIdentifier(id)
     }
 
     static func isContainerIdentifier(_ text: String) -> Bool {

@@ -26,9 +26,13 @@ package actor ContainerdRuntimeService {
     let localVolumes: LocalVolumes
     let recordFiles: ContainerRecordFiles
     let sharedNamespaces: SharedNamespaces
+    let runc: RuncState
+    private let monitor: ContainerdMonitor
     /// Kept up by events, so that looking at a container asks nobody.
     var table = ContainerTable()
     var execs = ExecTable()
+    /// Stopped containers whose records cannot be read. They are not listed, and their files are kept.
+    private(set) var unreadable: Set<String> = []
     var isReleasing = false
     /// A removal left something in containerd.
     var hasLeftovers = false
@@ -41,6 +45,7 @@ package actor ContainerdRuntimeService {
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]
     private var nextSubscriber = 0
     private var listener: Task<Void, Never>?
+    private var monitoring: Task<Void, Never>?
 
     /// Events that a slow subscriber may have outstanding.
     private static let eventsMax = 10_000
@@ -68,6 +73,8 @@ package actor ContainerdRuntimeService {
             client = try ContainerdClient(socket: supervisor?.socket ?? "")
         }
         images = ImageService(client: client, logger: logger, settings: configuration.registries)
+        runc = RuncState(directory: configuration.runDirectory + "/runc/" + client.namespace)
+        monitor = ContainerdMonitor(client: client, supervisor: supervisor, logger: logger)
     }
 
     /// The kernel's cgroup layout, as runc sees it.
@@ -82,14 +89,19 @@ package actor ContainerdRuntimeService {
         }
         try recordFiles.preparePrivateDirectory()
         removeTrees()
+        let leftovers = LeftoverExec.releasePipes(in: configuration.runDirectory + "/io")
         if let supervisor { try await supervisor.start() }
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
         listener = Task { await self.listen() }
-        try await adopt()
+        monitoring = Task { await monitor.run() }
+        let isComplete = try await adopt()
         logStore.forwarders.recoverBuffers()
         isAdopted = true
-        await sweep()
+        for exec in leftovers { Task { await exec.remove(using: client) } }
+        if isComplete { await sweep() } else { hasLeftovers = true }
     }
+
+    package func isResponsive() async -> Bool { await monitor.isResponsive }
 
     /// A containerd that is not ours is not started by us: without it nothing works, and the user should know at once.
     private func checkForeign(_ socket: String) async throws(SwarmError) {
@@ -110,6 +122,9 @@ package actor ContainerdRuntimeService {
         pump.writeUnfinishedLines()
         logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
+        monitoring?.cancel()
+        // Running checks are left to finish; the next daemon removes them.
+        for id in table.identifiers(where: { $0.health != nil }) { table[id].health.take()?.timer?.cancel() }
         for (_, subscriber) in subscribers { subscriber.finish() }
         for waiter in table.entries.values.flatMap(\.waiters.values) { waiter.continuation.finish() }
         client.shutdown()
@@ -128,19 +143,18 @@ package actor ContainerdRuntimeService {
 
     // MARK: After a restart
 
-    private func adopt() async throws(SwarmError) {
-        let base = configuration.dataDirectory + "/containers"
-        let ids = (try? FileManager.default.contentsOfDirectory(atPath: base)) ?? []
-        let running = try await processes()
-        for id in ids.sorted() {
-            guard let record = recordFiles.read(of: id) else {
-                await discard(id)
-                continue
-            }
+    /// Returns whether containerd told the state of every task.
+    private func adopt() async throws(SwarmError) -> Bool {
+        let records = try readRecords()
+        let listed = try await processes(toAdopt: records)
+        // Without an answer, every container's state is unknown.
+        let running = listed ?? Dictionary(records.map { ($0.id, .init()) }, uniquingKeysWith: { first, _ in first })
+        for record in records {
+            let id = record.id
             logStore.open(record)
-            let state = Self.state(running[id])
+            let state = state(of: record, running[id])
             if record.standalone != nil, state == .created || state == .exited && record.startedAt == nil {
-                await adoptAtRest(record, hasTask: running[id] != nil)
+                await adoptAtRest(record, hasTask: listed?[id] != nil || state == .created)
                 continue
             }
             table[id].adopt(record, as: state, at: Self.wallTime())
@@ -155,8 +169,32 @@ package actor ContainerdRuntimeService {
                 watchHealth(of: id)
             }
         }
-        for id in running.keys.sorted() where table[id].record == nil { await discard(id) }
         releaseEndedTasks()
+        return listed?.values.allSatisfy { $0.status != .unknown } ?? false
+    }
+
+    /// Containers without a record are left to the sweep.
+    private func readRecords() throws(SwarmError) -> [ContainerRecord] {
+        var records: [ContainerRecord] = []
+        for id in try Directory.names(in: configuration.dataDirectory + "/containers").sorted() {
+            do throws(SwarmError) {
+                if let record = try recordFiles.read(of: id) { records.append(record) }
+            } catch {
+                // The agent would miss the task, and its replacement would start on the same volumes.
+                guard runc.process(of: id) == nil else { throw error }
+                unreadable.insert(id)
+                logger.error("ignoring a stopped container; its files are kept", metadata: ["error": "\(error)"])
+            }
+        }
+        return records
+    }
+
+    /// Nil if containerd is slow and no exit status is needed from it. Waiting could cost the node its tasks.
+    private func processes(
+        toAdopt records: [ContainerRecord]
+    ) async throws(SwarmError) -> [String: Containerd_Services_Tasks_V1_Process]? {
+        if let listed = try? await processes(ContainerdClient.within(Self.adoptionTimeout)) { return listed }
+        return records.contains { $0.hadProcess && runc.process(of: $0.id) == nil } ? try await processes() : nil
     }
 
     /// A standalone container whose start was cut short has no process that is worth anything.
@@ -170,27 +208,31 @@ package actor ContainerdRuntimeService {
         if record.startedAt != nil { settle(record.id, exit: nil) }
     }
 
-    func processes() async throws(SwarmError) -> [String: Containerd_Services_Tasks_V1_Process] {
-        var list: [Containerd_Services_Tasks_V1_Process] = []
-        for attempt in 1...Self.unknownStatesMax {
-            list = try await containerd("Tasks.List") {
-                try await client.tasks.list(.init(), options: ContainerdClient.slow).tasks
-            }
-            guard attempt < Self.unknownStatesMax, list.contains(where: { $0.status == .unknown }) else {
-                break
-            }
-            try? await Task.sleep(for: .milliseconds(200))
-        }
+    /// A task whose shim takes more than 2 s to answer has the status `unknown`.
+    func processes(
+        _ options: CallOptions = ContainerdClient.slow
+    ) async throws(SwarmError) -> [String: Containerd_Services_Tasks_V1_Process] {
+        let list = try await containerd("Tasks.List") { try await client.tasks.list(.init(), options: options).tasks }
         return Dictionary(list.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    private static func state(_ process: Containerd_Services_Tasks_V1_Process?) -> ContainerEntry.State {
-        guard let process else { return .exited }
-        return switch process.status {
-        case .running, .pausing: .running(pid: Int(process.pid))
-        case .paused: .paused(pid: Int(process.pid))
-        case .created: .created
-        default: .exited
+    /// An exit needs evidence: containerd reports it, or neither containerd nor the kernel has the process.
+    private func state(
+        of record: ContainerRecord, _ process: Containerd_Services_Tasks_V1_Process?
+    ) -> ContainerEntry.State {
+        guard let process else { return runc.state(of: record.id) ?? .exited }
+        switch process.status {
+        case .running, .pausing: return .running(pid: Int(process.pid))
+        case .paused: return .paused(pid: Int(process.pid))
+        case .created: return .created
+        case .stopped: return .exited
+        default:
+            guard record.hadProcess else { return runc.state(of: record.id) ?? .exited }
+            logger.warning(
+                "containerd did not report a container's state; keeping the container",
+                metadata: ["container.id": "\(record.id)"])
+            // If the process is gone, its shim still has the exit status.
+            return runc.state(of: record.id) ?? .running(pid: 0)
         }
     }
 
@@ -308,7 +350,7 @@ package actor ContainerdRuntimeService {
         guard let running = try? await processes() else { return }
         for id in known {
             let process = running[id]
-            guard process == nil || process?.status == .stopped else { continue }
+            guard process == nil || process?.status == .stopped, runc.process(of: id) == nil else { continue }
             ended(id, code: process.map { Int($0.exitStatus) } ?? 137, seconds: process?.exitedAt ?? .init())
         }
     }
@@ -340,8 +382,7 @@ package actor ContainerdRuntimeService {
         }
     }
 
-    /// How often tasks are asked for when a shim does not tell its state in time: it is not dead, the machine is busy.
-    private static let unknownStatesMax = 5
+    private static let adoptionTimeout = Duration.seconds(3)
     private static let slowBeat = Duration.seconds(10)
     /// Every so many slow beats, and after a removal that failed, orphans are looked for.
     private static let sweepBeats = 6

@@ -9,11 +9,13 @@ package import SwarmCore
 /// Containers do not depend on it: their shims go on, and a new containerd finds them by its state directory.
 package actor ContainerdSupervisor {
     package nonisolated let socket: String
+    nonisolated let log: ContainerdLog
     private let root: String
     private let state: String
     private let logger: Logger
     private var watcher: Task<Void, Never>?
     private var isStopping = false
+    private var isStarting = false
     private var processID: pid_t?
 
     /// How long a containerd may take to make its socket.
@@ -23,6 +25,7 @@ package actor ContainerdSupervisor {
         root = dataDirectory + "/containerd"
         state = runDirectory + "/containerd"
         socket = runDirectory + "/containerd.sock"
+        log = ContainerdLog(path: root + "/containerd.log")
         self.logger = logger
     }
 
@@ -57,8 +60,26 @@ package actor ContainerdSupervisor {
         unsafe unlink(processFile)
     }
 
-    private func terminate(_ process: pid_t) async {
-        for signal in [SIGTERM, SIGKILL] where isAlive(process) {
+    /// What a containerd that does not answer is doing.
+    func activity() -> ContainerdWatchdog.Observation {
+        guard !isStarting, let processID else { return .unknown }
+        let threads = "/proc/\(processID)/task/"
+        let states = ((try? Directory.names(in: threads)) ?? []).compactMap { ProcessTable.state(in: threads + $0) }
+        return states.isEmpty ? .unknown : states.contains { $0 == "R" || $0 == "D" } ? .busy : .idle
+    }
+
+    /// Ends containerd, which the watcher then starts again. SIGQUIT makes it write its stacks to its log.
+    func restartHungProcess() async {
+        guard !isStopping, let processID else { return }
+        logger.error(
+            "containerd is hung; restarting it. Containers keep running",
+            metadata: ["process.id": "\(processID)", "log": "\(log.path)"])
+        let isStopped = ProcessTable.state(in: "/proc/\(processID)") == "T"
+        await terminate(processID, with: isStopped ? SIGKILL : SIGQUIT)
+    }
+
+    private func terminate(_ process: pid_t, with first: Int32 = SIGTERM) async {
+        for signal in [first, SIGKILL] where isAlive(process) {
             kill(process, signal)
             for _ in 0..<200 where isAlive(process) { try? await Task.sleep(for: .milliseconds(20)) }
         }
@@ -92,18 +113,28 @@ package actor ContainerdSupervisor {
             oom_score = -500
             [grpc]
               address = "\(socket)"
+            [timeouts]
+              # A starting containerd kills the container of a shim that takes longer to answer. The default is 5s.
+              "io.containerd.timeout.shim.load" = "90s"
 
             """
     }
 
+    /// The file only saves the search: a daemon may have been killed before it could write it.
     private func runningProcess() -> pid_t? {
-        guard let text = try? String(contentsOf: URL(filePath: processFile), encoding: .utf8),
-            let process = pid_t(text.filter(\.isNumber)), isAlive(process),
-            // A recycled number belongs to somebody else.
-            let command = FileManager.default.contents(atPath: "/proc/\(process)/cmdline"),
-            String(decoding: command, as: UTF8.self).contains(configurationPath)
-        else { return nil }
-        return process
+        let recorded = TextFile.read(processFile).flatMap { pid_t($0.filter(\.isNumber)) }
+        if let recorded, usesConfiguration(recorded) { return recorded }
+        // Another daemon may have the same path in a mount namespace of its own.
+        let found = ProcessTable.all().first {
+            usesConfiguration($0) && FileIdentity("/proc/\($0)/root" + state) == FileIdentity(state)
+        }
+        if let found { try? Data("\(found)\n".utf8).write(to: URL(filePath: processFile)) }
+        return found
+    }
+
+    private func usesConfiguration(_ process: pid_t) -> Bool {
+        TextFile.read("/proc/\(process)/cmdline")?.hasSuffix("containerd\0--config\0\(configurationPath)\0") == true
+            && isAlive(process)
     }
 
     private func isAlive(_ process: pid_t) -> Bool {
@@ -121,7 +152,7 @@ package actor ContainerdSupervisor {
         guard let program = places.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
             throw SwarmError(.unavailable, "containerd is not installed: apt-get install containerd runc")
         }
-        let log = root + "/containerd.log"
+        let log = log.path
         let environment = [
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", InheritedSignalMask.cleanMarker,
         ]
@@ -133,14 +164,16 @@ package actor ContainerdSupervisor {
     }
 
     private func waitForSocket() async throws(SwarmError) {
-        let deadline = ContinuousClock.now + Self.startTimeout
-        while ContinuousClock.now < deadline {
+        isStarting = true
+        defer { isStarting = false }
+        let began = ContinuousClock.now
+        while ContinuousClock.now < began + Self.startTimeout, !Task.isCancelled {
             if unsafe clinux_unix_socket_accepts(socket) != 0 { return }
             if let processID, !isAlive(processID) { break }
-            try? await Task.sleep(for: .milliseconds(5))
+            try? await Task.sleep(for: min(.milliseconds(5) + began.duration(to: .now) / 50, .seconds(1)))
         }
         throw SwarmError(
-            .unavailable, "containerd did not come up on \(socket); see \(root)/containerd.log")
+            .unavailable, "containerd did not come up on \(socket); see \(log.path)")
     }
 
     private func watch() async {

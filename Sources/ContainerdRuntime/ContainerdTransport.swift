@@ -2,6 +2,7 @@ package import GRPCCore
 package import GRPCNIOTransportHTTP2TransportServices
 import NIOCore
 import NIOPosix
+import SwarmCore
 import Synchronization
 
 /// Carries gRPC calls over a Unix socket. It connects on first use, and again after the connection is lost.
@@ -13,7 +14,7 @@ package final class ContainerdTransport: ClientTransport {
     /// NIO closes a connection that receives 200 pings or stream resets in a short time, and Go's server can send one
     /// of each for a call. So later calls get a new connection.
     static let callsPerConnection: Int = 80
-    private static let reconnectDelay: Duration = .milliseconds(100)
+    private static let reconnectBackoff: Backoff = Backoff(initial: .milliseconds(50), maximum: .seconds(2))
 
     private struct State {
         var connection: Connection?
@@ -46,6 +47,8 @@ package final class ContainerdTransport: ClientTransport {
         descriptor: MethodDescriptor, options: CallOptions,
         _ closure: (RPCStream<Inbound, Outbound>, ClientContext) async throws -> Value
     ) async throws -> Value {
+        var backoff: Backoff = Self.reconnectBackoff
+        var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         while !state.withLock({ $0.isShutDown }) {
             var hasBegun: Bool = false
             do {
@@ -60,7 +63,7 @@ package final class ContainerdTransport: ClientTransport {
                 guard options.waitForReady == true else {
                     throw RPCError(code: .unavailable, message: "cannot connect to \(address.pathname ?? ""): \(error)")
                 }
-                try await Task.sleep(for: Self.reconnectDelay)
+                try await Task.sleep(for: backoff.next(using: &generator))
             }
         }
         throw RPCError(code: .unavailable, message: "the client is shut down")

@@ -110,8 +110,11 @@ enum MountTable {
     /// - Returns: whether the directory itself is bare.
     @discardableResult
     static func clear(_ path: String) -> Bool {
-        for _ in 0..<mountsMax where unsafe umount2(path, Int32(MNT_DETACH)) != 0 { break }
-        return !contains(path)
+        // The kernel's own answer: `contains` needs descriptors, and says no without them.
+        for _ in 0...mountsMax where unsafe umount2(path, Int32(MNT_DETACH)) != 0 {
+            return [EINVAL, ENOENT, EPERM].contains(errno) && !contains(path)
+        }
+        return false
     }
 
     /// Mounts on top of one another that are taken off.

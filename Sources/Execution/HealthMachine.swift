@@ -4,7 +4,7 @@ package import SwarmCore
 package struct HealthResult: Sendable, Equatable {
     package var start: Timestamp
     package var end: Timestamp
-    /// -1 when the check could not be run or took too long.
+    /// -1 when the container could not start the command, or it took too long.
     package var exitCode: Int
     package var output: String
 
@@ -15,7 +15,8 @@ package struct HealthResult: Sendable, Equatable {
 
 /// One container's health, from check to check, as Docker Engine counts it.
 ///
-/// One check runs at a time; the next is due an interval after the last has ended.
+/// One check runs at a time; the next is due an interval after the last has ended. The runtime enforces the timeout,
+/// because only it can tell a slow command from a slow containerd.
 package struct HealthMachine: Sendable, Equatable {
     package enum Status: String, Sendable { case starting, healthy, unhealthy }
 
@@ -23,17 +24,21 @@ package struct HealthMachine: Sendable, Equatable {
         /// The container runs, since `age`; also after a pause and after a restart of the daemon.
         case started(age: Duration)
         case finished(check: Int, HealthResult)
+        /// The node is at fault, so this is neither a success nor a failure.
+        case couldNotRun(check: Int, reason: String)
         /// ``deadline`` has come.
-        case deadlineReached(Timestamp)
+        case deadlineReached
         /// The container is paused or has ended.
         case suspended
     }
 
     package enum Effect: Sendable, Equatable {
-        /// To be answered by `.finished` with the same number.
+        /// To be answered by `.finished` or `.couldNotRun` with the same number.
         case run(check: Int)
-        /// It has taken too long; its answer is no longer waited for.
+        /// Its answer is no longer waited for.
         case kill(check: Int)
+        /// Checks have stopped running. Not repeated until one has run again.
+        case warn(String)
         /// The status has changed; `output` is that of the check that changed it.
         case report(Status, output: String)
     }
@@ -50,17 +55,14 @@ package struct HealthMachine: Sendable, Equatable {
     package private(set) var deadline: Instant?
     private var startPeriodEnd = Instant.zero
     private var checks = 0
-    /// The running check, and when it began.
-    private var running: (number: Int, start: Timestamp)?
+    private var running: Int?
+    private var hasWarned = false
 
     /// - Parameter wasHealthy: what a former daemon had found out.
     package init(settings: HealthSettings, wasHealthy: Bool = false) {
         self.settings = settings
         status = wasHealthy ? .healthy : .starting
     }
-
-    /// The check whose answer is waited for.
-    package var currentCheck: Int? { running?.number }
 
     package mutating func receive(_ event: Event, at now: Instant) -> [Effect] {
         switch event {
@@ -71,31 +73,27 @@ package struct HealthMachine: Sendable, Equatable {
         case .suspended:
             deadline = nil
             guard let running = running.take() else { return [] }
-            return [.kill(check: running.number)]
-        case .deadlineReached(let time):
+            return [.kill(check: running)]
+        case .deadlineReached:
             guard let deadline, now >= deadline else { return [] }
-            if let running = running.take() { return timedOut(running, time, now) }
+            self.deadline = nil
+            guard running == nil else { return [] }
             checks += 1
-            running = (checks, time)
-            self.deadline = now + settings.timeout
+            running = checks
             return [.run(check: checks)]
         case .finished(let check, let result):
-            guard let running, running.number == check else { return [] }
-            self.running = nil
+            guard running == check else { return [] }
+            (running, hasWarned) = (nil, false)
             return record(result, at: now)
+        case .couldNotRun(let check, let reason):
+            guard running == check else { return [] }
+            (running, deadline) = (nil, now + interval(at: now))
+            return exchange(&hasWarned, with: true) ? [] : [.warn(reason)]
         }
     }
 
     private func interval(at now: Instant) -> Duration {
         status == .starting && now < startPeriodEnd ? settings.startInterval : settings.interval
-    }
-
-    private mutating func timedOut(
-        _ check: (number: Int, start: Timestamp), _ time: Timestamp, _ now: Instant
-    ) -> [Effect] {
-        let text = "Health check exceeded timeout (\(Self.describe(settings.timeout)))"
-        let result = HealthResult(start: check.start, end: time, exitCode: -1, output: text)
-        return [.kill(check: check.number)] + record(result, at: now)
     }
 
     private mutating func record(_ result: HealthResult, at now: Instant) -> [Effect] {
@@ -111,34 +109,5 @@ package struct HealthMachine: Sendable, Equatable {
         }
         deadline = now + interval(at: now)
         return status == before ? [] : [.report(status, output: result.output)]
-    }
-
-    /// Go's way to write a duration, for whole numbers of one unit.
-    static func describe(_ duration: Duration) -> String {
-        let nanoseconds = duration.wholeNanoseconds
-        let milliseconds = nanoseconds / 1_000_000
-        if milliseconds < 1000 { return "\(milliseconds)ms" }
-        let (seconds, rest) = (milliseconds / 1000, milliseconds % 1000)
-        let fraction = rest == 0 ? "" : "." + String(1000 + rest).dropFirst().trimmingZeros
-        if seconds < 60 { return "\(seconds)\(fraction)s" }
-        let minutes = seconds / 60
-        let tail = "\(seconds % 60)\(fraction)s"
-        return minutes < 60 ? "\(minutes)m\(tail)" : "\(minutes / 60)h\(minutes % 60)m\(tail)"
-    }
-
-    package static func == (left: HealthMachine, right: HealthMachine) -> Bool {
-        left.settings == right.settings && left.status == right.status && left.results == right.results
-            && left.failingStreak == right.failingStreak && left.deadline == right.deadline
-            && left.checks == right.checks && left.startPeriodEnd == right.startPeriodEnd
-            && left.running?.number == right.running?.number
-    }
-}
-
-extension Substring {
-    /// Without zeros at the end.
-    fileprivate var trimmingZeros: Substring {
-        var text = self
-        while text.last == "0" { text.removeLast() }
-        return text
     }
 }

@@ -7,6 +7,10 @@ package enum ProbeOutcome: Sendable, Equatable {
     case failed(String)
     /// The node could not run the check, which says nothing about the target. A ready target stays ready.
     case inconclusive(String)
+
+    package static func timedOut(after timeout: Duration) -> ProbeOutcome {
+        .failed("timed out after \(GoDuration.format(timeout.wholeNanoseconds))")
+    }
 }
 
 /// Schedules all readiness probes of a node and turns their results into verdicts.
@@ -22,7 +26,8 @@ package struct ProbeMachine: Sendable {
 
     package enum Effect: Sendable, Equatable {
         /// Must be answered by `.finished`, also after a `.cancel`: until then the run counts towards the limits.
-        case run(UInt64, ProbeCheck, ProbeTarget.Location)
+        /// The runtime enforces a command's timeout, because only it can tell a slow command from a slow containerd.
+        case run(UInt64, ProbeCheck, ProbeTarget.Location, timeout: Duration)
         case cancel(UInt64)
         /// A new verdict or a new reason. The reason is one line, and empty for a ready target.
         case report(id: ObjectID, ProbeTarget, isReady: Bool, reason: String)
@@ -35,6 +40,8 @@ package struct ProbeMachine: Sendable {
     package static let reasonBytesMax: Int = 200
     /// Due times are rounded up to this, so that many probes share one wake-up.
     package static let granularity: Duration = .milliseconds(25)
+    /// A timeout that is noticed later than this means that the node itself was frozen.
+    private static let latenessMax: Duration = .milliseconds(500)
 
     private struct Entry: Sendable {
         var target: ProbeTarget
@@ -50,7 +57,7 @@ package struct ProbeMachine: Sendable {
     }
 
     private var entries: [ObjectID: Entry] = [:]
-    /// For a running check its timeout; otherwise the start of the next probe. A queued check has no deadline.
+    /// A connection's timeout, or the start of the next probe. Queued checks and running commands have no deadline.
     private var deadlines = DeadlineQueue()
     private var queue = ProbeQueue()
 
@@ -91,20 +98,23 @@ package struct ProbeMachine: Sendable {
         case .finished(let run, let outcome):
             if let id = queue.finish(run), entries[id]?.run == run { effects += record(outcome, of: id, at: now) }
         case .deadlineReached:
-            while let id = deadlines.popDue(at: now) {
+            while let due = deadlines.earliest, let id = deadlines.popDue(at: now) {
                 guard let entry = entries[id], let run = entry.run else {
                     enqueue(id)
                     continue
                 }
-                let limit: String = GoDuration.format(entry.target.settings.timeout.wholeNanoseconds)
-                effects += [.cancel(run)] + record(.failed("timed out after \(limit)"), of: id, at: now)
+                let outcome: ProbeOutcome =
+                    now - due > Self.latenessMax
+                    ? .inconclusive("the node was stalled") : .timedOut(after: entry.target.settings.timeout)
+                effects += [.cancel(run)] + record(outcome, of: id, at: now)
             }
         }
         for (run, id) in queue.start() {
             guard let entry = entries[id] else { continue }
             entries[id]?.run = run
-            deadlines.set(id, to: now + entry.target.settings.timeout)
-            effects.append(.run(run, entry.check, entry.target.location))
+            let timeout: Duration = entry.target.settings.timeout
+            deadlines.set(id, to: entry.check.isCommand ? nil : now + timeout)
+            effects.append(.run(run, entry.check, entry.target.location, timeout: timeout))
         }
         return effects
     }

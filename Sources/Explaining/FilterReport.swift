@@ -64,6 +64,8 @@ struct FilterReport {
             return "needs \(asked), \(format(free)) of \(all) is free"
         }
         switch requirement {
+        case .availability where node.status.state == "ready" && node.description.isRuntimeUnresponsive:
+            return "its containerd is not responding"
         case .availability:
             guard node.status.state != "ready" else { return "availability is \(node.spec.availability)" }
             return "status is \(node.status.state)" + (node.status.message.map { " (\($0))" } ?? "")

@@ -13,7 +13,7 @@ struct NodeExplanation {
 
     var explanation: Explanation {
         let holders = context.nodes.holders(on: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
-        var findings = [state, reachability, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
+        var findings = [state, reachability, runtime, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
         if node.spec.availability == "drain" { findings += DrainFindings(node: node, context: context).findings }
         findings += [refusedTasks].compactMap(\.self) + services + [reservations(holders)]
         let running = holders.count { $0.status.state == .running }
@@ -56,9 +56,17 @@ struct NodeExplanation {
         return finding
     }
 
+    private var runtime: Finding? {
+        guard node.status.state == "ready", node.description.isRuntimeUnresponsive else { return nil }
+        let message = "the node keeps its tasks and gets no new ones, because its containerd is not responding"
+        var finding = context.finding(.problem, .node, "runtime-unresponsive", message)
+        finding.remedies = ["swarmd restarts a hung containerd of its own. If this lasts, run `swarmctl doctor` there."]
+        return finding
+    }
+
     private func availability(isEmpty: Bool) -> Finding? {
         guard node.spec.availability != "active" else {
-            guard isEmpty, node.status.state == "ready" else { return nil }
+            guard isEmpty, runtime == nil, node.status.state == "ready" else { return nil }
             var finding = context.finding(.info, .node, "node-idle", "the node accepts tasks")
             finding.details = ["Running tasks do not move to a node that joins or returns."]
             finding.remedies = ["Spread a service again with `swarmctl service update --force SERVICE`."]

@@ -6,10 +6,10 @@ extension KernelNetwork {
     /// Reads what the kernel holds. Rules are not read back: they count as loaded until a notification says that
     /// another program changed them.
     func observe(sandboxesMax: Int = .max) throws(SwarmError) {
-        let ids = Set(entries("\(configuration.runDirectory)/networks"))
+        let ids = Set(try entries("\(configuration.runDirectory)/networks"))
         for id in ids.union(observed.networks.keys) { try observeNetwork(id) }
         var sandboxes: [String: ObservedSandbox] = [:]
-        let all = entries("\(configuration.runDirectory)/netns")
+        let all = try entries("\(configuration.runDirectory)/netns")
         // Each call goes on where the last one stopped.
         let last = lastObservedSandbox
         let due = (all.filter { $0 > last } + all.filter { $0 <= last }).prefix(sandboxesMax)
@@ -181,9 +181,12 @@ extension KernelNetwork {
 
     // MARK: - Files
 
-    /// The names in a directory, sorted; none when it cannot be read.
-    nonisolated func entries(_ directory: String) -> [String] {
-        guard let handle = unsafe opendir(directory) else { return [] }
+    /// The names in a directory, sorted; none if it is missing. Namespaces that are not listed are replaced.
+    nonisolated func entries(_ directory: String) throws(SwarmError) -> [String] {
+        guard let handle = unsafe opendir(directory) else {
+            if errno == ENOENT { return [] }
+            throw systemError("list \(directory)")
+        }
         defer { unsafe closedir(handle) }
         var names: [String] = []
         while let entry = unsafe readdir(handle) {

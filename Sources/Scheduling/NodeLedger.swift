@@ -8,7 +8,7 @@ import SwarmModel
 struct NodeLedger {
     let nodes: [Node]
     let positions: [ObjectID: Int]
-    /// The node is ready and active.
+    /// The node is ready and active, and its containerd answers.
     let isAvailable: [Bool]
     let offeredNanoCPUs: [Int64]
     let offeredMemory: [Int64]
@@ -29,7 +29,9 @@ struct NodeLedger {
         (freeNanoCPUs, freeMemory) = (offeredNanoCPUs, offeredMemory)
         freeGeneric = nodes.map { GenericPool($0.description.resources) }
         totals = nodes.map { _ in 0 }
-        isAvailable = nodes.map { $0.status.state == "ready" && $0.spec.availability == "active" }
+        isAvailable = nodes.map {
+            $0.status.state == "ready" && $0.spec.availability == "active" && !$0.description.isRuntimeUnresponsive
+        }
         hostPorts = nodes.map { _ in [] }
         for (position, node) in nodes.enumerated() {
             let booking = store.booking(ofNode: node.id)

@@ -119,7 +119,7 @@ package enum Daemon {
             StopAction { await names.shutdown() },
             StopAction { await node.driver.stop() },
             BackgroundJobs([
-                { await node.follow(events) }, { await node.maintain() }, { await node.followVolumePlugins() },
+                { await node.follow(events) }, { await node.maintain() }, { await node.followRuntime() },
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },

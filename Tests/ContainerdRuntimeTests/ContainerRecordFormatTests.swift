@@ -60,7 +60,7 @@ struct ContainerRecordFormatTests {
         for id in try FileManager.default.contentsOfDirectory(atPath: scratch.path + "/containers") {
             let file = URL(filePath: "\(scratch.path)/containers/\(id)/record.json")
             let before = try Data(contentsOf: file)
-            let record = try #require(files.read(of: id))
+            let record = try #require(try files.read(of: id))
             try files.save(record)
             #expect(try lost(from: before, in: Data(contentsOf: file)) == [])
             if record.standalone != nil { standaloneCount += 1 }

@@ -10,7 +10,7 @@ import Testing
 
 /// Looks again until `condition` holds.
 /// - Returns: whether it did within `bound`.
-private func eventually(
+func eventually(
     within bound: Duration = .seconds(15), _ condition: () async -> Bool
 ) async -> Bool {
     let deadline = ContinuousClock.now + bound
@@ -21,10 +21,10 @@ private func eventually(
     return false
 }
 
-private func shims(_ id: String) -> [ShimProcess] { ShimProcess.all().filter { $0.id == id } }
+func shims(_ id: String) -> [ShimProcess] { ShimProcess.all().filter { $0.id == id } }
 
 /// A second service on the same directories, as after `kill -9` of the first.
-private func withHeir(
+func withHeir(
     _ configuration: RuntimeConfiguration, _ body: (ContainerdRuntimeService) async throws -> Void
 ) async throws {
     let heir = try ContainerdRuntimeService(configuration: configuration, logger: Logger(label: "heir"))

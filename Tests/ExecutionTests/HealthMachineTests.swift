@@ -10,7 +10,7 @@ import Testing
         var machine: HealthMachine
         var now = Instant(nanoseconds: 1_000_000_000)
         var reports: [HealthMachine.Status] = []
-        var kills: [Int] = []
+        var warnings: [String] = []
         /// When each check began, in seconds since the start.
         var begun: [Double] = []
         private let origin = Instant(nanoseconds: 1_000_000_000)
@@ -29,10 +29,10 @@ import Testing
         /// Lets the next deadline come.
         mutating func wake() -> [HealthMachine.Effect] {
             if let deadline = machine.deadline { now = max(now, deadline) }
-            return machine.receive(.deadlineReached(wall()), at: now)
+            return machine.receive(.deadlineReached, at: now)
         }
 
-        /// Runs the next check; nil lets it take too long.
+        /// Runs the next check; with nil, the node cannot run it.
         mutating func check(_ code: Int?, lasting duration: Duration = .milliseconds(10)) {
             let effects = wake()
             guard case .run(let number)? = effects.first else {
@@ -40,7 +40,7 @@ import Testing
                 return
             }
             begun.append(Double((now - origin).wholeNanoseconds) / 1e9)
-            guard let code else { return take(wake()) }
+            guard let code else { return take(machine.receive(.couldNotRun(check: number, reason: "hung"), at: now)) }
             let start = wall()
             now = now + duration
             let result = HealthResult(start: start, end: wall(), exitCode: code, output: "code \(code)")
@@ -51,8 +51,8 @@ import Testing
             for effect in effects {
                 switch effect {
                 case .report(let status, _): reports.append(status)
-                case .kill(let check): kills.append(check)
-                case .run: break
+                case .warn(let reason): warnings.append(reason)
+                case .run, .kill: break
                 }
             }
         }
@@ -107,17 +107,14 @@ import Testing
         #expect(patient.reports == [.healthy, .unhealthy])
     }
 
-    @Test func `a check that takes too long is killed, counts as a failure, and its late answer is ignored`() {
-        var patient = Patient(HealthConfig(interval: Self.second, timeout: 1_500_000_000, retries: 1))
+    @Test func `a check that could not run changes nothing, and is logged once in a row`() {
+        var patient = Patient(HealthConfig(retries: 2))
         patient.start()
-        patient.check(nil)
-        #expect(patient.kills == [1])
-        #expect(patient.reports == [.unhealthy])
-        #expect(patient.machine.results.last?.output == "Health check exceeded timeout (1.5s)")
-        #expect(patient.machine.results.last?.exitCode == -1)
-        let late = HealthResult(start: patient.wall(), end: patient.wall(), exitCode: 0, output: "")
-        #expect(patient.machine.receive(.finished(check: 1, late), at: patient.now) == [])
-        #expect(patient.machine.status == .unhealthy)
+        for code in [0, nil, nil, nil, 1, nil] { patient.check(code) }
+        #expect(patient.reports == [.healthy] && patient.warnings == ["hung", "hung"])
+        #expect(patient.machine.results.map(\.exitCode) == [0, 1])
+        patient.check(1)
+        #expect(patient.reports == [.healthy, .unhealthy])
     }
 
     @Test func `only the last five results are kept`() {
@@ -133,9 +130,11 @@ import Testing
         #expect(patient.wake() == [.run(check: 1)])
         #expect(patient.machine.receive(.suspended, at: patient.now) == [.kill(check: 1)])
         #expect(patient.machine.deadline == nil)
-        #expect(patient.machine.receive(.deadlineReached(patient.wall()), at: patient.now + .seconds(99)) == [])
+        #expect(patient.machine.receive(.deadlineReached, at: patient.now + .seconds(99)) == [])
         patient.start(age: .seconds(100))
         #expect(patient.wake() == [.run(check: 2)])
+        let late = HealthResult(start: patient.wall(), end: patient.wall(), exitCode: 0, output: "")
+        #expect(patient.machine.receive(.finished(check: 1, late), at: patient.now) == [])
     }
 
     @Test func `after a restart of the daemon a healthy container stays healthy and its age counts`() {

@@ -17,7 +17,7 @@ import Testing
     private mutating func send(_ event: ProbeMachine.Event) {
         for effect in machine.receive(event, at: now) {
             switch effect {
-            case .run(let run, let check, let location):
+            case .run(let run, let check, let location, _):
                 guard case .container(let id, _, _) = location else { continue }
                 running[run] = (check, id)
                 startedChecks += 1
@@ -99,9 +99,9 @@ import Testing
     }
 
     @Test mutating func `a check that takes too long is cancelled, and its late result is ignored`() throws {
-        try set("a", .ready, ["cmd": "sleep 9", "timeout": "500ms", "failures": "1"])
+        try set("a", .ready, ["tcp": "80", "timeout": "500ms", "failures": "1"])
         #expect(try wake() == .milliseconds(500))
-        #expect(cancelled == Array(running.keys) && reports == ["a cmd: timed out after 500ms"])
+        #expect(cancelled == Array(running.keys) && reports == ["a \(ProbeCheck.tcp(port: 80)): timed out after 500ms"])
         answer(.passed)
         #expect(reports.count == 1)
     }
@@ -149,8 +149,9 @@ import Testing
         try set("socket", .ready, service: "a")
         #expect(running.count == limit + 1)
         // A cancelled command may still be running.
+        send(.changed(.remove(id: "a0")))
         try wake()
-        #expect(cancelled.count == limit + 1 && running.count == limit + 1)
+        #expect(cancelled.count == 2 && running.count == limit + 1)
         send(.changed(.remove(id: "a99")))
         var probed: Set<String> = []
         while !running.isEmpty {
@@ -159,6 +160,14 @@ import Testing
             answer(.passed)
         }
         #expect(probed.count == 200 && !probed.contains("a99") && reports.isEmpty)
+    }
+
+    @Test(arguments: ["tcp", "cmd"])
+    mutating func `a check during which the node was frozen is no failure`(kind: String) throws {
+        try set("a", .ready, [kind: "80", "failures": "1"])
+        now = now + .seconds(8)
+        send(.deadlineReached)
+        #expect(reports.isEmpty)
     }
 
     @Test mutating func `five hundred targets share their wake-ups`() throws {

@@ -36,12 +36,13 @@ import Testing
 
     private static let task = ProbeTarget.Location.container(id: "c", namespace: nil, addresses: [])
     private let prober = SystemProber(
-        runCommand: { command, _ in
+        runCheck: { command, _, _ in
             switch command.last?.split(separator: " ").last {
-            case "pass": CommandResult(exitCode: 0, output: "fine")
-            case "fail": CommandResult(exitCode: 3, output: "cold cache")
-            case "paused": throw SwarmError(.conflict, "paused")
-            default: throw SwarmError(.unavailable, "no containerd")
+            case "pass": .exited(CommandResult(exitCode: 0, output: "fine"))
+            case "fail": .exited(CommandResult(exitCode: 3, output: "cold cache"))
+            case "paused": .cannotStart("paused")
+            case "slow": .timedOut
+            default: .unknown("no containerd")
             }
         }, hostAddresses: { ["127.0.0.2"] })
 
@@ -140,9 +141,15 @@ import Testing
 
     @Test(arguments: [
         ("pass", ProbeOutcome.passed), ("fail", .failed("exit code 3: cold cache")), ("paused", .failed("paused")),
-        ("other", .inconclusive("no containerd")),
+        ("other", .inconclusive("no containerd")), ("slow", .failed("timed out after 2s")),
     ])
     func `the exit code decides a command`(command: String, expected: ProbeOutcome) async {
         #expect(await prober.run(.command(command), at: Self.task) == expected)
+    }
+}
+
+extension SystemProber {
+    fileprivate func run(_ check: ProbeCheck, at location: ProbeTarget.Location) async -> ProbeOutcome {
+        await run(check, at: location, commandTimeout: .seconds(2))
     }
 }

@@ -16,32 +16,80 @@ package struct CommandResult: Sendable, Equatable {
 extension ContainerdRuntimeService {
     /// The time between SIGTERM and SIGKILL, in which a shell can collect its children.
     private static let commandGracePeriod: Duration = .milliseconds(500)
+    /// A check whose output is still open this long after its exit has left a child that holds it.
+    private static let outputDelayMax: Duration = .seconds(1)
 
-    /// Runs a command of swarmd's own, such as a readiness probe, and returns when it has ended. It causes no event.
+    /// Runs a command of swarmd's own, such as a pre-stop hook, and returns when it has ended. It causes no event.
     ///
     /// Cancelling the calling task ends the command and its children. The call throws if the command cannot start.
     package func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult {
+        let (info, work) = try await startCommand(command, in: containerID, isCheck: false, causesEvent: false)
+        let outcome = await withTaskCancellationHandler {
+            await work.value
+        } onCancel: {
+            Task { await self.terminate(info) }
+        }
+        guard case .exited(let result) = outcome else { throw SwarmError(.unavailable, Self.lostExit) }
+        return result
+    }
+
+    /// Runs a check. As in Docker, its timeout begins when its process has started. Cancelling the task ends it.
+    ///
+    /// A health check causes events, and only its own process is killed, as in Docker.
+    package func runCheck(
+        _ command: [String], in containerID: String, timeout: Duration, isHealthCheck: Bool = false
+    ) async -> CheckOutcome {
+        do throws(SwarmError) {
+            let (info, work) = try await startCommand(
+                command, in: containerID, isCheck: true, causesEvent: isHealthCheck)
+            let outcome = await CheckTimer(timeout: timeout) { await self.isStillRunning(info) }.outcome(of: work)
+            if let entry = execs[info.id], entry.info.isRunning {
+                Task {
+                    if !isHealthCheck { await terminate(info) } else if entry.exitedAt == nil { await killExec(info) }
+                }
+            }
+            return outcome
+        } catch {
+            return CheckOutcome(failure: error)
+        }
+    }
+
+    private func isStillRunning(_ info: ExecInfo) -> Bool {
+        if let exit = execs[info.id]?.exitedAt { return exit.duration(to: .now) > Self.outputDelayMax }
+        return ContainerProcess(pid: info.pid ?? 0, containerID: info.containerID).isAlive
+    }
+
+    private static let lostExit = "containerd lost the command's exit status"
+
+    private func startCommand(
+        _ command: [String], in containerID: String, isCheck: Bool, causesEvent: Bool
+    ) async throws(SwarmError) -> (ExecInfo, Task<CheckOutcome, Never>) {
         let execID = try await exec(containerID, ExecRequest(command: command))
-        execs[execID]?.causesEvent = false
-        defer { execs[execID] = nil }
-        let streams = try await startExec(execID, ExecStart())
-        defer { streams.detach() }
-        let info = execs[execID]?.info
+        execs[execID]?.causesEvent = causesEvent
+        execs[execID]?.isCheck = isCheck
+        let streams: any ProcessStreams
+        do throws(SwarmError) { streams = try await startExec(execID, ExecStart()) } catch {
+            execs[execID] = nil
+            throw error
+        }
+        guard let info = execs[execID]?.info else { throw .noSuchContainer(containerID) }
         // A task of its own, because a killed command's output and exit must still be collected.
-        let result = Task {
+        let work = Task { () -> CheckOutcome in
+            defer {
+                execs[execID] = nil
+                streams.detach()
+            }
             var output: [UInt8] = []
             var chunks = streams.output.makeAsyncIterator()
             while let (_, bytes) = try? await chunks.next(isolation: self) {
                 output += bytes.prefix(CommandResult.outputBytesMax - output.count)
             }
-            let exitCode = (try? await streams.wait()) ?? -1
-            return CommandResult(exitCode: exitCode, output: String(decoding: output, as: UTF8.self))
+            guard let exitCode = try? await streams.wait(), execs[execID]?.exitedAt != nil else {
+                return .unknown(Self.lostExit)
+            }
+            return .exited(CommandResult(exitCode: exitCode, output: String(decoding: output, as: UTF8.self)))
         }
-        return await withTaskCancellationHandler {
-            await result.value
-        } onCancel: {
-            if let info { Task { await self.terminate(info) } }
-        }
+        return (info, work)
     }
 
     /// The runtime gives each exec a process group. Children that were left would pile up with every probe.

@@ -80,7 +80,8 @@ extension ContainerdRuntimeService {
         let streams: [LogLine.Stream] = info.request.tty ? [.stdout] : [.stdout, .stderr]
         // A container whose own output nobody keeps has none yet.
         try Directory.make(pipeDirectory(of: info.containerID))
-        let base = pipeDirectory(of: info.containerID) + "/exec-" + info.id.prefix(24)
+        let prefix = execs[info.id]?.isCheck == true ? LeftoverExec.checkPrefix : LeftoverExec.clientPrefix
+        let base = "\(pipeDirectory(of: info.containerID))/\(prefix)-\(info.id)"
         let wantsInput = info.request.attachStdin && !options.isDetached
         let process = try execProcess(info.request, in: record, hostPID: table[info.containerID].pid)
         try await appArmor.prepare(process.apparmorProfile)
@@ -93,7 +94,7 @@ extension ContainerdRuntimeService {
             execs[info.id]?.info.pid = pid
         } catch {
             await session.discard()
-            await deleteProcess(info)
+            await client.deleteExec(info.id, in: info.containerID)
             throw Self.execFailure(error)
         }
         if info.request.tty, let size = options.consoleSize {
@@ -139,7 +140,10 @@ extension ContainerdRuntimeService {
 
     /// Waits for the process and for its output, and only then tells its exit code.
     private func superviseExec(_ info: ExecInfo, _ session: ExecSession) async -> Int {
-        let code = await waitForProcess(info.containerID, exec: info.id)
+        let reported = await waitForProcess(info.containerID, exec: info.id)
+        if reported != nil { execs[info.id]?.exitedAt = .now }
+        // Clients need a number.
+        let code = reported ?? 137
         await session.exited()
         execs[info.id]?.session = nil
         execs[info.id]?.info.isRunning = false
@@ -149,13 +153,14 @@ extension ContainerdRuntimeService {
         }
         // Not waited for: containerd takes two seconds when a child of the process still holds a pipe.
         Task {
-            await self.deleteProcess(info)
+            await self.client.deleteExec(info.id, in: info.containerID)
             self.releaseEndedTasks()
         }
         return code
     }
 
-    private func waitForProcess(_ containerID: String, exec: String) async -> Int {
+    /// Nil if the exit status is unknown.
+    private func waitForProcess(_ containerID: String, exec: String) async -> Int? {
         var backoff = Backoff(initial: .milliseconds(50), maximum: .seconds(1))
         var generator = SystemRandomNumberGenerator()
         while true {
@@ -170,28 +175,15 @@ extension ContainerdRuntimeService {
                 // containerd restarts; the process goes on and its shim keeps the exit code.
                 try? await Task.sleep(for: backoff.next(using: &generator))
             } catch {
-                // Its shim or its container is gone, and the process with them.
-                return 137
+                return nil
             }
         }
     }
 
-    private func deleteProcess(_ info: ExecInfo) async {
-        // Absent when it never came to be; its container's end removes it otherwise.
-        try? await containerdOnce("Tasks.DeleteProcess") {
-            _ = try await client.tasks.deleteProcess(
-                .with { ($0.containerID, $0.execID) = (info.containerID, info.id) },
-                options: ContainerdClient.quick)
-        }
-    }
-
-    /// Ends an exec's process by force; used when a health check takes too long.
+    /// Signals an exec's process, directly if possible: containerd may be hung.
     func killExec(_ info: ExecInfo, signal: Int32 = SIGKILL) async {
-        try? await containerd("Tasks.Kill") {
-            _ = try await client.tasks.kill(
-                .with { ($0.containerID, $0.execID, $0.signal) = (info.containerID, info.id, UInt32(signal)) },
-                options: ContainerdClient.quick)
-        }
+        if let pid = info.pid, ContainerProcess(pid: pid, containerID: info.containerID).signal(signal) { return }
+        await client.signalExec(info.id, in: info.containerID, signal)
     }
 
     /// Sends SIGHUP to an exec's process, if it still runs.

@@ -8,6 +8,10 @@ struct ExecTable: Sendable {
         var hasStarted = false
         /// False for swarmd's own commands: a probe every second would push all other events out of the history.
         var causesEvent = true
+        /// A health check or a readiness command, which is of no use after this daemon has ended.
+        var isCheck = false
+        /// When containerd reported the exit. The output may still be open.
+        var exitedAt: ContinuousClock.Instant?
         var number: Int
     }
 

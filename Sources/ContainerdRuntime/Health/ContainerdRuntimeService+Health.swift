@@ -1,5 +1,6 @@
 import Execution
 import Glibc
+import Logging
 import Ports
 import SwarmCore
 import SwarmModel
@@ -9,9 +10,7 @@ struct HealthWatch: Sendable {
     var machine: HealthMachine
     var timer: Task<Void, Never>?
     /// The check that runs now.
-    var exec: ExecInfo?
-
-    static let outputBytesMax = 4096
+    var check: Task<Void, Never>?
 }
 
 /// Runs health checks in containers and tells what they find.
@@ -45,7 +44,7 @@ extension ContainerdRuntimeService {
             Task {
                 try? await Task.sleep(for: max(deadline - Self.monotonicTime(), .zero))
                 guard !Task.isCancelled else { return }
-                self.stepHealth(of: id, .deadlineReached(Self.wallTime()))
+                self.stepHealth(of: id, .deadlineReached)
             }
         }
         table[id].health = watch
@@ -55,15 +54,18 @@ extension ContainerdRuntimeService {
     private func perform(_ effect: HealthMachine.Effect, of id: String) {
         switch effect {
         case .run(let check):
-            guard let command = table[id].health?.machine.settings.command else { return }
-            Task {
-                let result = await self.runCheck(check, command, in: id)
-                self.metrics.recordHealthCheck(exitCode: result.exitCode)
-                self.stepHealth(of: id, .finished(check: check, result))
+            guard let settings = table[id].health?.machine.settings else { return }
+            table[id].health?.check = Task {
+                let event = await self.runHealthCheck(check, settings, in: id)
+                guard !Task.isCancelled else { return }
+                if case .finished(_, let result) = event { self.metrics.recordHealthCheck(exitCode: result.exitCode) }
+                self.stepHealth(of: id, event)
             }
-        case .kill:
-            guard let exec = table[id].health?.exec else { return }
-            Task { await self.killExec(exec) }
+        case .kill: table[id].health?.check?.cancel()
+        case .warn(let reason):
+            logger.warning(
+                "cannot run a container's health check; its health status is unchanged",
+                metadata: ["container.id": "\(id)", "error": "\(reason)"])
         case .report(let status, let output):
             table[id].updateRecord { $0.isHealthy = status == .healthy }
             // Lost, the status is only found out again after a restart.
@@ -75,30 +77,18 @@ extension ContainerdRuntimeService {
         }
     }
 
-    private func runCheck(_ check: Int, _ command: [String], in id: String) async -> HealthResult {
+    private func runHealthCheck(_ check: Int, _ settings: HealthSettings, in id: String) async -> HealthMachine.Event {
         let start = Self.wallTime()
-        var output: [UInt8] = []
-        do {
-            let execID = try await exec(id, ExecRequest(command: command))
-            defer { execs[execID] = nil }
-            let streams = try await startExec(execID, ExecStart())
-            let info = execs[execID]?.info
-            table[id].health?.exec = info
-            // Given up while it was being started: there was nothing to kill then.
-            if let info, table[id].health?.machine.currentCheck != check { await killExec(info) }
-            defer {
-                table[id].health?.exec = nil
-                streams.detach()
-            }
-            for try await (_, bytes) in streams.output where output.count < HealthWatch.outputBytesMax {
-                output += bytes.prefix(HealthWatch.outputBytesMax - output.count)
-            }
-            let code = try await streams.wait()
-            return HealthResult(
-                start: start, end: Self.wallTime(), exitCode: code, output: String(decoding: output, as: UTF8.self))
-        } catch {
-            let reason = (error as? SwarmError)?.description ?? "\(error)"
-            return HealthResult(start: start, end: Self.wallTime(), exitCode: -1, output: reason)
+        func finished(_ code: Int, _ output: String) -> HealthMachine.Event {
+            .finished(check: check, HealthResult(start: start, end: Self.wallTime(), exitCode: code, output: output))
+        }
+        switch await runCheck(settings.command, in: id, timeout: settings.timeout, isHealthCheck: true) {
+        case .exited(let result): return finished(result.exitCode, result.output)
+        case .timedOut:
+            let limit = GoDuration.format(settings.timeout.wholeNanoseconds)
+            return finished(-1, "Health check exceeded timeout (\(limit))")
+        case .cannotStart(let reason) where !table[id].operations.isPausing: return finished(-1, reason)
+        case .cannotStart(let reason), .unknown(let reason): return .couldNotRun(check: check, reason: reason)
         }
     }
 

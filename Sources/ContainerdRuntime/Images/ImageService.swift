@@ -167,6 +167,7 @@ package actor ImageService {
             do throws(SwarmError) {
                 images.append(try await describe(record))
             } catch {
+                if error.isUnanswered { throw error }
                 // One damaged image must not hide the others.
                 logger.warning("cannot read an image", metadata: ["image": "\(record.name)", "error": "\(error)"])
             }
@@ -269,7 +270,8 @@ package actor ImageService {
     /// Keeps the image that a tag is about to leave, under its ID, if the tag is its only name. A built image keeps
     /// its digest instead, because services are pinned to that.
     func keepImage(losing tag: String, to newID: String) async throws(SwarmError) {
-        guard let record = try await record(named: tag), let old = try? await describe(record), old.id != newID
+        guard let record = try await record(named: tag),
+            let old = try await unlessMissing({ try await describe(record) }), old.id != newID
         else { return }
         let target = BlobDescriptor(
             mediaType: record.target.mediaType, digest: record.target.digest, size: record.target.size)
@@ -284,7 +286,8 @@ package actor ImageService {
     /// Like ``keepImage(losing:to:)``, but only for a built image.
     private func keepBuiltImage(losing name: String, to target: BlobDescriptor) async throws(SwarmError) {
         guard let record = try await record(named: name), record.target.digest != target.digest,
-            let old = try? await describe(record), old.id != name, SharedImageStore.isBuilt(old)
+            let old = try await unlessMissing({ try await describe(record) }), old.id != name,
+            SharedImageStore.isBuilt(old)
         else { return }
         try await keepImage(losing: name, to: "")
     }

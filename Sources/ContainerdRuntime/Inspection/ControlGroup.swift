@@ -57,6 +57,10 @@ struct ControlGroup: Sendable {
         return []
     }
 
+    var isFrozen: Bool {
+        file("freezer", "freezer.state") == "FROZEN\n" || table("", "cgroup.events")["frozen"] == 1
+    }
+
     // MARK: Counters
 
     func fill(_ statistics: inout ContainerStatistics) {

@@ -25,6 +25,12 @@ enum ProcessTable {
         return fields.count == 3 ? pid_t(fields[1]) : nil
     }
 
+    /// The state letter of proc(5), from the directory of a process or a thread.
+    static func state(in directory: String) -> Character? {
+        guard let stat = TextFile.read(directory + "/stat"), let end = stat.lastIndex(of: ")") else { return nil }
+        return stat[end...].dropFirst(2).first
+    }
+
     /// nil when the process has gone meanwhile.
     static func describe(_ pid: Int) -> Ports.ProcessInfo? {
         guard let stat = TextFile.read("/proc/\(pid)/stat"),

@@ -130,8 +130,8 @@ struct ContainerEntry: Sendable {
     /// Takes over a container from an earlier daemon, in the state that containerd reports.
     mutating func adopt(_ record: ContainerRecord, as found: State, at time: Timestamp) {
         (self.record, state) = (record, found)
-        // The earlier daemon started it but died before saving that. Its exit would otherwise be ignored.
-        guard isStandalone, pid != nil, record.startedAt == nil || record.finishedAt != nil else { return }
+        // The earlier daemon did not save the start, or took it for dead. Its exit would otherwise be ignored.
+        guard pid != nil, record.startedAt == nil || record.finishedAt != nil else { return }
         updateRecord { ($0.startedAt, $0.finishedAt, $0.exitCode, $0.oomKilled) = (time, nil, nil, false) }
     }
 

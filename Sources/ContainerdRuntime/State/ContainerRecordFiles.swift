@@ -11,16 +11,25 @@ struct ContainerRecordFiles: Sendable {
     var privateDirectory: String { configuration.runDirectory + "/private" }
     func privateDirectory(of id: String) -> String { privateDirectory + "/" + id }
     private func privateFile(of id: String) -> String { privateDirectory(of: id) + "/record.json" }
+    /// A copy of the file on disk, so that damage to that one does not cost a running container.
+    private func backupFile(of id: String) -> String { privateDirectory(of: id) + "/backup.json" }
     private func file(of id: String) -> String { configuration.dataDirectory + "/containers/\(id)/record.json" }
 
     /// Writes both files. The one on disk comes last, because it marks the container as complete.
     func create(_ record: ContainerRecord) throws(SwarmError) {
         try Directory.make(privateDirectory(of: record.id))
         try record.writePrivate(to: privateFile(of: record.id))
-        try save(record)
+        try record.write(to: backupFile(of: record.id))
+        try record.write(to: file(of: record.id))
     }
 
-    func save(_ record: ContainerRecord) throws(SwarmError) { try record.write(to: file(of: record.id)) }
+    func save(_ record: ContainerRecord) throws(SwarmError) {
+        try record.write(to: file(of: record.id))
+        // What changes in a task's record, adoption finds out again.
+        guard record.standalone != nil else { return }
+        try? Directory.make(privateDirectory(of: record.id))
+        try? record.write(to: backupFile(of: record.id))
+    }
 
     /// Mounts a tmpfs, because the run directory may be on a disk. The mount of an earlier daemon is kept.
     func preparePrivateDirectory() throws(SwarmError) {
@@ -43,9 +52,15 @@ struct ContainerRecordFiles: Sendable {
         try? FileManager.default.removeItem(atPath: privateDirectory)
     }
 
-    /// A container's record, from both of its files.
-    func read(of id: String) -> ContainerRecord? {
-        guard var record = ContainerRecord.read(file(of: id), private: privateFile(of: id)) else { return nil }
+    /// A container's record, from both of its files. Nil only if there is none: the container was never completed.
+    func read(of id: String) throws(SwarmError) -> ContainerRecord? {
+        if unsafe access(file(of: id), F_OK) != 0, errno == ENOENT || errno == ENOTDIR { return nil }
+        guard var record = ContainerRecord.read(file(of: id), private: privateFile(of: id)) ?? restore(id) else {
+            throw SwarmError(
+                .failedPrecondition,
+                "cannot read \(file(of: id)): restore the file, or delete it to have the container killed and removed, "
+                    + "and restart swarmd")
+        }
         for name in record.coveringVolumes {
             logger.warning(
                 "an anonymous volume covers another mount of this container and will be kept; copy its data over",
@@ -55,6 +70,14 @@ struct ContainerRecordFiles: Sendable {
         if !record.environment.isEmpty && !FileManager.default.fileExists(atPath: privateFile(of: id)) {
             divide(record)
         }
+        return record
+    }
+
+    private func restore(_ id: String) -> ContainerRecord? {
+        guard let record = ContainerRecord.read(backupFile(of: id), private: privateFile(of: id)) else { return nil }
+        logger.warning("cannot read a container's record; using its backup", metadata: ["container.id": "\(id)"])
+        // If this fails, the next daemon uses the backup again.
+        try? save(record)
         return record
     }
 

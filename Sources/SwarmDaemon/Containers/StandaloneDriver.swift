@@ -55,8 +55,10 @@ final class StandaloneDriver {
     }
 
     private func readNetworks() throws(SwarmError) -> [LocalNetwork] {
-        guard let bytes = FileManager.default.contents(atPath: networksFile) else { return [] }
-        do { return try JSONDecoder().decode([LocalNetwork].self, from: bytes) } catch {
+        guard FileManager.default.fileExists(atPath: networksFile) else { return [] }
+        do {
+            return try JSONDecoder().decode([LocalNetwork].self, from: Data(contentsOf: URL(filePath: networksFile)))
+        } catch {
             throw SwarmError(
                 .internal, "\(networksFile) cannot be read; restore it, or remove it and create the networks again",
                 cause: "\(error)")

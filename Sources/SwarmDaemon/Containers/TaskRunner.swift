@@ -10,7 +10,7 @@ import Tracing
 /// Performs the agent's effects on task containers, and reports the results to it.
 @NodeLoop
 final class TaskRunner {
-    /// The delay between two attempts to stop a container, and the grace period of each attempt after the first.
+    /// The delay between two attempts to stop a container. Each has the whole grace period.
     private static let stopRetryDelay: Duration = .seconds(1)
     /// No call to containerd takes longer.
     private static let operationTimeout: Duration = .seconds(60)
@@ -95,7 +95,6 @@ final class TaskRunner {
     private func stop(_ task: ObjectID, _ id: String, _ grace: Duration, of generation: Int) async {
         let span = driver.tracer?.span(for: .stopContainer, of: task)?.start()
         defer { span?.end() }
-        var grace = grace
         while generation == driver.generation {
             do throws(SwarmError) {
                 let info = try? await context.runtime.inspect(id)
@@ -107,7 +106,6 @@ final class TaskRunner {
                     "failed to stop a container; retrying",
                     metadata: ["task.id": "\(task)", "container.id": "\(id)", "error": "\(error)"])
             }
-            grace = Self.stopRetryDelay
             await context.clock.sleep(for: Self.stopRetryDelay)
         }
     }

@@ -147,7 +147,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     }
 
     func followPersistedFiles() async { await tasks.files.run() }
-    func followVolumePlugins() async { await announcer.followVolumePlugins() }
+    func followRuntime() async { await announcer.followRuntime() }
 
     // MARK: The driver's events
 

@@ -1,6 +1,7 @@
 import ClusterSecurity
 import Dispatching
 import LibCrypto
+import Scheduling
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -8,18 +9,20 @@ import SwarmNode
 /// Tells the managers this node's description and address: after each start, and whenever they change.
 @NodeLoop
 final class NodeAnnouncer {
-    private static let pluginInterval: Duration = .seconds(2)
+    private static let runtimeInterval: Duration = .seconds(2)
 
     private struct Content: Equatable {
         var address: String
         /// Of the node's certificate and its roots.
         var serials: [[UInt8]]
         var volumePlugins: [String]
+        var isRuntimeResponsive: Bool
     }
 
     private let context: NodeContext
     private let driver: NodeDriver
     private var volumePlugins: [String] = []
+    private var isRuntimeResponsive = true
     private var announced: Content?
     private var isAnnouncing = false
 
@@ -33,26 +36,29 @@ final class NodeAnnouncer {
         let identity = session.identity
         let content = Content(
             address: session.record.advertiseAddress,
-            serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins)
+            serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
+            isRuntimeResponsive: isRuntimeResponsive)
         guard content != announced else { return }
         isAnnouncing = true
-        let announcement = NodeAnnouncement(
-            description: context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins),
-            address: content.address)
+        var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
+        if !isRuntimeResponsive { description.markRuntimeUnresponsive() }
+        let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
             guard session === driver.session else { return }
             isAnnouncing = false
-            if isSent { announced = content }
+            // After a failure it is unknown what the managers have.
+            announced = isSent ? content : nil
         }
     }
 
-    /// Keeps the scheduler informed of volume plugins that come and go, until the task is cancelled.
-    func followVolumePlugins() async {
+    /// Keeps the scheduler informed of the volume plugins and of containerd's state, until the task is cancelled.
+    func followRuntime() async {
         repeat {
             volumePlugins = await context.runtime.volumePlugins()
+            isRuntimeResponsive = await context.runtime.isResponsive()
             announce()
-        } while await context.clock.sleep(for: Self.pluginInterval)
+        } while await context.clock.sleep(for: Self.runtimeInterval)
     }
 
     private func send(_ announcement: NodeAnnouncement, of nodeID: ObjectID) async throws(SwarmError) {

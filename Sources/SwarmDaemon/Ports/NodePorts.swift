@@ -149,6 +149,8 @@ protocol NodeRuntime: TaskLogs {
     func events() async -> AsyncStream<ContainerEvent>
     func processes(_ containerID: String) async throws(SwarmError) -> [ProcessInfo]
     func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult
+    /// False while containerd does not answer. Returns at once.
+    func isResponsive() async -> Bool
     func volumePlugins() async -> [String]
     func pathStatus(_ containerID: String, _ path: String) async throws(SwarmError) -> PathStatus
     func readArchive(

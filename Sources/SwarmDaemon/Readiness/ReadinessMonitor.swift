@@ -8,7 +8,7 @@ import Telemetry
 
 /// Runs one check of a readiness probe. A cancelled check ends soon, and its outcome is ignored.
 protocol Prober: Sendable {
-    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) async -> ProbeOutcome
+    func run(_ check: ProbeCheck, at location: ProbeTarget.Location, commandTimeout: Duration) async -> ProbeOutcome
 }
 
 /// Performs the effects of ``ProbeMachine``, and passes its verdicts to the agent, the log and the metrics.
@@ -43,7 +43,7 @@ final class ReadinessMonitor {
         let effects: [ProbeMachine.Effect] = machine.receive(event, at: context.clock.now())
         for effect in effects {
             switch effect {
-            case .run(let run, let check, let location): start(run, check, location)
+            case .run(let run, let check, let location, let timeout): start(run, check, location, timeout)
             case .cancel(let run): runs[run]?.cancel()
             case .report: break
             }
@@ -55,9 +55,9 @@ final class ReadinessMonitor {
         }
     }
 
-    private func start(_ run: UInt64, _ check: ProbeCheck, _ location: ProbeTarget.Location) {
+    private func start(_ run: UInt64, _ check: ProbeCheck, _ location: ProbeTarget.Location, _ timeout: Duration) {
         runs[run] = Task {
-            let outcome: ProbeOutcome = await context.ports.prober.run(check, at: location)
+            let outcome: ProbeOutcome = await context.ports.prober.run(check, at: location, commandTimeout: timeout)
             runs[run] = nil
             count(check, result: outcome == .passed ? "passed" : "failed")
             step(.finished(run: run, outcome))

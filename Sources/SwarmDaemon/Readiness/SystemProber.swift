@@ -6,11 +6,11 @@ import SwarmModel
 
 /// Checks real sockets and runs real commands.
 struct SystemProber: Prober {
-    var runCommand: @Sendable (_ command: [String], _ containerID: String) async throws -> CommandResult
+    var runCheck: @Sendable (_ command: [String], _ containerID: String, _ timeout: Duration) async -> CheckOutcome
     /// The addresses of a task on the host's network.
     var hostAddresses: @Sendable () -> [String]
 
-    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) async -> ProbeOutcome {
+    func run(_ check: ProbeCheck, at location: ProbeTarget.Location, commandTimeout: Duration) async -> ProbeOutcome {
         do throws(ProbeConnection.Failure) {
             switch check {
             case .tcp(let port):
@@ -21,7 +21,7 @@ struct SystemProber: Prober {
                 return await HTTPProbe.get(target, over: connection)
             case .command(let text):
                 guard case .container(let id, _, _) = location else { return .failed("there is no container") }
-                return await run(text, in: id)
+                return await run(text, in: id, timeout: commandTimeout)
             }
         } catch {
             return error.isNodeFault ? .inconclusive(error.reason) : .failed(error.reason)
@@ -49,19 +49,18 @@ struct SystemProber: Prober {
         }
     }
 
-    private func run(_ command: String, in containerID: String) async -> ProbeOutcome {
-        do {
-            // With the trap, a shell that times out waits for its child. Otherwise the child would become a zombie of
-            // the container's first process, which may never collect it.
-            let script: String = "trap 'exit 143' TERM; " + command
-            let result: CommandResult = try await runCommand(["/bin/sh", "-c", script], containerID)
+    private func run(_ command: String, in containerID: String, timeout: Duration) async -> ProbeOutcome {
+        // With the trap, a shell that times out waits for its child. Otherwise the child would become a zombie of the
+        // container's first process, which may never collect it.
+        let script: String = "trap 'exit 143' TERM; " + command
+        switch await runCheck(["/bin/sh", "-c", script], containerID, timeout) {
+        case .exited(let result):
             guard result.exitCode != 0 else { return .passed }
             let isSilent: Bool = result.output.allSatisfy(\.isWhitespace)
             return .failed("exit code \(result.exitCode)" + (isSilent ? "" : ": \(result.output)"))
-        } catch {
-            // A restart of containerd must not take every task out of traffic.
-            let code: SwarmError.Code? = (error as? SwarmError)?.code
-            return code == .unavailable || code == .resourceExhausted ? .inconclusive("\(error)") : .failed("\(error)")
+        case .timedOut: return .timedOut(after: timeout)
+        case .cannotStart(let reason): return .failed(reason)
+        case .unknown(let reason): return .inconclusive(reason)
         }
     }
 }
@@ -69,7 +68,7 @@ struct SystemProber: Prober {
 extension SystemProber {
     init(runtime: ContainerdRuntimeService, peers: some PeerNetwork) {
         self.init(
-            runCommand: { try await runtime.runCommand($0, in: $1) },
+            runCheck: { await runtime.runCheck($0, in: $1, timeout: $2) },
             hostAddresses: { peers.addresses().interfaces.map(\.address.description) })
     }
 }

@@ -38,6 +38,7 @@ final class MemoryNetwork: ContainerNetwork {
 @NodeLoop
 final class MemoryRuntime: NodeRuntime {
     private(set) var all: [String: ContainerInfo] = [:]
+    var isHung = false
     private var lastPID = 100
     private var subscriber: AsyncStream<ContainerEvent>.Continuation?
     private let clock: ManualClock
@@ -92,6 +93,7 @@ final class MemoryRuntime: NodeRuntime {
     func unpause(_ id: String) {}
     func setHosts(_ id: String, _ hosts: [String]) {}
     func processes(_ id: String) -> [ProcessInfo] { [] }
+    func isResponsive() -> Bool { !isHung }
     func volumePlugins() -> [String] { [] }
     func waitForLog(_ id: String, beyond position: LogPosition) {}
 

@@ -9,5 +9,7 @@ final class MemoryProber: Prober {
 
     func answer(_ new: ProbeOutcome) { outcome.withLock { $0 = new } }
 
-    func run(_ check: ProbeCheck, at location: ProbeTarget.Location) -> ProbeOutcome { outcome.withLock { $0 } }
+    func run(_ check: ProbeCheck, at location: ProbeTarget.Location, commandTimeout: Duration) -> ProbeOutcome {
+        outcome.withLock { $0 }
+    }
 }

@@ -45,7 +45,8 @@ struct PeerImageFetch: Sendable {
         await images.usage.use(id)
         if key.isTag {
             // The tag may have been built or loaded here during the transfer.
-            if let local = try? await images.resolve(key.name), local.origin.tagOwner == nil { return }
+            let local: ResolvedImage? = try await unlessMissing { try await images.resolve(key.name) }
+            if let local, local.origin.tagOwner == nil { return }
             try await images.keepImage(losing: key.name, to: id)
         }
         try await images.putRecords([key.name], top, origin: .peer(tagOwner: image.tagOwner))

@@ -35,7 +35,8 @@ package struct SharedImageStore: Sendable {
                 origins["\($0.repository)@\(record.target.digest)"]
             }
             guard pinned != .registry, origins[record.name] != .registry,
-                let image = try? await images.describe(record), pinned != .local || Self.isBuilt(image)
+                let image = try await unlessMissing({ try await images.describe(record) }),
+                pinned != .local || Self.isBuilt(image)
             else { continue }
             let namedAt: Int64 = record.updatedAt.seconds &* 1_000_000_000 &+ Int64(record.updatedAt.nanos)
             shared.append(

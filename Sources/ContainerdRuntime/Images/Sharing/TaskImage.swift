@@ -14,7 +14,7 @@ struct TaskImage: Sendable {
     let registryAuth: String?
 
     func ensure() async throws(SwarmError) {
-        let local: ResolvedImage? = try? await images.use(reference)
+        let local: ResolvedImage? = try await unlessMissing { try await images.use(reference) }
         if let local, local.origin.tagOwner == nil || !key.isTag { return try await ensureWithoutPeers() }
         let location: ImageLocation? = try? await peers.locate(key, thorough: local != nil)
         if let location, let image = location.image {
