@@ -82,10 +82,14 @@ class Node:
         return result
 
     def cpu_seconds(self) -> float:
-        clock = ctypes.c_int()
-        if libc.clock_getcpuclockid(self.pid, ctypes.byref(clock)) != 0:
-            raise SystemExit(f"the daemon with process ID {self.pid} has ended")
-        return time.clock_gettime(clock.value)
+        """Of the daemon and its keeper."""
+        keeper = int(pathlib.Path(f"/proc/{self.pid}/root/run/swarmd/keeper.pid").read_text())
+        clock, total = ctypes.c_int(), 0.0
+        for pid in (self.pid, keeper):
+            if libc.clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
+                raise SystemExit(f"process {pid} has ended")
+            total += time.clock_gettime(clock.value)
+        return total
 
     def running_pid(self, service: str) -> int:
         """The process of the service's running container on this node, or 0."""

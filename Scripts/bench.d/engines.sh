@@ -71,6 +71,14 @@ demand() {
 }
 answers() { api "$1" GET /_ping | grep -q OK; }
 pid_of() { cat "$dir/$1/pid"; }
+keeper_pid() { cat "/proc/$(pid_of ours)/root/run/swarmd/keeper.pid"; }
+resolver_pid() { if [ "$1" = ours ]; then keeper_pid; else pid_of "$1"; fi; }
+# daemon_cpu ENGINE: microseconds of the daemon, with its keeper if it has one.
+daemon_cpu() {
+  local keeper=0
+  [ "$1" != ours ] || keeper=$(process_cpu "$(keeper_pid)")
+  echo $(($(process_cpu "$(pid_of "$1")") + keeper))
+}
 
 # One cgroup for the daemon and what it starts, another beside it for the containers.
 accounting_root() {

@@ -56,13 +56,20 @@ class Engine:
     def running(self) -> list[Any]:
         return [task for task in self.ask("GET", "/tasks") if task["Status"]["State"] == "running"]
 
+    def processes(self) -> list[int]:
+        """The daemon, and its keeper if it has one."""
+        keeper = Path(f"/proc/{self.pid}/root/run/swarmd/keeper.pid")
+        return [self.pid, int(keeper.read_text())] if keeper.exists() else [self.pid]
+
     def cpu_ms(self) -> float:
         """User and system time of all threads, from the process's CPU clock (clock_getcpuclockid(3))."""
-        return time.clock_gettime(~self.pid << 3 | 2) * 1000
+        return sum(time.clock_gettime(~pid << 3 | 2) for pid in self.processes()) * 1000
 
     def memory_mib(self, field: str) -> float:
-        lines = Path(f"/proc/{self.pid}/status").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith(field + ":")) / 1024
+        # The keeper's file-backed pages are the daemon's.
+        pids = self.processes() if field == "RssAnon" else [self.pid]
+        lines = [line for pid in pids for line in Path(f"/proc/{pid}/status").read_text().splitlines()]
+        return sum(int(line.split()[1]) for line in lines if line.startswith(field + ":")) / 1024
 
     def wait_until_idle(self) -> None:
         def is_idle() -> bool:

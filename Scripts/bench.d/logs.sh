@@ -35,11 +35,11 @@ measure_logs() {
   done
   for round in $(seq $log_rounds); do
     for engine in $(order "$round"); do
-      before=$(process_cpu "$(pid_of "$engine")")
+      before=$(daemon_cpu "$engine")
       result=$(flood "$engine" "$log_lines")
       sample log-rate "$engine" $((log_lines * 1000000 / ${result% *}))
       sample log-memory "$engine" "${result#* }"
-      sample log-cpu "$engine" $((($(process_cpu "$(pid_of "$engine")") - before) * 1000 / log_lines))
+      sample log-cpu "$engine" $((($(daemon_cpu "$engine") - before) * 1000 / log_lines))
     done
   done
   row "json-file, $log_lines lines of 100 bytes" "lines/s" "$(median log-rate ours)" "$(median log-rate docker)" - higher 1

@@ -108,10 +108,10 @@ batch() {
   local r engine own all
   for r in $(seq "$rounds40"); do
     for engine in $(order "$r"); do
-      own=$(process_cpu "$(pid_of "$engine")") all=$(group_cpu "$engine")
+      own=$(daemon_cpu "$engine") all=$(group_cpu "$engine")
       create "$engine" "forty$r" 40 >/dev/null
       await "$engine" "forty$r" 40 180 0.25
-      own=$(($(process_cpu "$(pid_of "$engine")") - own)) all=$(($(group_cpu "$engine") - all))
+      own=$(($(daemon_cpu "$engine") - own)) all=$(($(group_cpu "$engine") - all))
       sample start40 "$engine" "$(start_ms "$engine" "forty$r")"
       sample cpu-daemon "$engine" "$(awk -v x="$own" 'BEGIN { printf "%.2f\n", x / 40000 }')"
       sample cpu-rest "$engine" "$(awk -v x="$((all - own))" 'BEGIN { printf "%.2f\n", x / 40000 }')"
@@ -136,18 +136,20 @@ measure_rest() {
   local engine pid before=() i=0
   for engine in "${engines[@]}"; do create "$engine" rest 10 >/dev/null; await "$engine" rest 10 90 0.1; done
   sleep 15
-  for engine in "${engines[@]}"; do before+=("$(process_cpu "$(pid_of "$engine")")"); done
+  for engine in "${engines[@]}"; do before+=("$(daemon_cpu "$engine")"); done
   sleep 30
   for engine in "${engines[@]}"; do
     pid=$(pid_of "$engine")
-    sample rest-cpu "$engine" "$(awk -v a="${before[i]}" -v b="$(process_cpu "$pid")" 'BEGIN { printf "%.3f\n", (b - a) / 300000 }')"
+    sample rest-cpu "$engine" "$(awk -v a="${before[i]}" -v b="$(daemon_cpu "$engine")" 'BEGIN { printf "%.3f\n", (b - a) / 300000 }')"
     sample rest-anon "$engine" "$(memory_mib "$pid" RssAnon)"
+    [ "$engine" != ours ] || sample rest-keeper ours "$(memory_mib "$(keeper_pid)" RssAnon)"
     sample rest-file "$engine" "$(memory_mib "$pid" RssFile)"
     i=$((i + 1))
     remove "$engine" rest
   done
   row "daemon at rest, 10 tasks: anonymous memory" "MiB" "$(median rest-anon ours)" "$(median rest-anon docker)" - at-most 25
   row "  file-backed memory" "MiB" "$(median rest-file ours)" "$(median rest-file docker)" - less 0
+  row "keeper at rest, 10 tasks: anonymous memory" "MiB" "$(median rest-keeper ours)" - - at-most 8
   row "daemon at rest, 10 tasks: CPU" "% of a core" "$(median rest-cpu ours)" "$(median rest-cpu docker)" - at-most 1
 }
 
@@ -184,7 +186,7 @@ measure_dns() {
   for engine in "${engines[@]}"; do
     create "$engine" web 1 >/dev/null; create "$engine" asker 1 >/dev/null
     await "$engine" web 1 60 0.1; await "$engine" asker 1 60 0.1
-    pid[$engine]=$(pid_of "$engine"); space[$engine]=/proc/$(task_pid "$engine" asker)/ns/net
+    pid[$engine]=$(resolver_pid "$engine"); space[$engine]=/proc/$(task_pid "$engine" asker)/ns/net
     pin "${pid[$engine]}" 0
   done
   start_unbound

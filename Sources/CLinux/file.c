@@ -77,3 +77,12 @@ int clinux_copy_extended_attributes(int source, int target) {
 }
 
 int clinux_sync_file_system(int descriptor) { return syncfs(descriptor); }
+
+long clinux_splice_to_file(int pipe, int file, long offset, long count) {
+    off64_t position = offset;
+    return splice(pipe, NULL, file, &position, count, SPLICE_F_NONBLOCK);
+}
+
+int clinux_punch_hole(int file, long offset, long count) {
+    return fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset, count);
+}

@@ -17,7 +17,7 @@ package actor ContainerdRuntimeService {
     let supervisor: ContainerdSupervisor?
     package nonisolated let client: ContainerdClient
     package nonisolated let images: ImageService
-    let pump = LogPump()
+    let pump: LogPump
     let metrics = RuntimeMetrics()
     let poller = DescriptorPoller()
     let appArmor: AppArmorLoader
@@ -53,7 +53,8 @@ package actor ContainerdRuntimeService {
     package init(configuration: RuntimeConfiguration, logger: Logger) throws(SwarmError) {
         self.configuration = configuration
         self.logger = logger
-        logStore = LogStore(dataDirectory: configuration.dataDirectory, logger: logger)
+        pump = configuration.pump ?? LogPump()
+        logStore = LogStore(dataDirectory: configuration.dataDirectory, pump: pump, logger: logger)
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
         pluginVolumes = PluginVolumes(directory: configuration.dataDirectory + "/plugin-volumes", logger: logger)
         localVolumes = LocalVolumes(directory: configuration.dataDirectory + "/volumes", logger: logger)
@@ -119,7 +120,7 @@ package actor ContainerdRuntimeService {
     /// Containers stay; `everything` removes them and ends containerd.
     package func shutdown(everything: Bool) async {
         if everything { for id in table.identifiers(where: { $0.record != nil }) { await discard(id) } }
-        pump.writeUnfinishedLines()
+        if configuration.pump == nil { pump.stop(hasSuccessor: false) }
         logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
         monitoring?.cancel()

@@ -196,11 +196,11 @@ package actor ContainerdSupervisor {
 }
 
 /// Starting a program without `fork` in this process's threads.
-enum ChildProcess {
+package enum ChildProcess {
     /// Starts `program` in a session of its own, output appended to `logFile`, no other descriptor inherited.
-    static func spawnDetached(
+    package static func spawnDetached(
         _ program: String, _ arguments: [String], environment: [String], logFile: String
-    ) throws(SwarmError) -> pid_t {
+    ) throws(SwarmError) -> Int32 {
         var process = pid_t()
         let status = unsafe withCStrings([program] + arguments) { argv in
             unsafe withCStrings(environment) { envp in

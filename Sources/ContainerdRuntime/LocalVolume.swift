@@ -121,9 +121,9 @@ enum MountTable {
     private static let mountsMax = 16
 }
 
-enum SystemText {
+package enum SystemText {
     /// The kernel's error as Go prints it, with a small first letter.
-    static func error(_ number: Int32) -> String {
+    package static func error(_ number: Int32) -> String {
         let text = unsafe strerror(number).map { unsafe String(cString: $0) } ?? "errno \(number)"
         return text.prefix(1).lowercased() + text.dropFirst()
     }

@@ -13,6 +13,8 @@ package struct RuntimeConfiguration: Sendable {
     package var dockerPaths: DockerPaths?
     /// Nil refuses the binds of tasks that have `api.role`.
     package var serviceSockets: (any ServiceSocketProvider)?
+    /// A pump that its owner stops. With nil, the runtime has its own.
+    package var pump: LogPump?
 
     package init(
         dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,

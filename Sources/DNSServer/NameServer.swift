@@ -1,6 +1,5 @@
 import Glibc
 import Listening
-package import Logging
 package import NameService
 import NIOCore
 import NIOPosix
@@ -10,33 +9,23 @@ import Synchronization
 /// Every container's resolver at 127.0.0.11: sockets inside the namespaces, answers from the shared directory.
 package actor NameServer {
     private struct Attached {
-        var scope: ResolverScope
-        var upstreams: [String]
         var view: ScopeBox
         var datagram: ResolverSocket
         var stream: any Channel
     }
 
     private let shared = SharedNames()
-    private let logger: Logger
-    private let namespacePath: @Sendable (String) -> String
     private let forwarder: Forwarder
     private let loop: DatagramLoop
     private var attached: [String: Attached] = [:]
 
-    package nonisolated let host: HostResolverFile
+    var containerIDs: [String] { Array(attached.keys) }
     package nonisolated var counters: NameCounters { shared.counters }
 
     /// - Parameters:
     ///   - host: names the servers for containers that have none of their own.
     ///   - upstreamPort: their port, 53 but in tests.
-    package init(
-        host: HostResolverFile, upstreamPort: UInt16 = 53,
-        namespacePath: @escaping @Sendable (String) -> String, logger: Logger
-    ) throws(SwarmError) {
-        self.host = host
-        self.namespacePath = namespacePath
-        self.logger = logger
+    package init(host: HostResolverFile, upstreamPort: UInt16 = 53) throws(SwarmError) {
         let datagrams = try DatagramLoop(shared)
         let connector = UpstreamConnector(port: upstreamPort, datagrams: datagrams)
         loop = datagrams
@@ -46,61 +35,35 @@ package actor NameServer {
     /// Names that are gone are gone before the balancer lets their containers go.
     package func replaceDirectory(_ directory: ServiceDirectory) { shared.replace(directory) }
 
-    /// Closes the resolvers of containers that are no longer listed, so that their namespaces can go.
-    package func detach(except kept: [String: ResolverScope]) {
-        for id in attached.keys.filter({ kept[$0] == nil }) {
-            guard let resolver = attached.removeValue(forKey: id) else { continue }
+    /// Closes a container's resolver, so that its namespace can go.
+    package func detach(_ id: String) {
+        guard let resolver = attached.removeValue(forKey: id) else { return }
+        loop.remove(resolver.datagram)
+        resolver.stream.close(promise: nil)
+        forwarder.removeContainer(id)
+    }
+
+    /// Leaves new queries to another process that has the same sockets. Those in progress are still answered.
+    package func stopListening() {
+        for resolver in attached.values {
             loop.remove(resolver.datagram)
             resolver.stream.close(promise: nil)
-            forwarder.removeContainer(id)
         }
     }
 
-    /// Opens a resolver in each namespace that lacks one.
-    /// - Returns: containers whose resolver cannot be had, with the reason.
-    package func attach(
-        _ scopes: [String: ResolverScope], upstreams: [String: [String]]
-    ) async -> [String: String] {
-        var failures: [String: String] = [:]
-        for (id, scope) in scopes {
-            let servers = upstreams[id] ?? []
-            if let present = attached[id] {
-                guard present.scope != scope || present.upstreams != servers else { continue }
-                let (effective, own) = settings(of: id, scope, servers)
-                present.view.set(effective, own)
-                attached[id]?.scope = scope
-                attached[id]?.upstreams = servers
-                continue
-            }
-            do {
-                attached[id] = try await open(id, scope, servers)
-            } catch {
-                failures[id] = "\(error)"
-                logger.warning(
-                    "failed to start a container's DNS resolver",
-                    metadata: ["container.id": "\(id)", "error": "\(error)"])
-            }
-        }
-        return failures
-    }
-
-    package func shutdown() { detach(except: [:]) }
-
-    /// A container on internal networks may still query its own servers: those queries cannot leave its networks.
-    private func settings(
-        of id: String, _ scope: ResolverScope, _ addresses: [String]
-    ) -> (ResolverScope, ContainerUpstreams?) {
+    /// Serves copies of `sockets`. For a container that is attached already, it only changes the settings.
+    package func attach(_ id: String, _ settings: ResolverSettings, sockets: ResolverSockets) async throws {
+        var scope = settings.scope
         let own = ContainerUpstreams(
-            containerID: id, addresses: addresses, namespace: namespacePath(id), hasEgress: scope.forwardsUpstream)
-        var scope = scope
+            containerID: id, addresses: settings.upstreams, namespace: settings.namespace,
+            hasEgress: scope.forwardsUpstream)
+        // A container on internal networks may still query its own servers: those queries cannot leave its networks.
         if own != nil { scope.forwardsUpstream = true }
-        return (scope, own)
+        if let present = attached[id] { return present.view.set(scope, own) }
+        attached[id] = try await serve(sockets.duplicate(), ScopeBox(scope, own))
     }
 
-    private func open(_ id: String, _ scope: ResolverScope, _ upstreams: [String]) async throws -> Attached {
-        let sockets = try ResolverSockets.open(inNamespace: namespacePath(id))
-        let (effective, own) = settings(of: id, scope, upstreams)
-        let view = ScopeBox(effective, own)
+    private func serve(_ sockets: ResolverSockets, _ view: ScopeBox) async throws -> Attached {
         let (shared, forwarder) = (self.shared, self.forwarder)
         let datagram = ResolverSocket(sockets.datagram, view, forwarder)
         let stream = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
@@ -114,7 +77,7 @@ package actor NameServer {
             }
             .withBoundSocket(sockets.stream).get()
         loop.add(datagram)
-        return Attached(scope: scope, upstreams: upstreams, view: view, datagram: datagram, stream: stream)
+        return Attached(view: view, datagram: datagram, stream: stream)
     }
 }
 

@@ -1,12 +1,14 @@
 import CLinux
 import Glibc
 import LinuxNetwork
-import SwarmCore
+package import SwarmCore
 
 /// The two sockets of one container's resolver, opened inside its network namespace.
-struct ResolverSockets: Sendable {
-    var datagram: Int32
-    var stream: Int32
+package struct ResolverSockets: Sendable {
+    package let datagram: Int32
+    package let stream: Int32
+
+    package init(datagram: Int32, stream: Int32) { (self.datagram, self.stream) = (datagram, stream) }
 
     /// 127.0.0.11, where every container's resolv.conf points.
     static let address = IPv4Address(127 << 24 | 11)
@@ -14,7 +16,7 @@ struct ResolverSockets: Sendable {
     private static let backlog: Int32 = 64
 
     /// Opens both on free ports and leads port 53 to them, so that the container may serve port 53 itself.
-    static func open(inNamespace path: String) throws(SwarmError) -> ResolverSockets {
+    package static func open(inNamespace path: String) throws(SwarmError) -> ResolverSockets {
         try openInNetworkNamespace(path) { () throws(SwarmError) in
             let datagram = try socket(of: Int32(SOCK_DGRAM.rawValue))
             let stream: Int32
@@ -34,6 +36,19 @@ struct ResolverSockets: Sendable {
             }
             return ResolverSockets(datagram: datagram, stream: stream)
         }
+    }
+
+    /// Leads port 53 to sockets that an earlier daemon has opened, in case the rules have changed since.
+    package func restoreRedirect(inNamespace path: String) throws(SwarmError) {
+        let (udp, tcp) = (clinux_bound_port(datagram), clinux_bound_port(stream))
+        try openInNetworkNamespace(path) { () throws(SwarmError) in try Self.redirect(udp: udp, tcp: tcp) }
+    }
+
+    func duplicate() throws(SwarmError) -> ResolverSockets {
+        let copies = [datagram, stream].map { fcntl($0, F_DUPFD_CLOEXEC, 0) }
+        guard copies.contains(-1) else { return ResolverSockets(datagram: copies[0], stream: copies[1]) }
+        defer { for copy in copies where copy >= 0 { close(copy) } }
+        throw Self.failure("copy its sockets")
     }
 
     /// Rewrites port 53 and back without tracking connections: looking each packet up cost a fifth of an answer

@@ -30,7 +30,7 @@ package struct NetworkZone: Sendable, Equatable {
 }
 
 /// A service on one network.
-package struct ServiceRecord: Sendable, Hashable, Identifiable {
+package struct ServiceRecord: Sendable, Hashable, Identifiable, Codable {
     package let id: String
     package var name: String
     package var aliases: [String]
@@ -54,7 +54,7 @@ package struct ServiceRecord: Sendable, Hashable, Identifiable {
 }
 
 /// A port on which a service's tasks listen.
-package struct PortRecord: Sendable, Hashable {
+package struct PortRecord: Sendable, Hashable, Codable {
     package var name: String?
     /// `tcp`, `udp` or `sctp`.
     package var transport: String
@@ -66,7 +66,7 @@ package struct PortRecord: Sendable, Hashable {
 }
 
 /// A running task of a service.
-package struct EndpointRecord: Sendable, Hashable {
+package struct EndpointRecord: Sendable, Hashable, Codable {
     package var address: IPv4Address
     /// `web.1`
     package var taskName: String
@@ -85,7 +85,7 @@ package struct EndpointRecord: Sendable, Hashable {
 }
 
 /// A container that is no task.
-package struct ContainerRecord: Sendable, Hashable {
+package struct ContainerRecord: Sendable, Hashable, Codable {
     package var address: IPv4Address
     /// The first is its name, the others are aliases.
     package var names: [String]

@@ -1,7 +1,7 @@
 import SwarmCore
 
 /// What one container may resolve.
-package struct ResolverScope: Sendable, Equatable {
+package struct ResolverScope: Sendable, Equatable, Codable {
     /// In order of preference, never the ingress network.
     package var networks: [String]
     /// False when the container is on internal networks only.

@@ -1,6 +1,5 @@
 import CLinux
 import ContainerdRuntime
-import DNSServer
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
@@ -32,6 +31,8 @@ package enum Daemon {
             throw SwarmError(
                 .permissionDenied, "swarmd needs root: it runs containers and programs the kernel's network")
         }
+        let keeperFiles = KeeperFiles(directory: configuration.runDirectory)
+        guard !configuration.stopsKeeper else { return try KeeperProcess.stop(keeperFiles) }
         let formats = StoredFormats(dataDirectory: configuration.dataDirectory)
         try formats.check()
         guard !configuration.stopsContainers else {
@@ -45,6 +46,7 @@ package enum Daemon {
             let runtime = RuntimeConfiguration(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 containerdSocket: configuration.containerdSocket)
+            defer { try? KeeperProcess.stop(keeperFiles) }
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         let webhook = try WebhookClient(configuration, logger: logger)
@@ -53,6 +55,9 @@ package enum Daemon {
         formats.stamp(logger: logger)
         try StateDirectory.make(configuration.runDirectory)
         let sockets = try APISockets(configuration)
+        if configuration.removesEverything { try KeeperProcess.stop(keeperFiles) }
+        let keeper = KeeperSupervisor(keeperFiles, apiSockets: sockets.paths, logger: logger)
+        let pump = configuration.removesEverything ? nil : try keeper.start()
         let containerSocket = configuration.removesEverything ? nil : try sockets.listenForContainers()
         let network = KernelNetwork(
             configuration: .init(runDirectory: configuration.runDirectory + "/network"), logger: logger)
@@ -65,6 +70,7 @@ package enum Daemon {
             insecure: configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
             logger: logger)
         (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
+        runtime.pump = pump
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {
@@ -75,14 +81,12 @@ package enum Daemon {
             sockets.unlinkDockerSocket()
             return
         }
-        let names = try NameServer(
-            host: HostResolverFile(),
-            namespacePath: { network.namespacePath(of: $0) }, logger: logger)
+        let names = await ContainerResolvers(keeper, namespacePath: { network.namespacePath(of: $0) }, logger: logger)
         let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
         let encryptor = await OverlayEncryptor(wireGuard, clock: LoopClock(), logger: logger)
         let ports = NodePorts(
             clock: LoopClock(), storage: DiskLogStorage(), peers: peers,
-            network: KernelContainerNetwork(kernel: network, server: names, encryptor: encryptor), runtime: service,
+            network: KernelContainerNetwork(kernel: network, resolvers: names, encryptor: encryptor), runtime: service,
             prober: SystemProber(runtime: service, peers: peers), terminate: { DaemonProcess.exit(code: 1) },
             encryptor: encryptor)
         let node = await LocalNode(
@@ -100,6 +104,7 @@ package enum Daemon {
         await TrafficObserver.register(node, network, refusals)
         await encryptor.connect(to: node)
         await node.peering.importer.use(network)
+        await node.peering.keeper.inherit(keeper.currentState().directory.networks[ServiceDirectory.importsZone])
         let events = try await node.start()
         let server = try APIServer(
             api, sockets: sockets, containerSocket: containerSocket, dashboardFiles: dashboardFiles
@@ -111,12 +116,13 @@ package enum Daemon {
         }
         // They stop from last to first, each after the one below it has ended.
         let services: [any ServiceLifecycle.Service] = [
+            StopAction { pump?.stop(hasSuccessor: true) },
+            StopAction { await keeper.synchronize() },
             StopAction { await tracing?.finish() },
             StopAction { await node.context.files.finish() },
             StopAction { await node.audit.writer.finish() },
             StopAction { await network.shutdown(removeEverything: false) },
             StopAction { await service.shutdown(everything: false) },
-            StopAction { await names.shutdown() },
             StopAction { await node.driver.stop() },
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followRuntime() },

@@ -51,6 +51,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var removesEverything = false
     /// Stops all containers and containerd, then exits.
     package var stopsContainers = false
+    package var stopsKeeper = false
 
     package static let file = "/etc/swarmd/swarmd.env"
 

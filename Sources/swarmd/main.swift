@@ -7,6 +7,7 @@ import SwarmCore
 import SwarmDaemon
 import Telemetry
 
+await Keeper.runIfInvoked(as: CommandLine.arguments.first ?? "")
 let arguments = Array(CommandLine.arguments.dropFirst())
 if arguments.contains("--help") || arguments.contains("-h") {
     print(SettingsHelp.usage)

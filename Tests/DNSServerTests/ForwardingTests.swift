@@ -1,7 +1,6 @@
 import Foundation
 import Glibc
 import LinuxNetwork
-import Logging
 import NIOCore
 import NIOPosix
 import NameService
@@ -65,9 +64,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
         let names = (0..<2).map { _ in "dns\(getpid())\(UInt32.random(in: 0 ... .max))" }
         for name in names { _ = shell("ip netns add \(name); nsenter --net=/run/netns/\(name) ip link set lo up") }
         defer { for name in names { _ = shell("ip netns del \(name)") } }
-        let server = try NameServer(
-            host: HostResolverFile(path: file.path), upstreamPort: UInt16(port), namespacePath: { "/run/netns/" + $0 },
-            logger: Logger(label: "test"))
+        let server = try NameServer(host: HostResolverFile(path: file.path), upstreamPort: UInt16(port))
         try await body(server, names[0], names[1])
         await server.shutdown()
         withExtendedLifetime(file) {}
@@ -86,7 +83,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
                 try await NamespaceServer.start(in: second, mark: 2),
             ]
             let own = ["127.0.0.11", "127.0.0.1"]
-            _ = await server.attach(
+            try await server.attach(
                 [first: Self.isolated, second: Self.isolated], upstreams: [first: own, second: own])
             #expect(dig(first, "+short app.test") == "198.18.0.1")
             #expect(dig(second, "+short app.test") == "198.18.0.2")
@@ -101,7 +98,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
             let upstream = try await NamespaceServer.start(in: first, mark: 1, count: 200)
             // The namespace has no route to the first server of each list.
             for own in [["192.0.2.1", "::1"], ["2001:db8::1", "127.0.0.1"], ["fe80::1%absent", "fe80::53%lo"]] {
-                _ = await server.attach([first: Self.isolated], upstreams: [first: own])
+                try await server.attach([first: Self.isolated], upstreams: [first: own])
                 #expect(dig(first, "+short +bufsize=4096 +ignore a.test").split(separator: "\n").count == 200)
                 #expect(dig(first, "+bufsize=1232 +ignore a.test").contains("flags: qr tc"))
                 #expect(dig(first, "+short +tcp a.test").split(separator: "\n").count == 200)
@@ -113,7 +110,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
     @Test func `a closed UDP or TCP port fails the query without a timeout`() async throws {
         try await withContainers(TemporaryResolverFile(nil)) { server, first, second in
             let truncating = try await NamespaceServer.start(in: second, mark: 1, count: 0)
-            _ = await server.attach(
+            try await server.attach(
                 [first: Self.isolated, second: Self.isolated], upstreams: [first: ["::1"], second: ["127.0.0.1"]])
             #expect(dig(first, "a.test").contains("SERVFAIL"))
             #expect(dig(second, "a.test").contains("SERVFAIL"))
@@ -125,7 +122,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
         let upstream = try await Upstream()
         let file = try TemporaryResolverFile("nameserver 127.0.0.2\n")
         try await withContainers(file, port: upstream.port) { server, first, _ in
-            _ = await server.attach([first: ResolverScope(networks: [])], upstreams: [first: ["127.0.0.11"]])
+            try await server.attach([first: ResolverScope(networks: [])], upstreams: [first: ["127.0.0.11"]])
             #expect(dig(first, "a.test").contains("SERVFAIL"))
             try "nameserver 127.0.0.2\nnameserver 127.0.0.1\n".write(
                 toFile: file.path, atomically: true, encoding: .utf8)

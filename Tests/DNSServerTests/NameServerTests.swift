@@ -1,6 +1,5 @@
 import Glibc
 import LinuxNetwork
-import Logging
 import NameService
 import SwarmCore
 import Testing
@@ -49,12 +48,10 @@ import Testing
     ) async throws -> NameServer {
         let server = try NameServer(
             host: HostResolverFile(path: (upstream == nil ? unusable : loopback).path),
-            upstreamPort: UInt16(upstream?.port ?? 53),
-            namespacePath: { _ in "/run/netns/\(namespace)" }, logger: Logger(label: "test"))
+            upstreamPort: UInt16(upstream?.port ?? 53))
         await server.replaceDirectory(directory(replicas: replicas))
-        let failures = await server.attach(
-            ["c": ResolverScope(networks: ["n"], forwardsUpstream: forwards)], upstreams: [:])
-        #expect(failures.isEmpty)
+        try await server.attach(
+            [namespace: ResolverScope(networks: ["n"], forwardsUpstream: forwards)], upstreams: [:])
         return server
     }
 

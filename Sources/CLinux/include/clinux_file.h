@@ -17,4 +17,8 @@ int clinux_is_mount_point(const char *directory, const char *name);
 int clinux_copy_extended_attributes(int source, int target);
 /// syncfs(2).
 int clinux_sync_file_system(int descriptor);
+/// Moves up to `count` bytes from a pipe to `offset` in a file without waiting (splice(2)). Returns as read(2) does.
+long clinux_splice_to_file(int pipe, int file, long offset, long count);
+/// Frees a range of a file and keeps its size. Returns 0, or -1 with errno.
+int clinux_punch_hole(int file, long offset, long count);
 #endif

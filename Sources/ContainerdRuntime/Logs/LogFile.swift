@@ -20,6 +20,7 @@ final class LogFile: Sendable {
     private struct State {
         var files: LogFileSet
         var encoder: LogRecordEncoder
+        var destination: LogDestination
         /// The time of the last record.
         var lastTime: Int64 = 0
         var isCompressing = false
@@ -39,7 +40,8 @@ final class LogFile: Sendable {
     /// `formerPath` is where an earlier release kept this log.
     init(path: String, formerPath: String? = nil, format: LogRecordEncoder.Format, retention: LogRetention) {
         let files = LogFileSet(path: path, formerPath: formerPath, retention: retention)
-        state = Mutex(State(files: files, encoder: LogRecordEncoder(format)))
+        let destination = LogDestination(path: path, formerPath: formerPath, format: format, retention: retention)
+        state = Mutex(State(files: files, encoder: LogRecordEncoder(format), destination: destination))
         state.withLock { scheduleCompression(&$0) }
     }
 
@@ -50,6 +52,9 @@ final class LogFile: Sendable {
         return file
     }
 
+    /// Nil for ``nowhere``.
+    var destination: LogDestination? { state.withLock { $0.destination.path.isEmpty ? nil : $0.destination } }
+
     deinit { closeFiles() }
 
     /// Stops all writing, so that the directory can be removed. Readers finish the files that they have open.
@@ -57,7 +62,10 @@ final class LogFile: Sendable {
 
     // MARK: Writing
 
-    func append(_ stream: LogLine.Stream, _ lines: [ArraySlice<UInt8>], _ isPartial: Bool) {
+    /// `willWrite` gets the time of the first record. Each further one is a nanosecond later.
+    func append(
+        _ stream: LogLine.Stream, _ lines: [ArraySlice<UInt8>], _ isPartial: Bool, willWrite: (Int64) -> Void = { _ in }
+    ) {
         guard !lines.isEmpty else { return }
         let now = ImageService.wallClock()
         wake { state in
@@ -65,6 +73,7 @@ final class LogFile: Sendable {
             // Each record gets its own nanosecond: a file is identified by its first time, and Loki drops equal lines
             // of equal time. A clock that was set back by more than a second is followed.
             var time = (0..<1_000_000_000).contains(state.lastTime - now) ? state.lastTime + 1 : now
+            willWrite(time)
             var firstTime = time
             var records: [UInt8] = []
             let bytesMax = state.files.retention.bytesMax
@@ -111,6 +120,7 @@ final class LogFile: Sendable {
     func beginRun(format: LogRecordEncoder.Format) {
         wake { state in
             if state.hasEnded { state.run += 1 }
+            state.destination.setFormat(format)
             (state.hasEnded, state.isDrainOver, state.encoder) = (false, false, LogRecordEncoder(format))
         }
     }
@@ -213,6 +223,19 @@ final class LogFile: Sendable {
             let generation = position == .beginning ? nil : state.files.generation(birth: position.file)
             return state.files.openParts(from: generation ?? 0)
         }
+    }
+
+    /// The time of the newest record on disk.
+    func lastRecordTime() -> Int64? {
+        let all = parts()
+        defer { for part in all { close(part.descriptor) } }
+        var (part, parser) = (all.last { $0.size > 0 }, LogRecordParser())
+        var time: Int64?
+        _ = part?.visitBackwards { record, _ in
+            time = parser.parse(record)?.time.nanoseconds
+            return time == nil
+        }
+        return time
     }
 
     /// What is there, oldest first, and, when `follow`, what comes until the container ends.

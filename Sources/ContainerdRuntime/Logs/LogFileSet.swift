@@ -163,6 +163,19 @@ struct LogFileSet: Sendable {
 
     // MARK: Loading
 
+    /// SIGKILL can end a write in the middle of a record.
+    static func removeIncompleteRecord(at path: String) {
+        let descriptor = unsafe open(path, O_RDWR | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { Glibc.close(descriptor) }
+        var part = LogPart(generation: 0, descriptor: descriptor, size: FileBytes.size(descriptor), birth: 0)
+        guard part.size > 0, part.read(at: part.size - 1, count: 1) != [UInt8(ascii: "\n")] else { return }
+        _ = part.visitBackwards { _, offset in
+            ftruncate(descriptor, off_t(offset))
+            return false
+        }
+    }
+
     /// With its trailing slash.
     private static func directory(of path: String) -> String {
         path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""

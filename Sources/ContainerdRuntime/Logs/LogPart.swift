@@ -45,7 +45,7 @@ struct LogPart: Sendable {
     }
 
     /// Calls `visit` with each record and its offset until it returns false, and returns its last result.
-    private mutating func visitBackwards(_ visit: (ArraySlice<UInt8>, Int) -> Bool) -> Bool {
+    mutating func visitBackwards(_ visit: (ArraySlice<UInt8>, Int) -> Bool) -> Bool {
         var end = size
         // The start of a block belongs to a record that begins in the block before.
         var rest: [UInt8] = []

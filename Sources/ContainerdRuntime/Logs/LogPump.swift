@@ -7,29 +7,14 @@ import SwarmCore
 
 /// One thread that moves every container's output from its pipes into bounded files.
 ///
-/// The shim holds both ends of each FIFO: when swarmd dies, the container blocks after 64 KiB and goes on when the next
-/// swarmd opens the pipe again.
+/// The daemon runs one, and the keeper runs another while there is no daemon. Only one of them reads at a time.
 ///
-/// `@unchecked Sendable`: the state is behind a lock, and the thread owns the descriptors it was given.
-final class LogPump: @unchecked Sendable {
-    private struct Source {
-        var containerID: String
-        var stream: LogLine.Stream
-        var writer: LogFile
-        var splitter = LineSplitter()
-
-        mutating func write(_ bytes: ArraySlice<UInt8>) {
-            splitter.split(bytes) { [writer, stream] lines, isPartial in writer.append(stream, lines, isPartial) }
-        }
-
-        mutating func writeUnfinishedLine() {
-            let rest = splitter.takeUnfinishedLine()
-            if !rest.isEmpty { writer.append(stream, [rest[...]], true) }
-        }
-    }
-
+/// `@unchecked Sendable`: the state is behind a lock.
+package final class LogPump: @unchecked Sendable {
     private struct State {
-        var sources: [Int32: Source] = [:]
+        var sources: [Int32: OutputSource] = [:]
+        /// By container: the logs that ``takeOver`` has opened and nobody has claimed yet.
+        var inherited: [String: LogFile] = [:]
         /// By container: its attached clients.
         var taps: [String: [OutputTap]] = [:]
         /// Not read until a slow client has caught up.
@@ -40,61 +25,96 @@ final class LogPump: @unchecked Sendable {
 
     private let state = Mutex(State())
     private let poll: Int32
+    private let observer: (any OutputPipeObserver)?
     /// Used only under the lock.
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
     /// Enough reads to empty a pipe of the largest default size, 1 MiB.
     private static let finalReadsMax = 16
 
-    init() {
+    package init(observer: (any OutputPipeObserver)? = nil) {
+        self.observer = observer
         poll = clinux_epoll_create()
-        let retained = unsafe Unmanaged.passUnretained(self).toOpaque()
+        let retained = unsafe Unmanaged.passRetained(self).toOpaque()
         var thread = pthread_t()
         let status = unsafe pthread_create(
             &thread, nil,
             { raw in
                 guard let raw = unsafe raw else { return nil }
-                unsafe Unmanaged<LogPump>.fromOpaque(raw).takeUnretainedValue().run()
+                unsafe Unmanaged<LogPump>.fromOpaque(raw).takeRetainedValue().run()
                 return nil
             }, retained)
         precondition(status == 0, "pthread_create failed: the host's thread limit is reached")
         pthread_detach(thread)
     }
 
-    /// Reads `descriptor` until its writers are gone; takes ownership of it.
-    func add(_ descriptor: Int32, containerID: String, stream: LogLine.Stream, to file: LogFile) {
-        file.sourceOpened()
-        state.withLock {
-            $0.sources[descriptor] = Source(containerID: containerID, stream: stream, writer: file)
+    /// Reads one container's pipes until their writers are gone. A FIFO that is being read already is skipped.
+    func add(_ pipes: [OutputPipe], to file: LogFile) {
+        state.withLock { state in
+            let new = pipes.filter { pipe in
+                !state.sources.values.contains { $0.pipe.settings.path == pipe.settings.path }
+            }.map { OutputSource($0, log: file) }
+            for (source, unlogged) in zip(new, new.map { $0.recover() }) {
+                file.sourceOpened()
+                source.write(unlogged)
+                state.sources[source.pipe.descriptor.number] = source
+                observer?.pipeOpened(source.pipe)
+                clinux_epoll_add(poll, source.pipe.descriptor.number)
+            }
         }
-        clinux_epoll_add(poll, descriptor)
     }
 
     func remove(containerID: String) {
-        let (own, taps) = state.withLock { state in
-            let own = state.sources.filter { $0.value.containerID == containerID }
-            for (descriptor, var source) in own {
+        let taps = state.withLock { state in
+            for source in state.sources.values where source.containerID == containerID {
                 // Clients and collectors still get the last output of a container that is removed as soon as it ends.
                 for _ in 0..<Self.finalReadsMax {
-                    let count = unsafe read(descriptor, &buffer, buffer.count)
-                    guard count > 0 else { break }
-                    for tap in state.taps[containerID] ?? [] { tap.put(source.stream, Array(buffer.prefix(count))) }
-                    source.write(buffer.prefix(count))
+                    guard let count = move(from: source, state), count > 0 else { break }
                 }
-                source.writeUnfinishedLine()
-                state.sources[descriptor] = nil
-                state.parked.remove(descriptor)
-                close(descriptor)
+                end(source, &state)
             }
-            return (own, state.taps.removeValue(forKey: containerID) ?? [])
+            state.inherited[containerID] = nil
+            return state.taps.removeValue(forKey: containerID) ?? []
         }
-        for source in own.values { source.writer.sourceClosed() }
         for tap in taps { tap.end() }
     }
 
-    /// Writes the output that still waits for its newline, which would be lost with this process.
-    func writeUnfinishedLines() {
+    // MARK: Changing processes
+
+    package var isIdle: Bool { state.withLock { $0.sources.isEmpty } }
+
+    /// Continues where another process has stopped, or was killed.
+    package func takeOver(_ pipes: [OutputPipe], allowsCompression: Bool) {
+        for (id, pipes) in Dictionary(grouping: pipes, by: \.settings.containerID) {
+            guard let log = pipes.first?.settings.log else {
+                add(pipes, to: .nowhere)
+                continue
+            }
+            if pipes.contains(where: { OutputJournal(pipePath: $0.settings.path)?.wasInterrupted == true }) {
+                LogFileSet.removeIncompleteRecord(at: log.path)
+            }
+            let file = log.open(allowsCompression: allowsCompression)
+            state.withLock { $0.inherited[id] = file }
+            add(pipes, to: file)
+        }
+    }
+
+    /// The log that ``takeOver`` has opened for the container. Its files must not be opened a second time.
+    func claimLog(of containerID: String) -> LogFile? {
+        state.withLock { $0.inherited.removeValue(forKey: containerID) }
+    }
+
+    /// Stops reading, and returns the pipes that have not ended.
+    ///
+    /// - Parameter hasSuccessor: whether lines that wait for their newline can be left in the journals.
+    @discardableResult
+    package func stop(hasSuccessor: Bool) -> [OutputPipe] {
         state.withLock { state in
-            for descriptor in Array(state.sources.keys) { state.sources[descriptor]?.writeUnfinishedLine() }
+            for (descriptor, source) in state.sources {
+                clinux_epoll_remove(poll, descriptor)
+                if !hasSuccessor || !source.hasJournal { source.writeUnfinishedLine() }
+            }
+            defer { (state.sources, state.inherited, state.parked) = ([:], [:], []) }
+            return state.sources.values.map(\.pipe)
         }
     }
 
@@ -141,30 +161,40 @@ final class LogPump: @unchecked Sendable {
     /// Looks and reads under the lock, as descriptors are closed under it: a number that was ready a moment ago may
     /// belong to somebody else by now, and reading it would take that one's bytes (it took containerd's answers).
     private func drain(_ descriptor: Int32) {
-        let (ended, taps) = state.withLock { state -> (LogFile?, [OutputTap]) in
-            guard var source = state.sources[descriptor] else { return (nil, []) }
+        let taps = state.withLock { state -> [OutputTap] in
+            guard let source = state.sources[descriptor] else { return [] }
             guard !state.isHeldUp(source.containerID) else {
                 clinux_epoll_remove(poll, descriptor)
                 state.parked.insert(descriptor)
-                return (nil, [])
+                return []
             }
-            let count = unsafe read(descriptor, &buffer, buffer.count)
-            if count > 0 {
-                for tap in state.taps[source.containerID] ?? [] {
-                    tap.put(source.stream, Array(buffer.prefix(count)))
-                }
-                source.write(buffer.prefix(count))
-                state.sources[descriptor] = source
-            } else if count == 0 || (errno != EAGAIN && errno != EINTR) {
-                source.writeUnfinishedLine()
-                state.sources[descriptor] = nil
-                close(descriptor)
-                let isLast = !state.sources.values.contains { $0.containerID == source.containerID }
-                return (source.writer, isLast ? state.taps.removeValue(forKey: source.containerID) ?? [] : [])
-            }
-            return (nil, [])
+            guard move(from: source, state) == nil else { return [] }
+            end(source, &state)
+            let isLast = !state.sources.values.contains { $0.containerID == source.containerID }
+            return isLast ? state.taps.removeValue(forKey: source.containerID) ?? [] : []
         }
-        ended?.sourceClosed()
         for tap in taps { tap.end() }
+    }
+
+    /// Reads once. Returns the number of bytes, or nil at the end of the pipe.
+    private func move(from source: OutputSource, _ state: State) -> Int? {
+        let count = source.read(into: &buffer)
+        guard let count, count > 0 else { return count }
+        for tap in state.taps[source.containerID] ?? [] {
+            tap.put(source.pipe.settings.stream, Array(buffer.prefix(count)))
+        }
+        source.write(buffer.prefix(count))
+        return count
+    }
+
+    private func end(_ source: OutputSource, _ state: inout State) {
+        let descriptor = source.pipe.descriptor.number
+        source.writeUnfinishedLine()
+        // Closing the descriptor would not end the watch, because the keeper has a copy of it.
+        clinux_epoll_remove(poll, descriptor)
+        state.sources[descriptor] = nil
+        state.parked.remove(descriptor)
+        observer?.pipeClosed(path: source.pipe.settings.path)
+        source.log.sourceClosed()
     }
 }

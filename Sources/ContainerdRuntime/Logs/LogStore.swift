@@ -10,11 +10,12 @@ import SwarmModel
 struct LogStore {
     let forwarders: LogForwarders
     private let dataDirectory: String
+    private let pump: LogPump
     private let logger: Logger
     private var files: [String: LogFile] = [:]
 
-    init(dataDirectory: String, logger: Logger) {
-        (self.dataDirectory, self.logger) = (dataDirectory, logger)
+    init(dataDirectory: String, pump: LogPump, logger: Logger) {
+        (self.dataDirectory, self.pump, self.logger) = (dataDirectory, pump, logger)
         forwarders = LogForwarders(directory: dataDirectory + "/log-buffers", logger: logger)
     }
 
@@ -56,10 +57,12 @@ struct LogStore {
         let name = driver == .jsonFile ? LogDriver.jsonFileName(containerID: record.id) : "local-logs/container.log"
         let path = directory + "/" + name
         if driver == .jsonFile { writeDescription(of: origin, logPath: path, to: directory + "/config.v2.json") }
+        if let inherited = pump.claimLog(of: record.id) { files[record.id] = inherited }
         if driver.hasCollector {
             do throws(SwarmError) {
                 files[record.id] = try forwarders.start(
-                    LogEnvelope(driver: driver, options: options, origin: origin), containerID: record.id)
+                    LogEnvelope(driver: driver, options: options, origin: origin), containerID: record.id,
+                    openLog: files[record.id])
             } catch {
                 logger.error(
                     "failed to start the log driver; the container's output is not forwarded",

@@ -37,7 +37,14 @@ struct OutputPipes {
 
     /// The pump owns the descriptors afterwards.
     func attach(to pump: LogPump, containerID: String, file: LogFile) {
-        for reader in readers { pump.add(reader.descriptor, containerID: containerID, stream: reader.stream, to: file) }
+        let pipes = readers.compactMap { reader in
+            let isError = reader.stream == .stderr
+            let settings = OutputPipe.Settings(
+                path: isError ? stderr : stdout, containerID: containerID, isStandardError: isError,
+                log: file.destination)
+            return SharedDescriptor(reader.descriptor).map { OutputPipe(settings, descriptor: $0) }
+        }
+        pump.add(pipes, to: file)
     }
 
     func close() {

@@ -1,7 +1,7 @@
 /// A domain name in wire form, without the root label (RFC 1035 §3.1).
 ///
 /// Equality is by bytes; ``lowercased`` makes it the case-insensitive equality of RFC 4343.
-package struct Name: Sendable, Hashable, CustomStringConvertible {
+package struct Name: Sendable, Hashable, CustomStringConvertible, Codable {
     /// Length-prefixed labels, at most 254 bytes.
     package private(set) var wire: [UInt8]
 

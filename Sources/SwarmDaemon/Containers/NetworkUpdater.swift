@@ -59,7 +59,7 @@ final class NetworkUpdater {
         (taskVersion, standaloneVersion, isApplying) = (nil, nil, true)
         let (networking, localNames) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
         var names = localNames
-        if let zone = imports?.zone { names.directory.networks[zone.id] = zone }
+        if let zone = imports?.servedZone { names.directory.networks[zone.id] = zone }
         let needsImportRules = exchange(&haveImportsChanged, with: false)
         let endSpans = driver.tracer?.willApply(tasks.networking)
         Task { [generation = driver.generation, names] in

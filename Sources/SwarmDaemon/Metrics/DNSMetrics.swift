@@ -3,7 +3,7 @@ import Telemetry
 
 /// The metrics of the containers' DNS server.
 enum DNSMetrics {
-    static func add(_ counters: NameCounters, to page: inout MetricsPage) {
+    static func add(_ counters: QueryCounts, to page: inout MetricsPage) {
         let bounds = QueryStatistics.boundsInNanoseconds.map { Double($0) / 1e9 }
         for (source, statistics) in [("local", counters.local), ("upstream", counters.upstream)] {
             for (result, count) in zip(QueryStatistics.results, statistics.resultCounts) {

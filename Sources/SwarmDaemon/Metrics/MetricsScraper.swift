@@ -58,7 +58,7 @@ actor MetricsScraper {
         let swarm = await SwarmMetrics(driver, at: context.clock.now())
         DockerMetrics.add(context.facts, containers, swarm, to: &page)
         swarm?.add(to: &page)
-        context.ports.network.addMetrics(to: &page)
+        await context.ports.network.addMetrics(to: &page)
         PrometheusRegistry.shared.add(to: &page)
         return await context.usage.addingMetrics(
             to: page, of: containers, at: context.clock.timestamp(),

@@ -47,6 +47,8 @@ final class ImportRelay {
 
     func use(_ kernel: KernelNetwork) { self.kernel = kernel }
 
+    var servedZone: NetworkZone? { zone ?? keeper.inheritedZone }
+
     func directoryChanged() { zone = keeper.directory.zone }
 
     /// Makes the sockets and rules match the networks that exist. One call at a time.

@@ -1,6 +1,7 @@
 import Dispatching
 import LibCrypto
 import ClusterSecurity
+import NameService
 import NodeLifecycle
 import Peering
 import Store
@@ -26,6 +27,8 @@ final class PeerDirectoryKeeper {
     private static let totalTimeout: Duration = .seconds(15)
 
     private(set) var directory: PeerDirectory = PeerDirectory()
+    /// The names that the last daemon served. They stay in use until a manager has sent the directory.
+    private(set) var inheritedZone: NetworkZone?
     /// On a manager: when its last unused token expires.
     private(set) var invitesUntil: Timestamp?
     /// The result of the last ``credentials()``, for other threads.
@@ -49,6 +52,8 @@ final class PeerDirectoryKeeper {
 
     /// Whether the node has a session with a leader in which it has not asked yet.
     var needsQuery: Bool { !isQuerying && driver.machine?.session.session.map { $0 != queriedSession } == true }
+
+    func inherit(_ zone: NetworkZone?) { inheritedZone = zone }
 
     func reset() {
         (revision, versions, queriedSession, invitesUntil) = (nil, nil, nil, nil)
@@ -134,7 +139,7 @@ final class PeerDirectoryKeeper {
     }
 
     private func adopt(_ new: PeerDirectory) {
-        guard new != directory else { return }
+        guard inheritedZone.take() != nil || new != directory else { return }
         (directory, credentialSource) = (new, [])
         if (try? credentials()) == nil { shared.withLock { $0 = nil } }
         onChange()

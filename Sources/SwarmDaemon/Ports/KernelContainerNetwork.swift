@@ -10,8 +10,9 @@ import Telemetry
 /// The kernel's networks together with the embedded DNS server.
 struct KernelContainerNetwork: ContainerNetwork {
     let kernel: KernelNetwork
-    let server: NameServer
+    let resolvers: ContainerResolvers
     let encryptor: OverlayEncryptor
+    let host = HostResolverFile()
     let connections = ConnectionCounter()
     let updates = Timer(
         "engine_daemon_network_actions_seconds", help: "Time that a change of the node's networks took.",
@@ -23,7 +24,7 @@ struct KernelContainerNetwork: ContainerNetwork {
         let began = ContinuousClock.now
         defer { updates.record(began.duration(to: .now)) }
         // Names go before their addresses do, and a new namespace is served only once it exists.
-        await server.forget(allBut: names)
+        await resolvers.withdraw(allBut: names)
         let encryptionFailure = await encryptor.prepare(for: networking)
         var report = await kernel.apply(networking, onNamespace: onNamespace)
         if let encryptionFailure {
@@ -38,14 +39,14 @@ struct KernelContainerNetwork: ContainerNetwork {
                 failures[container] = failures[container] ?? reason
             }
         }
-        failures.merge(await server.serve(names)) { first, _ in first }
+        failures.merge(await resolvers.serve(names)) { first, _ in first }
         return (failures, report.ports)
     }
 
     func subnet(ofNetwork id: String) async -> IPv4Subnet? { await kernel.subnet(ofNetwork: id) }
     func makeParent(_ link: String) async throws(SwarmError) { try await kernel.makeParent(link) }
     func hostRoutes() -> [IPv4Subnet] { kernel.hostRoutes() }
-    func hostResolver() -> ResolverConfiguration { server.host.read() }
+    func hostResolver() -> ResolverConfiguration { host.read() }
 
     func busyConnections(inNamespace path: String, countsRecentClients: Bool) async throws(SwarmError) -> Int {
         try await connections.busyConnections(of: .namespace(path: path), countsRecentClients: countsRecentClients)
@@ -59,22 +60,13 @@ struct KernelContainerNetwork: ContainerNetwork {
         try await kernel.canaryConnections()
     }
 
-    func addMetrics(to page: inout MetricsPage) { DNSMetrics.add(server.counters, to: &page) }
+    func addMetrics(to page: inout MetricsPage) async {
+        await resolvers.keeper.synchronize()
+        DNSMetrics.add(resolvers.keeper.recentCounts, to: &page)
+    }
 
     func droppedQueries() -> (malformed: Int, refused: Int) {
-        let counters = server.counters
+        let counters = resolvers.keeper.recentCounts
         return (counters.malformed, counters.refused)
-    }
-}
-
-extension NameServer {
-    fileprivate func forget(allBut view: NameSpaceView) {
-        replaceDirectory(view.directory)
-        detach(except: view.scopes)
-    }
-
-    fileprivate func serve(_ view: NameSpaceView) async -> [String: String] {
-        forget(allBut: view)
-        return await attach(view.scopes, upstreams: view.upstreams)
     }
 }

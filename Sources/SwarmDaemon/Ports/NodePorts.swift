@@ -128,7 +128,7 @@ protocol ContainerNetwork: Sendable {
     func hostResolver() -> ResolverConfiguration
     /// How many DNS queries so far were malformed, or refused because of load.
     func droppedQueries() -> (malformed: Int, refused: Int)
-    func addMetrics(to page: inout MetricsPage)
+    func addMetrics(to page: inout MetricsPage) async
 }
 
 /// The part of `ContainerRuntime` that changes a container's life cycle. The API uses the rest directly.

@@ -186,6 +186,10 @@ enum DaemonSettings {
             "stop-containers", .command,
             "Stop all containers and containerd, then exit. For the host's shutdown, after the daemon has stopped"
         ) { $0.stopsContainers = try $1.bool() },
+        DaemonSetting(
+            "stop-keeper", .command,
+            "Stop the process that serves DNS and logs container output while the daemon is stopped, then exit"
+        ) { $0.stopsKeeper = try $1.bool() },
     ]
 
     private static let logLevels = Logger.Level.allCases.map(\.rawValue).joined(separator: ", ")

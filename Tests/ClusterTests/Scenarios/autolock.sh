@@ -9,7 +9,8 @@ clear() { grep -q 'PRIVATE KEY' "$(file "$1")" && ! grep -q 'SWARM SEALED KEYS' 
 node_is() { [ "$(on "$1" info -f '{{.Swarm.LocalNodeState}}')" = "$2" ]; }
 says 'no unlock key is set' docker swarm unlock-key
 says 'swarm is not locked' bash -c "echo x | '$root/Scripts/cluster' ctl 1 swarm unlock"
-docker service create -q -d --name web --stop-grace-period 1s --replicas 3 busybox:latest sleep 10000 >/dev/null 2>&1
+docker network create -d overlay app >/dev/null
+docker service create -q -d --name web --network app --stop-grace-period 1s --replicas 3 busybox:latest sleep 10000 >/dev/null 2>&1
 eventually 20 "three tasks" runs web 3
 key=$(docker swarm update --autolock=true | grep -o 'SWMKEY-1-[^ ]*')
 is "the key, asked again by docker and by swarmctl" "$key $key" "$(docker swarm unlock-key -q) $(cluster ctl 2 swarm unlock-key -q)"
@@ -24,6 +25,7 @@ cluster stop 3; cluster start 3
 node_is 3 locked || fail "node 3 is $(on 3 info -f '{{.Swarm.LocalNodeState}}')"
 is "its ping" locked "$(curl -s -o /dev/null -D - --unix-socket "$CLUSTER_DIR/n3/swarmd.sock" http://d/_ping | sed -n 's/^Swarm: \(.*\)\r$/\1/p')"
 for pid in $before; do kill -0 "$pid" || fail "a container died with its locked manager"; done
+nsenter -t "$pid" -n dig +short web @127.0.0.11 | finds '^10\.' || fail "a locked manager's task resolves no name"
 says 'needs to be unlocked' on 3 node ls
 says 'needs to be unlocked' on 3 service create busybox
 says 'Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.' on 3 swarm leave

@@ -23,7 +23,7 @@ trace() {
   echo "snapshots $(snapshots)"
   echo "shims $(pgrep -fc "containerd-shim.*$CLUSTER_NAME" || true)"
 }
-descriptors() { ls "/proc/$pid/fd" | wc -l; }
+descriptors() { ls "/proc/$pid/fd" "/proc/$(in_node cat /run/swarmd/keeper.pid)/fd" | wc -l; }
 # Without the pages of the program itself, of which more and more are touched.
 memory() { awk '/^RssAnon/ {print $2}' "/proc/$pid/status"; }
 docker network create -d overlay keep >/dev/null

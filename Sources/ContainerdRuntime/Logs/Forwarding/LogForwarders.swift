@@ -32,7 +32,7 @@ final class LogForwarders: Sendable {
 
     /// Returns the log whose lines are forwarded. A call with the same envelope as before changes nothing.
     @discardableResult
-    func start(_ envelope: LogEnvelope, containerID: String) throws(SwarmError) -> LogFile {
+    func start(_ envelope: LogEnvelope, containerID: String, openLog: LogFile? = nil) throws(SwarmError) -> LogFile {
         guard let driver = LogDriver(name: envelope.driver),
             let collector = try Collector(driver: driver, options: envelope.options)
         else { throw SwarmError(.invalidArgument, "log driver '\(envelope.driver)' has no collector") }
@@ -45,7 +45,8 @@ final class LogForwarders: Sendable {
             try buffer.create(envelope)
             buffer.setRemoved(at: nil)
             previous?.task.cancel()
-            let file = openFile ?? LogFile(path: buffer.logPath, format: .text, retention: retention)
+            let inherited = openLog?.destination?.path == buffer.logPath ? openLog : nil
+            let file = openFile ?? inherited ?? LogFile(path: buffer.logPath, format: .text, retention: retention)
             var logger = logger
             logger[metadataKey: "container.id"] = "\(containerID)"
             let forwarder = LogForwarder(

@@ -1,0 +1,29 @@
+import LogDrivers
+
+/// What another process must know to continue a log. The names are keys in the keeper's protocol.
+struct LogDestination: Sendable, Codable {
+    let path: String
+    let formerPath: String?
+    /// Nil for the text format.
+    private var jsonAttributes: [String: String]?
+    private let bytesMax: Int
+    private let filesMax: Int
+    private let compresses: Bool
+
+    init(path: String, formerPath: String?, format: LogRecordEncoder.Format, retention: LogRetention) {
+        (self.path, self.formerPath) = (path, formerPath)
+        (bytesMax, filesMax, compresses) = (retention.bytesMax, retention.filesMax, retention.compresses)
+        setFormat(format)
+    }
+
+    mutating func setFormat(_ format: LogRecordEncoder.Format) {
+        jsonAttributes = if case .json(let attributes) = format { attributes } else { nil }
+    }
+
+    func open(allowsCompression: Bool) -> LogFile {
+        LogFile(
+            path: path, formerPath: formerPath, format: jsonAttributes.map { .json(attributes: $0) } ?? .text,
+            retention: LogRetention(bytesMax: bytesMax, filesMax: filesMax, compresses: compresses && allowsCompression)
+        )
+    }
+}

@@ -1,0 +1,82 @@
+import SwarmCore
+
+/// The difference between two ``ServiceDirectory`` values. Its size follows the change, not the directory.
+package struct DirectoryUpdate: Sendable, Codable {
+    /// Replaces the middle of a list.
+    private struct ListEdit<Item: Sendable & Codable & Equatable>: Sendable, Codable {
+        let prefix: Int
+        let suffix: Int
+        let middle: [Item]
+
+        init(from old: [Item], to new: [Item]) {
+            var (old, rest): (ArraySlice<Item>, ArraySlice<Item>) = (old[...], new[...])
+            while !old.isEmpty, old.first == rest.first { (old, rest) = (old.dropFirst(), rest.dropFirst()) }
+            while !old.isEmpty, old.last == rest.last { (old, rest) = (old.dropLast(), rest.dropLast()) }
+            (prefix, suffix, middle) = (rest.startIndex, new.count - rest.endIndex, Array(rest))
+        }
+
+        func applied(to old: [Item]) -> [Item] { Array(old.prefix(prefix)) + middle + Array(old.suffix(suffix)) }
+    }
+
+    private struct ServiceEdit: Sendable, Codable {
+        /// Without its endpoints.
+        let record: ServiceRecord
+        let endpoints: ListEdit<EndpointRecord>
+    }
+
+    private struct ZoneEdit: Sendable, Codable {
+        let id: String
+        let name: String
+        let isInternal: Bool
+        let ipv6: IPv6Mapping?
+        let containers: ListEdit<ContainerRecord>
+        var services: [ServiceEdit] = []
+        var removedServices: [String] = []
+
+        init(from old: NetworkZone?, to new: NetworkZone) {
+            (id, name, isInternal, ipv6) = (new.id, new.name, new.isInternal, new.ipv6)
+            containers = ListEdit(from: old?.containers ?? [], to: new.containers)
+            for change in new.services.changes(since: old?.services ?? []) {
+                guard var record = change.new else {
+                    removedServices.append(change.id)
+                    continue
+                }
+                let edit: ListEdit<EndpointRecord> = ListEdit(from: change.old?.endpoints ?? [], to: record.endpoints)
+                record.endpoints = []
+                services.append(ServiceEdit(record: record, endpoints: edit))
+            }
+        }
+
+        func applied(to old: NetworkZone?) -> NetworkZone {
+            var zone: NetworkZone = NetworkZone(
+                id: id, name: name, isInternal: isInternal, ipv6: ipv6,
+                containers: containers.applied(to: old?.containers ?? []))
+            zone.services = old?.services ?? []
+            for id in removedServices { zone.services.remove(id: id) }
+            for edit in services {
+                var record: ServiceRecord = edit.record
+                record.endpoints = edit.endpoints.applied(to: zone.services[id: record.id]?.endpoints ?? [])
+                zone.services.put(record)
+            }
+            return zone
+        }
+    }
+
+    private var zones: [String: ZoneEdit] = [:]
+    private let removedZones: [String]
+
+    package init(from old: ServiceDirectory, to new: ServiceDirectory) {
+        removedZones = old.networks.keys.filter { new.networks[$0] == nil }
+        for (key, zone) in new.networks where old.networks[key] != zone {
+            zones[key] = ZoneEdit(from: old.networks[key], to: zone)
+        }
+    }
+
+    package var isEmpty: Bool { zones.isEmpty && removedZones.isEmpty }
+
+    /// `directory` must equal the one that this update was made from.
+    package func apply(to directory: inout ServiceDirectory) {
+        for key in removedZones { directory.networks[key] = nil }
+        for (key, edit) in zones { directory.networks[key] = edit.applied(to: directory.networks[key]) }
+    }
+}

@@ -1,0 +1,28 @@
+import NameService
+import SwarmCore
+import Testing
+
+@Suite struct DirectoryUpdateTests {
+    @Test func `updates reproduce any series of directories`() {
+        var generator = SeededGenerator(seed: 1)
+        func numbers() -> [UInt32] { (0..<4).filter { _ in Int.random(in: 0..<4, using: &generator) > 0 } }
+        func service(_ number: UInt32) -> ServiceRecord {
+            let endpoints: [EndpointRecord] = numbers().map {
+                EndpointRecord(address: IPv4Address($0 / 2), taskName: "t", containerName: "c", containerID: "i")
+            }
+            return ServiceRecord(name: "s\(number)", aliases: numbers().map { "a\($0)" }, endpoints: endpoints)
+        }
+        var copy = ServiceDirectory()
+        for _ in 0..<200 {
+            var next = ServiceDirectory()
+            for number in numbers() {
+                next.networks["\(number)"] = NetworkZone(
+                    id: "\(number)", name: "n\(numbers().count)", services: numbers().map(service),
+                    containers: numbers().map { ContainerRecord(address: IPv4Address($0), names: ["c"]) })
+            }
+            DirectoryUpdate(from: copy, to: next).apply(to: &copy)
+            #expect(copy == next)
+            #expect(DirectoryUpdate(from: copy, to: next).isEmpty)
+        }
+    }
+}
