@@ -53,32 +53,38 @@ final class NetworkUpdater {
     /// one is applied are applied together afterwards.
     func applyChanges() {
         guard !isApplying, taskVersion != nil || standaloneVersion != nil || haveImportsChanged, let standalone,
-            standalone.machine.isReady, let tasks
+            standalone.machine.isReady, tasks != nil
         else { return }
+        isApplying = true
+        // Not in this turn: after a restart, the agent has yet to learn which standalone containers keep their names.
+        Task { await apply(standalone) }
+    }
+
+    private func apply(_ standalone: StandaloneDriver) async {
+        guard let tasks else { return isApplying = false }
         let (forTasks, forStandalone) = (taskVersion, standaloneVersion)
-        (taskVersion, standaloneVersion, isApplying) = (nil, nil, true)
+        (taskVersion, standaloneVersion) = (nil, nil)
         let (networking, localNames) = standalone.machine.networking.merged(into: tasks.networking, tasks.names)
         var names = localNames
         if let zone = imports?.servedZone { names.directory.networks[zone.id] = zone }
         let needsImportRules = exchange(&haveImportsChanged, with: false)
         let endSpans = driver.tracer?.willApply(tasks.networking)
-        Task { [generation = driver.generation, names] in
-            // A name must not resolve before its rules exist, nor a container start before them.
-            if needsImportRules { await imports?.update(networking) }
-            let (failures, ports) = await context.ports.network.apply(networking, names) { [driver] id in
-                driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
-            }
-            await imports?.update(networking)
-            endSpans?(ports)
-            isApplying = false
-            if let forTasks {
-                driver.step(
-                    .agent(.networkApplied(version: forTasks, failures: failures, ports: ports)), of: generation)
-            }
-            if let forStandalone {
-                standalone.step(.networkApplied(version: forStandalone, failures: failures, ports: ports))
-            }
-            applyChanges()
+        let generation = driver.generation
+        // A name must not resolve before its rules exist, nor a container start before them.
+        if needsImportRules { await imports?.update(networking) }
+        let (failures, ports) = await context.ports.network.apply(networking, names) { [driver] id in
+            driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
         }
+        await imports?.update(networking)
+        endSpans?(ports)
+        isApplying = false
+        if let forTasks {
+            driver.step(
+                .agent(.networkApplied(version: forTasks, failures: failures, ports: ports)), of: generation)
+        }
+        if let forStandalone {
+            standalone.step(.networkApplied(version: forStandalone, failures: failures, ports: ports))
+        }
+        applyChanges()
     }
 }

@@ -14,8 +14,8 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     private static let checkInterval: DispatchTimeInterval = .seconds(2)
     /// The least time between two starts, for a keeper that fails again and again.
     private static let launchInterval: DispatchTimeInterval = .milliseconds(500)
-    /// A daemon that was just killed may still be connected. The attempts are 100 ms apart.
-    private static let adoptionAttemptsMax: Int = 20
+    /// A killed daemon stays connected until the kernel has ended its last thread. The attempts are 100 ms apart.
+    private static let adoptionAttemptsMax: Int = 300
 
     private let files: KeeperFiles
     private let apiSockets: [String]
