@@ -157,8 +157,10 @@ struct KernelIPv6 {
         let (old, prefix, namespace) = (observed.ruleset, configuration.namePrefix, configuration.hostNamespace)
         observed.ruleset = nil
         let steps: [String]? = old.flatMap { ruleset.transactions(from: $0, prefix: prefix) }
-        if steps?.allSatisfy({ (try? nftables.run($0, in: namespace)) != nil }) != true {
-            try nftables.run(ruleset.replacement(prefix: prefix), in: namespace)
+        if ruleset.isEmpty {
+            try nftables.run(WholeTable.removal(of: IPv6HostRuleset.tableName), in: namespace)
+        } else if steps?.allSatisfy({ (try? nftables.run($0, in: namespace)) != nil }) != true {
+            try nftables.replace(ruleset.replacement(prefix: prefix), in: namespace)
         }
         observed.ruleset = ruleset
         if let sweep = IPv6FlowFilter(from: old, to: ruleset, ownAddresses: observed.host.attachedSubnets) {

@@ -69,6 +69,7 @@ extension KernelNetwork {
                 try IPv6Namespace.disableInNewNetwork()
                 return try NamespaceHandles(networkID: network.id)
             }
+            newNamespaces.insert(path)
         }
         let socket = try handles(network.id).netlink
         try socket.setUp(1, "bring up the loopback interface of network \(network.name)")
@@ -154,7 +155,7 @@ extension KernelNetwork {
 
     /// Tries the small steps; when the kernel disagrees about what is there, replaces everything.
     private func load(
-        _ steps: [String]?, or replacement: @autoclosure () -> String, in namespace: String?
+        _ steps: [String]?, or replacement: @autoclosure () -> WholeTable, in namespace: String?
     ) throws(SwarmError) {
         if let steps {
             do throws(SwarmError) {
@@ -165,7 +166,11 @@ extension KernelNetwork {
                     "failed to update the nftables rules in place; reloading them", metadata: ["error": "\(error)"])
             }
         }
-        try nftables.run(replacement(), in: namespace)
+        if let namespace, newNamespaces.contains(namespace) {
+            try nftables.run(replacement().creation, in: namespace)
+        } else {
+            try nftables.replace(replacement(), in: namespace)
+        }
     }
 
     private func setHostRuleset(_ ruleset: HostRuleset) throws(SwarmError) {

@@ -79,6 +79,8 @@ package actor KernelNetwork {
     /// The bridge port of each container interface.
     var portLinks: [PortID: (networkID: String, index: Int32, name: String)] = [:]
     var nftables = NFTablesPool()
+    /// The paths of the namespaces that the running plan has created. They have no traffic yet.
+    var newNamespaces: Set<String> = []
     var firewall: HostFirewall
     var ipv6: KernelIPv6
     var policy: KernelPolicy
@@ -257,9 +259,7 @@ package actor KernelNetwork {
             try? observe()
             var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
             applyIPv6(DesiredNetworking(), &report)
-            _ = try? nftables.run(
-                "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n",
-                in: configuration.hostNamespace)
+            _ = try? nftables.run(WholeTable.removal(of: HostRuleset.tableName), in: configuration.hostNamespace)
             for directory in ["/netns", "/networks", ""] {
                 removeDirectory(configuration.runDirectory + directory)
             }
@@ -282,7 +282,7 @@ package actor KernelNetwork {
         var done: [NetworkOperation] = []
         for (subject, words) in plan.refusals { report.add(subject, words) }
         var failures: Set<String> = []
-        defer { loggedFailures = failures }
+        defer { (loggedFailures, newNamespaces) = (failures, []) }
         // An empty namespace depends on nothing, and is all that the creation of its container waits for.
         let namespaces = plan.operations.filter { $0.createdSandboxID != nil }
         for operation in namespaces + plan.operations.filter({ $0.createdSandboxID == nil }) {

@@ -1,3 +1,4 @@
+import Overlay
 import SwarmCore
 
 /// The libnftables contexts of the most recently used namespaces. Each costs a thread and about 650 KiB.
@@ -18,6 +19,16 @@ struct NFTablesPool {
         if contexts.count >= Self.contextsMax { contexts.removeFirst() }
         contexts.append((namespace, context))
         return try context.run(commands)
+    }
+
+    /// Replaces a table that may be carrying traffic.
+    mutating func replace(_ table: WholeTable, in namespace: String?) throws(SwarmError) {
+        do throws(SwarmError) {
+            for transaction in table.transactions { try run(transaction, in: namespace) }
+        } catch {
+            _ = try? run(table.cleanup, in: namespace)
+            throw error
+        }
     }
 
     /// A context keeps its namespace alive.

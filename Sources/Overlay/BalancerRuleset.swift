@@ -44,9 +44,8 @@ extension BalancerTable {
         return "  \(head) {\n    \(type)\(content)\n  }\n"
     }
 
-    /// The whole table, replacing whatever was there in one transaction: established flows go on.
-    package func replacement() -> String {
-        var text = "table \(Self.tableName)\ndelete table \(Self.tableName)\ntable \(Self.tableName) {\n"
+    package func replacement() -> WholeTable {
+        var text = ""
         let services = entries.map { BalancerElements($0, ipv6: ipv6) }
         let elements = Dictionary(grouping: services.flatMap { $0.entrances + $0.slots }, by: \.map)
         let own = members.sorted().flatMap(selfElements)
@@ -76,7 +75,7 @@ extension BalancerTable {
         text += RuleChain(name: "pre", hook: "nat hook prerouting priority dstnat", rules: pre).declaration
         text += RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: post).declaration
         if !doors.isEmpty { text += returnPath() }
-        return text + "}\n"
+        return WholeTable(name: Self.tableName, content: text)
     }
 
     /// Replies go back, bridged, through the door their flow came in by; a conntrack zone for each door keeps one

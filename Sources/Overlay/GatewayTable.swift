@@ -62,11 +62,11 @@ package struct GatewayTable: Sendable, Equatable {
 
     package var hasCanary: Bool { pools.values.contains { $0.policy.canary != nil } }
 
-    package func replacement() -> String {
+    package func replacement() -> WholeTable {
         let content: String =
             targetMap.declaration + objects(of: Array(pools.keys)).declaration + portMap.declaration
             + baseChains.map(\.declaration).joined()
-        return RuleText.replace(table: Self.tableName, with: content)
+        return WholeTable(name: Self.tableName, content: content)
     }
 
     /// The commands from `old` to this table, as transactions to run in order.

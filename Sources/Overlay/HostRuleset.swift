@@ -29,15 +29,14 @@ package struct HostRuleset: Sendable, Equatable {
 
     package init() {}
 
-    /// The whole table as one transaction.
     /// - Parameter prefix: the name prefix of every uplink.
-    package func replacement(prefix: String) -> String {
+    package func replacement(prefix: String) -> WholeTable {
         let peers: [String] = (tunnel?.peers ?? []).sorted().map(\.description)
         let elements: String = peers.isEmpty ? "" : "    elements = { \(peers.joined(separator: ",\n      ")) }\n"
         let content: String =
             "  set members {\n    type ipv4_addr\n\(elements)  }\n" + maps.map(\.declaration).joined()
             + chains(prefix).map(\.declaration).joined() + admission.declaration
-        return RuleText.replace(table: Self.tableName, with: content)
+        return WholeTable(name: Self.tableName, content: content)
     }
 
     /// The commands from `old` to this content, as transactions to run in order.

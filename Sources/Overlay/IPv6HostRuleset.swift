@@ -36,12 +36,11 @@ package struct IPv6HostRuleset: Sendable, Equatable {
     /// A host that needs no IPv6 rules gets no table.
     package var isEmpty: Bool { !isForwarding && closedPorts.isEmpty }
 
-    /// The whole table as one transaction. `prefix` starts the name of every uplink.
-    package func replacement(prefix: String) -> String {
-        guard !isEmpty else { return "table \(Self.tableName)\ndelete table \(Self.tableName)\n" }
+    /// `prefix` starts the name of every uplink.
+    package func replacement(prefix: String) -> WholeTable {
         let content: String =
             closed.declaration + maps.map(\.declaration).joined() + chains(prefix).map(\.declaration).joined()
-        return RuleText.replace(table: Self.tableName, with: content)
+        return WholeTable(name: Self.tableName, content: content)
     }
 
     /// The commands from `old` to this content, as transactions to run in order; nil if the table must be replaced.

@@ -82,11 +82,6 @@ enum RuleText {
         lists.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }
     }
 
-    /// Replaces the table in one transaction, whether it exists or not. Established connections continue.
-    static func replace(table: String, with content: String) -> String {
-        "table \(table)\ndelete table \(table)\ntable \(table) {\n\(content)}\n"
-    }
-
     /// Whether nftables reads the name, between quotes, as exactly that link. It has no escape for quotes.
     static func isLiteral(linkName name: String) -> Bool {
         name.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f && !"\"\\*".utf8.contains($0) }

@@ -48,7 +48,9 @@ import Testing
         }
         var gateway = GatewayTable(uplink: Uplink(number: 0), translatesEgress: true)
         var host = HostRuleset()
-        try kernel.run(balancer.replacement() + gateway.replacement() + host.replacement(prefix: "swm-"))
+        for table in [balancer.replacement(), gateway.replacement(), host.replacement(prefix: "swm-")] {
+            try kernel.run(table.creation)
+        }
         var services = KeyedList<VirtualService>()
         for step in 0..<40 {
             for _ in 0..<2 {
@@ -84,6 +86,7 @@ import Testing
             commands += gateway.transactions(from: old.gateway) + host.transactions(from: old.host, prefix: "swm-")
             if step % 10 == 9 {
                 commands += [balancer.replacement(), gateway.replacement(), host.replacement(prefix: "swm-")]
+                    .flatMap(\.transactions)
             }
             for command in commands {
                 do { try kernel.run(command) } catch {
@@ -107,6 +110,8 @@ import Testing
             try kernel.run(command)
         }
         let rest = try kernel.run("list ruleset")
-        for word in ["chain policy", "chain udp", "admit_", "counter", "limit"] { #expect(!rest.contains(word)) }
+        for word in ["chain policy", "chain udp", "admit_", "counter", "limit", "_next"] {
+            #expect(!rest.contains(word))
+        }
     }
 }

@@ -97,7 +97,7 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         let backends = ["10.0.1.2", "10.0.1.3"]
         balancer.setServices([VirtualService(id: "s", virtualIP: ip("10.0.1.5"), backends: backends.map(ip))])
         let gateway = GatewayTable(uplink: Uplink(number: 0), translatesEgress: true, forwarded: [port(80, backends)])
-        for text in [balancer.replacement(), gateway.replacement()] {
+        for text in [balancer.replacement(), gateway.replacement()].map(\.creation) {
             #expect(text.contains("numgen inc mod 2"))
             #expect(!text.contains(". numgen"))
         }
