@@ -151,6 +151,13 @@ extension KernelNetwork {
         try load(old.map { table.transactions(from: $0) }, or: table.replacement(), in: networkPath(id))
         observed.networks[id]?.gatewayTable = table
         if old != nil || !table.ports.isEmpty { forgetPublished(id, old, table) }
+        guard old == nil, !table.ingressRules.isEmpty else { return }
+        // Published ports must also work on a kernel without the bridge family.
+        do throws(SwarmError) { try nftables.run(IngressFilter.bridgeTable.creation, in: networkPath(id)) } catch {
+            logger.warning(
+                "tasks with raw sockets can bypass the ingress filter: use a kernel with CONFIG_NF_TABLES_BRIDGE",
+                metadata: ["error": "\(error)"])
+        }
     }
 
     /// Tries the small steps; when the kernel disagrees about what is there, replaces everything.

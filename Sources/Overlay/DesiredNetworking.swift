@@ -46,13 +46,18 @@ package struct DesiredTunnel: Sendable, Hashable {
 
 /// One network's sandbox namespace on this node: its bridge, its gateway, its balancer and its way out.
 package struct DesiredNetwork: Sendable, Equatable {
+    /// Of a bridge network without the MTU option.
+    package static let bridgeMTUMax = 1500
+
     package var id: String
     package var name: String
     package var subnet: IPv4Subnet
     /// Owned by the bridge of every node's sandbox (anycast).
     package var gateway: IPv4Address
-    /// At most; an overlay takes less where the underlay carries less.
+    /// At most; a network takes less where the host's link carries less.
     package var mtu: Int
+    /// The user has set the MTU of this bridge network, so it does not follow the host's link.
+    package var hasFixedMTU = false
     /// Nil for a network that no other node has.
     package var vni: UInt32?
     /// No way out and no published ports.

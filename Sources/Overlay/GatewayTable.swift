@@ -28,6 +28,8 @@ package struct GatewayTable: Sendable, Equatable {
     package var nodeAddress: IPv4Address?
     /// Nil unless the network is dual-stack.
     package var ipv6: IPv6Mapping?
+    /// The forward rules of ``IngressFilter``; empty on other networks.
+    package var ingressRules: [String] = []
     /// By the port on the uplink's address: the key of its pool.
     package private(set) var ports: [PublishedPort.Key: PublishedPort.Key] = [:]
     /// By the first port that uses the pool.
@@ -128,7 +130,8 @@ package struct GatewayTable: Sendable, Equatable {
             // NAT skips invalid packets, which would leave with a task's address.
             RuleChain(
                 name: "forward", hook: "filter hook forward priority filter",
-                rules: translatesEgress ? ["ct state invalid oifname \(link) drop"] : []),
+                rules: (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
+                    + RuleText.segmentClamps(on: link) + ingressRules),
         ]
     }
 }

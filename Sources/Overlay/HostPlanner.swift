@@ -32,6 +32,7 @@ struct HostPlanner {
                 uplink: connection.uplink, translatesEgress: !connection.isRouted,
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
             table.ipv6 = network.ipv6
+            if network.isIngress { table.ingressRules = IngressFilter.forwardRules(of: network) }
             if connection.hasStaleRoute {
                 // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
                 afterwards += [.setGateway(networkID: network.id, table), .removeHostRoute(network)]

@@ -117,7 +117,7 @@ package struct HostRuleset: Sendable, Equatable {
 
     private func forwardRules(_ uplink: String) -> [String] {
         func quoted(_ name: String) -> String { "\"\(name)\"" }
-        var rules: [String] = []
+        var rules: [String] = uplinks.isEmpty ? [] : RuleText.segmentClamps(on: uplink)
         // A container's packets leave with this node's address, which the other members trust on the VXLAN port.
         if let tunnel { rules.append("udp dport \(tunnel.port) ip daddr @members ip saddr != @members drop") }
         // While an uplink is missing, its traffic would follow the default route.

@@ -4,7 +4,7 @@ import SwarmCore
 ///
 /// It runs after the IPv4 plan was carried out and mirrors its result, so a failure of IPv6 never affects IPv4.
 package struct IPv6LinkPlanner {
-    private static let smallestMTU: Int = 1280
+    static let smallestMTU: Int = 1280
 
     package private(set) var operations: [IPv6Operation] = []
     /// By network: why it cannot have IPv6 on this node. Ingress is never refused, and works with IPv4 alone.

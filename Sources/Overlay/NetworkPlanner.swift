@@ -77,6 +77,11 @@ package enum NetworkPlanner {
             guard var network = desired.networks[id] else { continue }
             if network.vni != nil, desired.tunnel != nil {
                 network.mtu = min(network.mtu, max(carried - network.tunnelOverhead, smallestMTU))
+            } else if network.parent == nil, !network.isInternal, !network.hasFixedMTU,
+                let egress = observed.host.defaultMTU ?? underlay
+            {
+                let smallest = network.ipv6 == nil ? smallestMTU : IPv6LinkPlanner.smallestMTU
+                network.mtu = min(network.mtu, max(egress, smallest))
             }
             if !network.subnet.contains(network.gateway) {
                 plan.refusals[.network(id)] =

@@ -49,6 +49,12 @@ enum RuleText {
     static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
     static let port: String = "meta l4proto . th dport"
 
+    /// Lowers the segment size that TCP handshakes through these links announce to what the routes to both ends carry.
+    /// Path MTU discovery cannot do that where large packets vanish without an ICMP error.
+    static func segmentClamps(on links: String) -> [String] {
+        ["iifname", "oifname"].map { "tcp flags & syn == syn \($0) \(links) tcp option maxseg size set rt mtu" }
+    }
+
     static func set(_ elements: [some CustomStringConvertible]) -> String {
         "{ " + elements.map(\.description).joined(separator: ", ") + " }"
     }

@@ -188,11 +188,10 @@ package struct LocalNetwork: Sendable, Equatable, Codable {
 
     /// Docker's option for the address at which ports are open that are published without one; nil is all.
     package var portAddress: String? { options["com.docker.network.bridge.host_binding_ipv4"] }
-    package var packetSize: Int { Self.packetSize(options) }
 
     /// In bytes, as asked for with Docker's option: at least what every host of IPv4 takes.
-    package static func packetSize(_ options: [String: String]) -> Int {
-        options["com.docker.network.driver.mtu"].flatMap { Int($0) }.map { min(max($0, 576), 65_535) } ?? 1500
+    package static func packetSize(_ options: [String: String]) -> Int? {
+        options["com.docker.network.driver.mtu"].flatMap { Int($0) }.map { min(max($0, 576), 65_535) }
     }
 }
 

@@ -22,11 +22,12 @@ extension AgentMachine {
         let parent = isInternal ? nil : DesiredParent(driver: network.spec.driverName, options: options)
         // Without a parent containers of that driver reach each other, and nobody else.
         let isCutOff = parent == nil && network.spec.driverName == DesiredParent.driver
+        let mtu = LocalNetwork.packetSize(options)
         var desired = DesiredNetwork(
             id: network.id, name: network.spec.name, subnet: subnet, gateway: gateway,
-            mtu: LocalNetwork.packetSize(options), vni: nil,
+            mtu: mtu ?? DesiredNetwork.bridgeMTUMax, vni: nil,
             isInternal: isCutOff || isInternal, isIngress: false, nodeAddress: nil, services: [])
-        (desired.parent, desired.ipv6) = (parent, network.ipv6Mapping)
+        (desired.parent, desired.ipv6, desired.hasFixedMTU) = (parent, network.ipv6Mapping, mtu != nil)
         return desired
     }
 

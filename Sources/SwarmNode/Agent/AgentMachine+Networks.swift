@@ -125,8 +125,8 @@ extension AgentMachine {
         if sandboxes.values.contains(where: { $0.defaultNetwork == Self.localNetworkID }) {
             networks[Self.localNetworkID] = DesiredNetwork(
                 id: Self.localNetworkID, name: Self.localNetworkID, subnet: facts.localSubnet,
-                gateway: facts.localSubnet.network.advanced(by: 1), mtu: 1500, vni: nil, isInternal: false,
-                isIngress: false, nodeAddress: nil, services: [])
+                gateway: facts.localSubnet.network.advanced(by: 1), mtu: DesiredNetwork.bridgeMTUMax, vni: nil,
+                isInternal: false, isIngress: false, nodeAddress: nil, services: [])
         }
         var desired = DesiredNetworking(
             networks: networks, sandboxes: sandboxes, publishedPorts: services.publishedPorts + hostModePorts(),

@@ -435,11 +435,12 @@ extension StandaloneMachine {
             guard let address = endpoint.address else { continue }
             let key = Self.key(endpoint.networkID, bridge)
             if let network = local[endpoint.networkID] {
+                let mtu = LocalNetwork.packetSize(network.options)
                 var desired = DesiredNetwork(
                     id: key, name: network.name, subnet: network.subnet, gateway: network.gateway,
-                    mtu: network.packetSize, vni: nil,
+                    mtu: mtu ?? DesiredNetwork.bridgeMTUMax, vni: nil,
                     isInternal: network.isInternal, isIngress: false, nodeAddress: nil, services: [])
-                (desired.parent, desired.ipv6) = (network.parent, network.ipv6Mapping)
+                (desired.parent, desired.ipv6, desired.hasFixedMTU) = (network.parent, network.ipv6Mapping, mtu != nil)
                 result.networks[key] = desired
             }
             interfaces.append(
