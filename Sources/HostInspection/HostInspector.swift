@@ -82,7 +82,8 @@ package enum HostInspector {
         return states
     }
 
-    private static func addFirewalls(to host: inout HostFacts) {
+    /// Blocks while it runs `nft` and `iptables-save`.
+    package static func addFirewalls(to host: inout HostFacts) {
         func iptables(_ command: String) -> Firewall? {
             let listing = SystemProgram(command + "-save")?.output("-t", "filter")
             return listing.flatMap { IPTablesListing.parse($0, command: command) }

@@ -3,6 +3,13 @@ import Logging
 import Overlay
 import SwarmCore
 
+/// What the decision to track tunnel packets depends on. A decision holds for as long as this stays the same.
+package struct FirewallRevision: Sendable, Equatable {
+    package let tunnelPort: UInt16
+    let changes: Int
+    let legacyFingerprint: [UInt8]?
+}
+
 /// Lets the uplinks' traffic pass the host's own firewall: ufw, Docker's rules, firewalld, or plain iptables or
 /// nftables. swarmd's own table decides what may enter an uplink.
 struct HostFirewall {
@@ -21,7 +28,7 @@ struct HostFirewall {
     let logger: Logger
     /// Nil before the first update.
     private(set) var isOpen: Bool?
-    private var legacyFingerprint: [UInt8]?
+    private(set) var legacyFingerprint: [UInt8]?
     private var loggedFailures: Set<String> = []
 
     init(namespace: String?, prefix: String, family: Family = .ipv4, logger: Logger) {

@@ -82,6 +82,8 @@ package actor KernelNetwork {
     /// The paths of the namespaces that the running plan has created. They have no traffic yet.
     var newNamespaces: Set<String> = []
     var firewall: HostFirewall
+    /// Rises whenever another program changes the host's nftables chains.
+    private var firewallChanges = 0
     var ipv6: KernelIPv6
     var policy: KernelPolicy
     /// By network: the table that hands connections to the daemon.
@@ -186,7 +188,24 @@ package actor KernelNetwork {
                 links.values.contains { $0.index == index && $0.networkID == id }
             }
         }
+        if damage.firewall { (firewallChanges, observed.statelessPort) = (firewallChanges + 1, nil) }
         return desired != nil && !damage.isEmpty
+    }
+
+    /// Nil on a node without tunnels.
+    package var firewallRevision: FirewallRevision? {
+        desired?.tunnel.map {
+            FirewallRevision(
+                tunnelPort: $0.port, changes: firewallChanges, legacyFingerprint: firewall.legacyFingerprint)
+        }
+    }
+
+    /// Sets whether the host tracks tunnel packets, unless the firewall has changed since `revision`.
+    package func setTunnelTracking(_ isTracked: Bool, for revision: FirewallRevision) {
+        let port = isTracked ? nil : revision.tunnelPort
+        guard revision == firewallRevision, port != observed.statelessPort, let desired else { return }
+        observed.statelessPort = port
+        _ = apply(desired)
     }
 
     /// - Parameter isThorough: whether to look at everything, and not only at what notifications pointed to.

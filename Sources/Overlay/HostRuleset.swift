@@ -22,6 +22,8 @@ package struct HostRuleset: Sendable, Equatable {
     package var ports: [PublishedPort.Key: Target] = [:]
     package var admission: PortAdmission = PortAdmission()
     package var tunnel: DesiredTunnel?
+    /// Whether VXLAN packets pass connection tracking, where each inner connection takes two entries.
+    package var tracksTunnel: Bool = true
     /// The links that forward packets only because swarmd needs it. They forward to uplinks and nowhere else.
     package var restrictedLinks: [ObservedHost.Link] = []
     /// Containers on these are reachable only through their published ports.
@@ -79,7 +81,9 @@ package struct HostRuleset: Sendable, Equatable {
             RuleChain(name: "from_uplink", rules: guardRules),
             RuleChain(
                 name: "guard", hook: "filter hook prerouting priority raw",
-                rules: ["iifname \(uplink) goto from_uplink"]),
+                rules: ["iifname \(uplink) goto from_uplink"] + untracked("ip saddr @members fib daddr type local")),
+            RuleChain(
+                name: "tunnels_out", hook: "filter hook output priority raw", rules: untracked("ip daddr @members")),
             RuleChain(
                 name: "pre", hook: "nat hook prerouting priority dstnat",
                 rules: ["ip daddr != 127.0.0.0/8 fib daddr type local goto publish"]),
@@ -94,6 +98,11 @@ package struct HostRuleset: Sendable, Equatable {
                 name: "tunnels", hook: "filter hook input priority raw",
                 rules: tunnel.map { ["udp dport \($0.port) ip saddr != @members drop"] } ?? []),
         ]
+    }
+
+    private func untracked(_ condition: String) -> [String] {
+        guard let tunnel, !tracksTunnel else { return [] }
+        return ["udp dport \(tunnel.port) \(condition) notrack"]
     }
 
     /// Uplinks carry loopback addresses for the host's own clients, which a container must not abuse. Nor may it take

@@ -12,6 +12,8 @@ package struct ObservedNetworking: Sendable, Equatable {
     /// The names of the links that were made for networks on a VLAN.
     package var vlans: Set<String> = []
     package var host: ObservedHost = ObservedHost()
+    /// A UDP port that the host's firewall is known to treat the same without connection tracking.
+    package var statelessPort: UInt16?
     package var ipv6: ObservedIPv6 = ObservedIPv6()
     /// The first number to try for a new uplink.
     package var nextUplink: Int = 0

@@ -123,6 +123,7 @@ package enum Daemon {
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
+                { await TunnelTracking.run(network, logger: logger) },
                 { await refusals.run() }, { await node.peering.run() }, { await node.followPersistedFiles() },
                 { await node.imageExchange.replicate() }, { await node.webhook.run(webhook) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },

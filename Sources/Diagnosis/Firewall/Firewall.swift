@@ -5,8 +5,11 @@ struct Packet {
     var port: HostPort
     /// Nil for an unknown sender.
     var source: IPv4Address?
-    var input: String
-    var output = ""
+    /// Nil for an unknown interface.
+    var input: String?
+    var output: String? = ""
+    /// Its connection tracking state.
+    var state = "new"
     /// Whether destination NAT has been applied to it.
     var isTranslated = false
 }
@@ -17,7 +20,7 @@ package struct Firewall: Sendable {
         case iptables(command: String)
         case nftables(family: String, table: String)
     }
-    enum Hook: String, Sendable { case input, forward }
+    enum Hook: String, Sendable { case input, forward, output }
     enum Verdict: Sendable {
         case accept, drop, `return`
         case jump(String)
@@ -43,9 +46,9 @@ package struct Firewall: Sendable {
             case .transport(let names): names.contains(packet.port.transport)
             case .port(let ranges): ranges.contains { $0.contains(packet.port.number) }
             case .source(let subnets): packet.source.map { source in subnets.contains { $0.contains(source) } }
-            case .input(let patterns): patterns.contains { Self.isInterface(packet.input, $0) }
-            case .output(let patterns): patterns.contains { Self.isInterface(packet.output, $0) }
-            case .state(let states): states.contains("new") || packet.isTranslated && states.contains("dnat")
+            case .input(let patterns): packet.input.map { name in patterns.contains { Self.isInterface(name, $0) } }
+            case .output(let patterns): packet.output.map { name in patterns.contains { Self.isInterface(name, $0) } }
+            case .state(let states): states.contains(packet.state) || packet.isTranslated && states.contains("dnat")
             case .constant(let value): value
             case .unknown: nil
             case .not(let match): match.matches(packet).map { !$0 }
@@ -59,6 +62,8 @@ package struct Firewall: Sendable {
     struct Rule: Sendable {
         var matches: [Match]
         var verdict: Verdict
+
+        func mayMatch(_ packet: Packet) -> Bool { matches.allSatisfy { $0.matches(packet) != false } }
     }
     struct Chain: Sendable {
         /// Nil for a chain that only other chains jump to.
@@ -88,6 +93,31 @@ package struct Firewall: Sendable {
             let outcome = run(name, packet, depth: 0, &outcomes)
             return !outcome.mayAccept && (chain.dropsByDefault || !outcome.mayReturn)
         }?.key
+    }
+
+    /// Whether the host's own packets to this port might be dropped because they are not tracked, as they are if only
+    /// `ct state new` is accepted. In doubt, they might.
+    package func needsTracking(of port: HostPort) -> Bool {
+        let tracked = Packet(port: port, input: nil, output: nil)
+        let untracked = Packet(port: port, input: nil, output: nil, state: "untracked")
+        return chains.contains { name, base in
+            guard base.hook == .input || base.hook == .output else { return false }
+            var (pending, seen): ([String], Set<String>) = ([name], [name])
+            var (mayDrop, differs) = (base.dropsByDefault, false)
+            while let next = pending.popLast() {
+                for rule in chains[next]?.rules ?? [] where rule.mayMatch(tracked) || rule.mayMatch(untracked) {
+                    switch rule.verdict {
+                    case .accept, .return: break
+                    case .drop: mayDrop = true
+                    case .jump(let target), .goto(let target):
+                        guard chains[target] != nil else { continue }
+                        if seen.insert(target).inserted { pending.append(target) }
+                    }
+                    if rule.mayMatch(tracked) != rule.mayMatch(untracked) { differs = true }
+                }
+            }
+            return mayDrop && differs
+        }
     }
 
     private func run(_ name: String, _ packet: Packet, depth: Int, _ outcomes: inout [String: Outcome]) -> Outcome {
@@ -122,7 +152,7 @@ extension Firewall {
     private var isUFW: Bool { chains["ufw-user-input"] != nil }
     private var isFirewalld: Bool { chains["filter_INPUT_ZONES"] != nil || chains["INPUT_ZONES"] != nil }
 
-    var name: String {
+    package var name: String {
         if isUFW { return "ufw" }
         if isFirewalld { return "firewalld" }
         switch tool {

@@ -10,7 +10,7 @@ package enum IPTablesListing {
             guard words.count > 1 else { continue }
             if line.hasPrefix(":") {
                 let name = String(words[0].dropFirst())
-                let hook: Firewall.Hook? = name == "INPUT" ? .input : name == "FORWARD" ? .forward : nil
+                let hook: Firewall.Hook? = ["INPUT": .input, "FORWARD": .forward, "OUTPUT": .output][name]
                 firewall.chains[name] = Firewall.Chain(hook: hook, dropsByDefault: words[1] == "DROP")
             } else if words[0] == "-A", let rule = rule(words.dropFirst(2)) {
                 firewall.chains[words[1]]?.rules.append(rule)
