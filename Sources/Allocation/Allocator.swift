@@ -6,8 +6,12 @@ import SwarmModel
 package struct AllocationFacts: Sendable, Equatable {
     /// Networks that the node itself routes to; pools never overlap them.
     package var hostRoutes: [IPv4Subnet]
+    /// The daemon's own ports, which automatic numbering skips.
+    package var daemonPorts: Set<UInt32>
 
-    package init(hostRoutes: [IPv4Subnet] = []) { self.hostRoutes = hostRoutes }
+    package init(hostRoutes: [IPv4Subnet] = [], daemonPorts: Set<UInt32> = []) {
+        (self.hostRoutes, self.daemonPorts) = (hostRoutes, daemonPorts)
+    }
 }
 
 /// Gives networks their subnets, services their addresses and ports, tasks their addresses.
@@ -104,7 +108,7 @@ package struct Allocator {
         var service = service
         let spec = service.spec.endpointSpec ?? EndpointSpec()
         var endpoint = service.endpoint
-        let ports = PortAllocation.ports(of: service, in: draft.store)
+        let ports = PortAllocation.ports(of: service, in: draft.store, skipping: facts.daemonPorts)
         if endpoint.ports ?? [] != ports { endpoint.ports = ports.isEmpty ? nil : ports }
         endpoint.spec = spec
         var wanted = service.spec.isVirtualIP ? service.spec.attachments.compactMap(\.target) : []

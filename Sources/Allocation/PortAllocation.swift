@@ -11,7 +11,7 @@ enum PortAllocation {
     }
 
     /// The requested ports with a number for each dynamic one. A number that the service already has is kept.
-    static func ports(of service: Service, in store: ObjectStore) -> [PortConfig] {
+    static func ports(of service: Service, in store: ObjectStore, skipping reserved: Set<UInt32>) -> [PortConfig] {
         var ports = (service.spec.endpointSpec?.ports ?? []).map { requested in
             var port = requested
             port.proto = requested.effectiveProtocol
@@ -38,6 +38,7 @@ enum PortAllocation {
             let number = previous[Target(ports[index])]?.popLast()
             ports[index].publishedPort = number.flatMap { taken.insert($0).inserted ? $0 : nil }
         }
+        taken.formUnion(reserved)
         var free = PortConfig.dynamicRange.filter { !taken.contains($0) }[...]
         for index in dynamic where ports[index].isDynamic { ports[index].publishedPort = free.popFirst() }
         return ports

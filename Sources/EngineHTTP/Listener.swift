@@ -5,6 +5,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 package import NIOSSL
+import SwarmCore
 import Synchronization
 
 /// Serves one address. Several listeners share one router.
@@ -32,6 +33,8 @@ package struct Listener: Sendable {
     /// Lowers the ``ClientLimit`` for this address.
     package var maximumClients = Int.max
     package var frontend: (any Frontend)?
+    /// An optional listener that cannot bind logs a warning and keeps trying. Any other one throws.
+    package var isOptional = false
 
     package init(
         _ address: Address, tls: NIOSSLContext? = nil, guardian: Guardian = .none, router: Router,
@@ -46,6 +49,7 @@ package struct Listener: Sendable {
     }
 
     private static let backlog: Int32 = 1024
+    private static let bindRetryDelay = Duration.seconds(1)
 
     private struct Accepted: Sendable {
         let wire: Connection.Wire
@@ -64,11 +68,28 @@ package struct Listener: Sendable {
 
     /// Serves until the task is cancelled; then accepts no more, ends streams, lets running requests finish.
     ///
-    /// - Parameter onListening: called once, when clients can connect.
+    /// - Parameter onListening: called once, when clients can connect or an optional listener has first failed to bind.
     package func run(onListening: @Sendable () async -> Void = {}) async throws {
-        let server = try await bind()
-        logger.info("listening", metadata: ["address": "\(address)"])
-        await onListening()
+        var hasFailed = false
+        repeat {
+            do {
+                let server = try await bind()
+                logger.info("listening", metadata: ["address": "\(address)"])
+                if !hasFailed { await onListening() }
+                return await run(server)
+            } catch {
+                let problem = "cannot listen at \(address): check that the address is free and exists on this host"
+                guard isOptional else { throw SwarmError(.failedPrecondition, problem, cause: "\(error)") }
+                guard !hasFailed else { continue }
+                hasFailed = true
+                logger.warning(
+                    "\(problem). swarmd keeps trying", metadata: ["address": "\(address)", "error": "\(error)"])
+                await onListening()
+            }
+        } while (try? await Task.sleep(for: Self.bindRetryDelay)) != nil
+    }
+
+    private func run(_ server: NIOAsyncChannel<Accepted, Never>) async {
         let connections = Connections()
         await withTaskCancellationHandler {
             await serveAll(server, connections)

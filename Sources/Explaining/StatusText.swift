@@ -16,7 +16,7 @@ enum StatusText {
         let causes: [(Failure, [String])] = [
             (.image, ["No such image", "no matching manifest", "pull access denied"]),
             (.mount, ["invalid mount config", "mounting volume", "failed to mount", "volume plugin"]),
-            (.port, ["is already in use by another process", "port is already allocated"]),
+            (.port, ["is already in use by another process", "in use by swarmd", "port is already allocated"]),
             (.command, ["executable file not found", "exec: \""]),
         ]
         return causes.first { $0.1.contains { text.contains($0) } }?.0 ?? .other

@@ -300,7 +300,10 @@ package actor KernelNetwork {
         var report = NetworkReport()
         var done: [NetworkOperation] = []
         for (subject, words) in plan.refusals { report.add(subject, words) }
-        var failures: Set<String> = []
+        var failures = Set(report.ports.values)
+        for refusal in failures.subtracting(loggedFailures).sorted() {
+            logger.warning("a port is not published on this node", metadata: ["error": "\(refusal)"])
+        }
         defer { (loggedFailures, newNamespaces) = (failures, []) }
         // An empty namespace depends on nothing, and is all that the creation of its container waits for.
         let namespaces = plan.operations.filter { $0.createdSandboxID != nil }

@@ -16,6 +16,7 @@ package struct DesiredNetworking: Sendable, Equatable {
     /// one that is made anew would be another.
     package var untouched: Set<String> = []
     package var policy = DesiredPolicy()
+    package var daemonPorts = DaemonPorts()
 
     package init(
         networks: [String: DesiredNetwork] = [:], sandboxes: [String: DesiredSandbox] = [:],

@@ -91,6 +91,10 @@ struct HostPlanner {
         var claims: PortClaims = PortClaims([])
         return desired.publishedPorts.filter { port in
             guard port.backends.isEmpty || !unreachable.isSuperset(of: port.backends) else { return false }
+            if let refusal = desired.daemonPorts.refusal(of: port.key) {
+                plan.refusals[.port(port.key)] = refusal
+                return false
+            }
             guard !claims.conflicts(with: port.key) else {
                 plan.refusals[.port(port.key)] = "port \(port.key) is published twice on this node"
                 return false

@@ -32,9 +32,11 @@ struct APIListeners {
                     logger.warning("the API is served without TLS: \(risk)", metadata: ["address": "\(address)"])
                 }
                 let guardian = Guardian.network(names: tls == nil ? names(host) : nil)
-                return Listener(
+                var listener = Listener(
                     .tcp(host: host, port: port), tls: tls, guardian: guardian,
                     router: router(configuration.tls.policy), commonHeaders: headers, logger: logger)
+                listener.isOptional = !addresses.allSatisfy(\.isTCP)
+                return listener
             }
         }
     }
@@ -48,6 +50,7 @@ struct APIListeners {
             .tcp(host: host, port: port), guardian: .network(names: nil), router: router, commonHeaders: [],
             logger: logger)
         listener.maximumClients = MetricsScraper.maximumClients
+        listener.isOptional = true
         return listener
     }
 

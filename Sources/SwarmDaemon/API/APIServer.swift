@@ -11,7 +11,7 @@ struct APIServer: Service {
     private let jobs: [@Sendable () async -> Void]
     private let onReady: @Sendable () async -> Void
 
-    /// `onReady` runs once all addresses accept clients.
+    /// `onReady` runs once all required addresses accept clients.
     init(
         _ api: NodeAPI, sockets: APISockets, containerSocket: Listener.Address?, dashboardFiles: () -> [String: String],
         onReady: @escaping @Sendable () async -> Void
@@ -81,7 +81,7 @@ struct APIServer: Service {
                 for await _ in listening.prefix(listeners.count) {}
                 if !Task.isCancelled { await onReady() }
             }
-            // One address that cannot be served ends the daemon, with its name in the error.
+            // A required address that cannot be served ends the daemon, with its name in the error.
             for try await _ in group {}
         }
     }

@@ -43,6 +43,7 @@ struct NodeAPI: ControlPlane {
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
         case .createService, .updateService:
+            try await OwnPorts.check(request, on: node)
             let principal = try await JobZones(api: self).addingRules(to: principal, for: request)
             return try await node.serviceImages.submit(request, as: principal)
         default:

@@ -20,9 +20,17 @@ final class NetworkUpdater {
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
     func setTaskNetworks(_ networking: DesiredNetworking, _ names: NameSpaceView, version: UInt64) {
-        (tasks, taskVersion) = ((networking, names), version)
-        standalone?.step(.occupied(Set(networking.publishedPorts.map(\.key))))
+        taskVersion = version
+        setTasks(networking, names, driver.session?.record)
         applyChanges()
+    }
+
+    /// The swarm's ports are stored with the tasks, so that they stay protected between two sessions.
+    private func setTasks(_ networking: DesiredNetworking, _ names: NameSpaceView, _ record: NodeRecord?) {
+        let own = OwnPorts(context.configuration, record).all
+        tasks = (networking, names)
+        tasks?.networking.daemonPorts = own
+        standalone?.step(.occupied(Set(networking.publishedPorts.map(\.key) + own.keys)))
     }
 
     func setStandaloneVersion(_ version: UInt64) {
@@ -37,7 +45,7 @@ final class NetworkUpdater {
     }
 
     /// The node is in no swarm.
-    func clearTaskNetworks() { tasks = (DesiredNetworking(), NameSpaceView()) }
+    func clearTaskNetworks() { setTasks(DesiredNetworking(), NameSpaceView(), nil) }
 
     /// The next session's agent would take the version for one of its own.
     func forgetTaskVersion() { taskVersion = nil }
@@ -45,7 +53,8 @@ final class NetworkUpdater {
     /// Removes all but the standalone containers' networks, and returns when that is done.
     func applyLocalNetworks() async {
         guard let local = standalone?.machine.networking else { return }
-        let (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
+        var (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
+        networking.daemonPorts = OwnPorts(context.configuration, nil).all
         _ = await context.ports.network.apply(networking, names) { _ in }
     }
 

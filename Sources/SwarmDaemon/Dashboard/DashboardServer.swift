@@ -70,6 +70,7 @@ final class DashboardServer: Sendable {
             .tcp(host: address.host, port: address.port), tls: tls, router: router,
             commonHeaders: headers + DashboardSite.headers, logger: context.logger)
         listener.maximumClients = Self.maximumClients
+        listener.isOptional = true
         listener.frontend = DashboardSite(files: files(), usesTLS: tls != nil, publicOrigin: settings.url)
         var metadata: Logger.Metadata = [
             "url": "\(settings.url ?? SiteOrigin(usesTLS: tls != nil, host: address.host, port: address.port))"

@@ -178,6 +178,7 @@ struct SessionOpener {
             hostname: context.facts.hostname, namespaceDirectory: configuration.runDirectory + "/network/netns",
             dataPathAddress: IPv4Address(record.dataPathAddress), dataPathPort: record.dataPathPort)
         agentFacts.localSubnet = standalone.machine.bridge.subnet
+        agentFacts.daemonPorts = OwnPorts(configuration, record).all.numbers
         agentFacts.formerDataPaths = record.peerDataPaths
         agentFacts.servingExternalEndpoints = Set(record.servingEndpoints ?? [])
         var setup = ClusterSetup()
@@ -197,7 +198,8 @@ struct SessionOpener {
         var generator = SystemRandomNumberGenerator()
         return NodeMachine(
             nodeID: record.nodeID, agentFacts: agentFacts,
-            allocationFacts: AllocationFacts(hostRoutes: context.ports.network.hostRoutes()),
+            allocationFacts: AllocationFacts(
+                hostRoutes: context.ports.network.hostRoutes(), daemonPorts: agentFacts.daemonPorts),
             codec: PackedObjectCodec(), seed: generator.next(), setup: setup)
     }
 }

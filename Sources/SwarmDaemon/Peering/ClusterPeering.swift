@@ -145,7 +145,9 @@ final class ClusterPeering {
         } catch {
             guard listenError != error.description else { return }
             listenError = error.description
-            context.logger.error("failed to open the peering port", metadata: ["port": "\(port)", "error": "\(error)"])
+            context.logger.warning(
+                "failed to open the peering port",
+                metadata: ["address": "\(host):\(port)", "port": "\(port)", "error": "\(error)"])
         }
     }
 }

@@ -17,6 +17,8 @@ package struct AgentFacts: Sendable {
     package var dataPathPort: UInt16
     /// Where tunnels to other nodes ended before the restart, for those of which gossip has yet to tell.
     package var formerDataPaths: [ObjectID: IPv4Address] = [:]
+    /// The daemon's own ports, which automatic numbering skips.
+    package var daemonPorts: Set<UInt32> = []
     /// The outside endpoints that had traffic before the restart.
     package var servingExternalEndpoints: Set<ObjectID> = []
     /// The images' own health checks are known to the runtime; it reports them at start.

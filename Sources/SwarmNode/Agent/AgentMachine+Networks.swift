@@ -233,7 +233,7 @@ extension AgentMachine {
     /// The ports, with a free number for each that was asked for without one.
     mutating func numbered(_ ports: [PortConfig]) -> [PortConfig] {
         guard ports.contains(where: { ($0.publishedPort ?? 0) == 0 }) else { return ports }
-        var taken = Set(machines.values.flatMap(\.hostModePorts).compactMap(\.publishedPort))
+        var taken = facts.daemonPorts.union(machines.values.flatMap(\.hostModePorts).compactMap(\.publishedPort))
         for service in assignment?.services ?? [] { taken.formUnion(service.ports.compactMap(\.publishedPort)) }
         var ports = ports
         for index in ports.indices where (ports[index].publishedPort ?? 0) == 0 {
