@@ -144,7 +144,10 @@ let modules: [Module] = [
         ]),
     Module(
         "LinuxNetwork", .adapter,
-        ["SwarmCore", "Overlay", "OverlayEncryption", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading"],
+        [
+            "SwarmCore", "Overlay", "OverlayEncryption", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading",
+            "Listening",
+        ],
         [logging]),
     Module(
         "WireGuard", .adapter,

@@ -1,4 +1,4 @@
-import Glibc
+import Listening
 
 /// How many clients one listener serves at a time.
 package enum ClientLimit {
@@ -10,9 +10,5 @@ package enum ClientLimit {
     }
 
     /// The limit for this process.
-    static var current: Int {
-        var descriptors = rlimit()
-        guard unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &descriptors) == 0 else { return maximum }
-        return limit(descriptors: Int(clamping: descriptors.rlim_cur))
-    }
+    static var current: Int { limit(descriptors: DescriptorReserve.limit) }
 }

@@ -89,6 +89,8 @@ struct Connection: Sendable {
     let guardian: Guardian
     let frontend: (any Frontend)?
     let patience: Scheduled<Void>?
+    /// False while there are no descriptors to spare for the files and pipes that a request may open.
+    let hasRoom: @Sendable () -> Bool
 
     func run(_ channel: Wire) async throws {
         try await channel.executeThenClose { inbound in
@@ -102,6 +104,12 @@ struct Connection: Sendable {
                 authorization.apply(to: &head)
                 if let refusal = guardian.refusal(of: head) {
                     let answer = Response.error(.forbidden, refusal)
+                    guard try await send(answer, to: head, parts, outbound, &posted) else { break }
+                    continue
+                }
+                guard hasRoom() else {
+                    let answer = Response.error(
+                        .serviceUnavailable, "swarmd is short of file descriptors: close some API clients and retry")
                     guard try await send(answer, to: head, parts, outbound, &posted) else { break }
                     continue
                 }

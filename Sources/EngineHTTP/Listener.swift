@@ -105,11 +105,11 @@ package struct Listener: Sendable {
         let acceptor = Task.detached {
             await withDiscardingTaskGroup { group in
                 var isFull = false
-                let limit = min(ClientLimit.current, maximumClients)
                 let refused = Connections()
                 do {
                     try await server.executeThenClose { accepted in
                         for try await connection in accepted {
+                            let limit = min(ClientLimit.current, maximumClients)
                             guard connections.count < limit else {
                                 // Once for each time that it is full: whoever fills it could fill the log, too.
                                 if !isFull {
@@ -134,7 +134,7 @@ package struct Listener: Sendable {
                             isFull = false
                             let key = connections.add(connection.wire.channel)
                             group.addTask {
-                                await serve(connection)
+                                await serve(connection, among: connections)
                                 connections.remove(key)
                             }
                         }
@@ -161,10 +161,11 @@ package struct Listener: Sendable {
         }
     }
 
-    private func serve(_ accepted: Accepted) async {
+    private func serve(_ accepted: Accepted, among connections: Connections) async {
         let connection = Connection(
             router: router, peer: accepted.peer, usesTLS: tls != nil, presence: accepted.presence,
-            guardian: guardian, frontend: frontend, patience: accepted.patience)
+            guardian: guardian, frontend: frontend, patience: accepted.patience,
+            hasRoom: { connections.count <= DescriptorReserve.firstClients || DescriptorReserve.minimal.hasRoom })
         do {
             // Where its bytes come and go: a request changes threads for what it asks of others alone. Routes that may
             // wait for a disk leave the loop, see `Router.offLoop`.

@@ -6,10 +6,10 @@ extension KernelNetwork {
     /// Reads what the kernel holds. Rules are not read back: they count as loaded until a notification says that
     /// another program changed them.
     func observe(sandboxesMax: Int = .max) throws(SwarmError) {
-        let ids = Set(entries("\(configuration.runDirectory)/networks"))
+        let ids = Set(try entries("\(configuration.runDirectory)/networks"))
         for id in ids.union(observed.networks.keys) { try observeNetwork(id) }
         var sandboxes: [String: ObservedSandbox] = [:]
-        let all = entries("\(configuration.runDirectory)/netns")
+        let all = try entries("\(configuration.runDirectory)/netns")
         // Each call goes on where the last one stopped.
         let last = lastObservedSandbox
         let due = (all.filter { $0 > last } + all.filter { $0 <= last }).prefix(sandboxesMax)
@@ -58,7 +58,8 @@ extension KernelNetwork {
         let (ours, others) = (Set(uplinks.map(\.index)), links.filter { !isDoor($0.name) && $0.name != "lo" })
         var found = try inHost { () throws(SwarmError) in
             var host = ObservedHost()
-            host.isRouter = Sysctl.read("net/ipv4/ip_forward") == 1
+            guard let forwards = Sysctl.read("net/ipv4/ip_forward") else { throw systemError("read ip_forward") }
+            host.isRouter = forwards == 1
             host.links = others.compactMap { link in
                 guard let isOn = host.isRouter ? true : self.linkForwarding.isOn(link.name) else { return nil }
                 var found = ObservedHost.Link(name: link.name, isBridge: link.isBridge, isForwarding: isOn)
@@ -181,9 +182,12 @@ extension KernelNetwork {
 
     // MARK: - Files
 
-    /// The names in a directory, sorted; none when it cannot be read.
-    nonisolated func entries(_ directory: String) -> [String] {
-        guard let handle = unsafe opendir(directory) else { return [] }
+    /// The names in a directory, sorted; none if it does not exist. What is not listed gets replaced.
+    nonisolated func entries(_ directory: String) throws(SwarmError) -> [String] {
+        guard let handle = unsafe opendir(directory) else {
+            guard errno == ENOENT else { throw systemError("list \(directory)") }
+            return []
+        }
         defer { unsafe closedir(handle) }
         var names: [String] = []
         while let entry = unsafe readdir(handle) {

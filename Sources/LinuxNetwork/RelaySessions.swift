@@ -1,6 +1,7 @@
 import CLinux
 import CNetlink
 import Glibc
+import Listening
 import Overlay
 import SwarmCore
 
@@ -130,7 +131,7 @@ struct RelaySessions: Sendable {
                 }
                 return
             }
-            let hasRoom: Bool = ends.count < 2 * Self.connectionsMax
+            let hasRoom: Bool = ends.count < 2 * Self.connectionsMax && DescriptorReserve.ordinary.hasRoom
             let server: Int32 = hasRoom ? clinux_relay_connect(1, target.address.value, target.port) : -1
             guard server >= 0 else {
                 Self.reset(client)
@@ -207,7 +208,8 @@ struct RelaySessions: Sendable {
     }
 
     private mutating func openFlow(to target: HostRuleset.Target) -> Int32? {
-        if flows.count >= Self.flowsMax, let oldest = flows.min(by: { $0.value.usedAt < $1.value.usedAt }) {
+        let isFull: Bool = flows.count >= Self.flowsMax || !DescriptorReserve.ordinary.hasRoom
+        if isFull, let oldest = flows.min(by: { $0.value.usedAt < $1.value.usedAt }) {
             closeFlow(oldest.key)
         }
         let socket: Int32 = clinux_relay_connect(0, target.address.value, target.port)

@@ -9,9 +9,12 @@ package import SwarmCore
 ///
 /// Its owner must end it with ``join(_:)``, ``close()`` or ``abort()``.
 package struct RelayConnection: Sendable {
-    /// The relay's own threads, which start with their first use. Traffic must not delay the API or DNS.
+    /// The relay's own threads. Traffic must not delay the API or DNS.
     static let group: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(
         numberOfThreads: min(System.coreCount, 4))
+
+    /// Starts those threads, which otherwise start with the first connection.
+    package static func startEventLoops() { _ = group }
 
     private let channel: any Channel
     private let handler: NIOLoopBound<RelayHandler>

@@ -18,7 +18,7 @@ enum RegistryRoute: Hashable, Sendable {
 
     /// NIO resolves host names one at a time on each event loop. With loops of their own, registry lookups that wait
     /// for a dead DNS server cannot delay the connections between nodes.
-    private static let eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+    static let eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
     /// Clients keep their connections, and live as long as the process. A daemon has at most three routes.
     private static let clients = Mutex<[RegistryRoute: HTTPClient]>([:])
 

@@ -23,6 +23,9 @@ package struct RegistrySettings: Sendable {
 
 /// One image's repository in its registry (OCI distribution specification), for the time of one pull or push.
 package actor Repository {
+    /// Starts the event loops of all registry requests, which otherwise start with the first one.
+    package static func startEventLoops() { _ = RegistryRoute.eventLoops }
+
     /// What a token is asked for, and what a refusal is a refusal of.
     package enum Purpose: String, Sendable {
         case pull, push

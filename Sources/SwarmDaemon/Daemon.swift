@@ -47,6 +47,7 @@ package enum Daemon {
                 containerdSocket: configuration.containerdSocket)
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
+        DaemonProcess.startEventLoops()
         let webhook = try WebhookClient(configuration, logger: logger)
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)

@@ -1,4 +1,6 @@
 import Glibc
+import PeerRelay
+import RegistryClient
 
 /// The process: its limits and its end.
 package enum DaemonProcess {
@@ -10,6 +12,12 @@ package enum DaemonProcess {
         ProcessLog.flush()
         _ = fflush(nil)
         _exit(code)
+    }
+
+    /// Starts the event loops that are first needed later, because NIO traps if it gets no descriptors for a new one.
+    static func startEventLoops() {
+        Repository.startEventLoops()
+        RelayConnection.startEventLoops()
     }
 
     /// Raises the soft limit on open files to the hard limit. The usual 1,024 is too few for a node.

@@ -65,7 +65,7 @@ final class GossipCore {
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = place
         return HostProbe.answering(ServerBootstrap(group: loop, childGroup: loop))
-            .retryingFailedAccepts()
+            .retryingFailedAccepts(servesNodes: true)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in

@@ -70,7 +70,7 @@ final class TransportCore {
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = "\(configuration.listenHost):\(configuration.listenPort)"
         return ServerBootstrap(group: loop, childGroup: loop)
-            .retryingFailedAccepts()
+            .retryingFailedAccepts(servesNodes: true)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
