@@ -53,6 +53,22 @@ import Testing
             + #""right": \#(value)}}"#
     }
 
+    @Test(arguments: [
+        ("-A ufw-user-input -p udp --dport 4789 -j ACCEPT", false),
+        ("-A ufw-user-input -i eth1 -p udp --dport 4789 -m state --state NEW -j ACCEPT", true),
+        ("-A ufw-user-input -p udp --dport 4789 -m conntrack --ctstate NEW,UNTRACKED -j ACCEPT", false),
+        ("-A ufw-user-input -p tcp -m conntrack --ctstate NEW -j ACCEPT", false),
+        ("-A INPUT -m conntrack --ctstate NEW -j LOG", false),
+        ("-A INPUT -m conntrack --ctstate NEW -j ufw-user-input", true),
+        ("-A INPUT -m conntrack --ctstate INVALID,UNTRACKED -j DROP", true),
+        (":OUTPUT ACCEPT [0:0]\n-A OUTPUT -p udp -m conntrack --ctstate NEW -j ACCEPT", false),
+        (":OUTPUT DROP [0:0]\n-A OUTPUT -p udp -m conntrack --ctstate NEW -j ACCEPT", true),
+    ])
+    func `a port needs tracking only if its state can decide about a drop`(rules: String, isNeeded: Bool) throws {
+        let firewall = try #require(IPTablesListing.parse(Self.ufw + rules, command: "iptables"))
+        #expect(firewall.needsTracking(of: HostPort(4789, "udp")) == isNeeded)
+    }
+
     @Test func `ufw's defaults block the swarm ports and the remedy is in ufw's terms`() throws {
         let problems = try node(iptables: Self.ufw + Self.forwarding).report.problems
         #expect(problems.count == 1)

@@ -41,6 +41,24 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         #expect(ruleset?.routedSubnets.isEmpty == !isRouted)
     }
 
+    @Test(arguments: [(1400, false, 1400), (9000, false, 1500), (1400, true, 1500)])
+    mutating func `a bridge follows a small link unless its MTU was set`(link: Int, isFixed: Bool, expected: Int) {
+        observed.host.defaultMTU = link
+        desired.networks["net"]?.hasFixedMTU = isFixed
+        let mtus = operations.compactMap { if case .createNetwork(let network, _) = $0 { network.mtu } else { nil } }
+        #expect(mtus == [expected])
+    }
+
+    @Test(arguments: [("", false), ("127.0.0.1", false), ("192.0.2.5", true)])
+    mutating func `a port of the daemon is neither reserved nor forwarded`(address: String, isPublished: Bool) {
+        let wanted = port(9000, ["172.17.0.2"], on: address)
+        desired.publishedPorts = [wanted]
+        desired.daemonPorts.add(.init(transport: .tcp, port: 9000, address: ip("127.0.0.1")), for: "the dashboard")
+        #expect(operations.contains(.reservePort(wanted.key)) == isPublished)
+        #expect(ruleset?.ports.isEmpty == !isPublished)
+        #expect(NetworkPlanner.plan(desired, from: observed).refusals.isEmpty == isPublished)
+    }
+
     @Test mutating func `an overlay loses its host route only after the host masquerades its uplink`() {
         desired.networks["net"]?.vni = 4097
         observed.networks["net"] = ObservedNetwork()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# swarmctl doctor on a healthy and on a broken node, extreme numbers in requests, and the limit on API clients.
+# swarmctl doctor on a healthy and on a broken node, extreme numbers in requests, and the daemon's ports and limits.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "$0")/common.sh"
 DAEMON_WRAP="prlimit --nofile=1024:" cluster up 1 >/dev/null
@@ -69,8 +69,39 @@ ctl rm -f extreme >/dev/null
 cluster stop 1 TERM
 reports "swarmd is not running" "systemctl start swarmd" "Linux $(uname -r)"
 
+# The daemon takes its port from a stored service, and starts without a listener whose address is missing.
+DAEMON_WRAP="prlimit --nofile=400" DAEMON_ARGS="--dashboard-addr 127.0.0.1:8080 --metrics-addr 198.18.0.99:30000" \
+  cluster start 1
+has_logged() { cluster logs 1 | finds "$1"; }
+eventually 10 "the warning about the listener" has_logged "level=warning.*cannot listen at tcp://198.18.0.99:30000"
+eventually 10 "the warning about the port" has_logged "8080/tcp is already in use by swarmd for the dashboard"
+eventually 10 "the dashboard" in_node curl -fsm 5 -o /dev/null http://127.0.0.1:8080/
+in_node ip address add 198.18.0.99/32 dev lo
+eventually 10 "the late listener" in_node curl -fsm 5 -o /dev/null http://198.18.0.99:30000/metrics
+refusal=$(ctl service create -d --no-resolve-image -p 7947:53/udp busybox:latest true 2>&1) && fail "7947 was published"
+finds "in use by swarmd for encrypted networks" <<<"$refusal" || fail "the refusal: $refusal"
+ctl service create -d --no-resolve-image --name numbered --replicas 0 -p 80 busybox:latest true >/dev/null
+is_numbered() { [ "$(ctl service inspect numbered | jq '.[0].Endpoint.Ports[0].PublishedPort')" = 30001 ]; }
+eventually 10 "an automatic port that skips the daemon's" is_numbered
+
+# The clients of two listeners together leave descriptors, and the first clients of a third one are served.
+in_node python3 - "$socket" "$(cat "$CLUSTER_DIR/n1/swarmd.pid")" <<'PYTHON' || fail "a crowd took the last descriptors"
+import os, signal, socket, sys, time
+signal.alarm(30)
+def used(): return len(os.listdir(f"/proc/{sys.argv[2]}/fd"))
+crowd = [socket.create_connection(("127.0.0.1", 8080)) for _ in range(200)]
+for _ in range(200):
+    crowd.append(socket.socket(socket.AF_UNIX))
+    crowd[-1].connect(sys.argv[1])
+while used() < 295: time.sleep(0.02)
+with socket.create_connection(("198.18.0.99", 30000)) as scraper:
+    scraper.sendall(b"GET /metrics HTTP/1.1\r\nHost: d\r\n\r\n")
+    assert scraper.recv(4096).startswith(b"HTTP/1.1 200")
+assert used() < 360, used()
+PYTHON
+eventually 10 "the API after the crowd" ctl node ls
+
 # A client beyond the limit is told so.
-DAEMON_WRAP="prlimit --nofile=400" cluster start 1
 python3 - "$socket" <<'PYTHON' || fail "a client beyond the limit gets no error"
 import socket, sys
 clients = []
