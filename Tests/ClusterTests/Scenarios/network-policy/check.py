@@ -134,8 +134,8 @@ def forwards_dns(task):
         return label in received(upstream)
 
 
-step("without a list, everything arrives")
-expect(allowed=to_db(other.values()) + [(other[1], db.others[0], 5432)] + published)
+step("without a list, everything arrives, except over ingress")
+expect(to_db(other.values()) + published, refused=[(other[1], db.others[0], 5432)])
 eventually("all forged frames arrive", lambda: (lambda sent, arrived: sent == arrived)(*forgeries()))
 earlier = [establish(other[node], address, 5432) for node in (1, 2) for address in db_addresses]
 kept = establish(web[1], vip, 5432)
