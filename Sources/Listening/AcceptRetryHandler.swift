@@ -56,7 +56,7 @@ final class AcceptRetryHandler: ChannelInboundHandler {
 
 extension ServerBootstrap {
     /// Makes the server wait while it cannot accept connections, or would take the process's last descriptors.
-    /// - Parameter servesNodes: whether the clients are the swarm's nodes, which come before other clients.
+    /// With `servesNodes`, the clients are the swarm's nodes, which come before other clients.
     package func retryingFailedAccepts(servesNodes: Bool = false) -> ServerBootstrap {
         serverChannelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
