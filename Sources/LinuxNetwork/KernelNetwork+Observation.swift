@@ -58,7 +58,8 @@ extension KernelNetwork {
         let (ours, others) = (Set(uplinks.map(\.index)), links.filter { !isDoor($0.name) && $0.name != "lo" })
         var found = try inHost { () throws(SwarmError) in
             var host = ObservedHost()
-            host.isRouter = Sysctl.read("net/ipv4/ip_forward") == 1
+            guard let forwards = Sysctl.read("net/ipv4/ip_forward") else { throw systemError("read ip_forward") }
+            host.isRouter = forwards == 1
             host.links = others.compactMap { link in
                 guard let isOn = host.isRouter ? true : self.linkForwarding.isOn(link.name) else { return nil }
                 var found = ObservedHost.Link(name: link.name, isBridge: link.isBridge, isForwarding: isOn)

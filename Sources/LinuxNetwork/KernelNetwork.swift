@@ -79,7 +79,11 @@ package actor KernelNetwork {
     /// The bridge port of each container interface.
     var portLinks: [PortID: (networkID: String, index: Int32, name: String)] = [:]
     var nftables = NFTablesPool()
+    /// The paths of the namespaces that the running plan has created. They have no traffic yet.
+    var newNamespaces: Set<String> = []
     var firewall: HostFirewall
+    /// Rises whenever another program changes the host's nftables chains.
+    private var firewallChanges = 0
     var ipv6: KernelIPv6
     var policy: KernelPolicy
     /// By network: the table that hands connections to the daemon.
@@ -184,7 +188,24 @@ package actor KernelNetwork {
                 links.values.contains { $0.index == index && $0.networkID == id }
             }
         }
+        if damage.firewall { (firewallChanges, observed.statelessPort) = (firewallChanges + 1, nil) }
         return desired != nil && !damage.isEmpty
+    }
+
+    /// Nil on a node without tunnels.
+    package var firewallRevision: FirewallRevision? {
+        desired?.tunnel.map {
+            FirewallRevision(
+                tunnelPort: $0.port, changes: firewallChanges, legacyFingerprint: firewall.legacyFingerprint)
+        }
+    }
+
+    /// Sets whether the host tracks tunnel packets, unless the firewall has changed since `revision`.
+    package func setTunnelTracking(_ isTracked: Bool, for revision: FirewallRevision) {
+        let port = isTracked ? nil : revision.tunnelPort
+        guard revision == firewallRevision, port != observed.statelessPort, let desired else { return }
+        observed.statelessPort = port
+        _ = apply(desired)
     }
 
     /// - Parameter isThorough: whether to look at everything, and not only at what notifications pointed to.
@@ -257,9 +278,7 @@ package actor KernelNetwork {
             try? observe()
             var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
             applyIPv6(DesiredNetworking(), &report)
-            _ = try? nftables.run(
-                "table \(HostRuleset.tableName)\ndelete table \(HostRuleset.tableName)\n",
-                in: configuration.hostNamespace)
+            _ = try? nftables.run(WholeTable.removal(of: HostRuleset.tableName), in: configuration.hostNamespace)
             for directory in ["/netns", "/networks", ""] {
                 removeDirectory(configuration.runDirectory + directory)
             }
@@ -281,8 +300,11 @@ package actor KernelNetwork {
         var report = NetworkReport()
         var done: [NetworkOperation] = []
         for (subject, words) in plan.refusals { report.add(subject, words) }
-        var failures: Set<String> = []
-        defer { loggedFailures = failures }
+        var failures = Set(report.ports.values)
+        for refusal in failures.subtracting(loggedFailures).sorted() {
+            logger.warning("a port is not published on this node", metadata: ["error": "\(refusal)"])
+        }
+        defer { (loggedFailures, newNamespaces) = (failures, []) }
         // An empty namespace depends on nothing, and is all that the creation of its container waits for.
         let namespaces = plan.operations.filter { $0.createdSandboxID != nil }
         for operation in namespaces + plan.operations.filter({ $0.createdSandboxID == nil }) {

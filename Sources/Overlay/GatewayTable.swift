@@ -28,6 +28,8 @@ package struct GatewayTable: Sendable, Equatable {
     package var nodeAddress: IPv4Address?
     /// Nil unless the network is dual-stack.
     package var ipv6: IPv6Mapping?
+    /// The forward rules of ``IngressFilter``; empty on other networks.
+    package var ingressRules: [String] = []
     /// By the port on the uplink's address: the key of its pool.
     package private(set) var ports: [PublishedPort.Key: PublishedPort.Key] = [:]
     /// By the first port that uses the pool.
@@ -62,11 +64,11 @@ package struct GatewayTable: Sendable, Equatable {
 
     package var hasCanary: Bool { pools.values.contains { $0.policy.canary != nil } }
 
-    package func replacement() -> String {
+    package func replacement() -> WholeTable {
         let content: String =
             targetMap.declaration + objects(of: Array(pools.keys)).declaration + portMap.declaration
             + baseChains.map(\.declaration).joined()
-        return RuleText.replace(table: Self.tableName, with: content)
+        return WholeTable(name: Self.tableName, content: content)
     }
 
     /// The commands from `old` to this table, as transactions to run in order.
@@ -128,7 +130,8 @@ package struct GatewayTable: Sendable, Equatable {
             // NAT skips invalid packets, which would leave with a task's address.
             RuleChain(
                 name: "forward", hook: "filter hook forward priority filter",
-                rules: translatesEgress ? ["ct state invalid oifname \(link) drop"] : []),
+                rules: (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
+                    + RuleText.segmentClamps(on: link) + ingressRules),
         ]
     }
 }

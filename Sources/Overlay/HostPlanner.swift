@@ -32,6 +32,7 @@ struct HostPlanner {
                 uplink: connection.uplink, translatesEgress: !connection.isRouted,
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
             table.ipv6 = network.ipv6
+            if network.isIngress { table.ingressRules = IngressFilter.forwardRules(of: network) }
             if connection.hasStaleRoute {
                 // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
                 afterwards += [.setGateway(networkID: network.id, table), .removeHostRoute(network)]
@@ -70,6 +71,7 @@ struct HostPlanner {
     private func frame() -> HostRuleset {
         var ruleset: HostRuleset = HostRuleset()
         ruleset.tunnel = desired.tunnel
+        if let tunnel = desired.tunnel { ruleset.tracksTunnel = tunnel.port != observed.statelessPort }
         guard !connections.isEmpty else { return ruleset }
         ruleset.uplinks = connections.map(\.uplink.networkAddress)
         ruleset.routedSubnets = connections.filter(\.isRouted).map(\.network.subnet.canonical)
@@ -89,6 +91,10 @@ struct HostPlanner {
         var claims: PortClaims = PortClaims([])
         return desired.publishedPorts.filter { port in
             guard port.backends.isEmpty || !unreachable.isSuperset(of: port.backends) else { return false }
+            if let refusal = desired.daemonPorts.refusal(of: port.key) {
+                plan.refusals[.port(port.key)] = refusal
+                return false
+            }
             guard !claims.conflicts(with: port.key) else {
                 plan.refusals[.port(port.key)] = "port \(port.key) is published twice on this node"
                 return false

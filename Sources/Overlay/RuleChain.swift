@@ -49,6 +49,12 @@ enum RuleText {
     static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
     static let port: String = "meta l4proto . th dport"
 
+    /// Lowers the segment size that TCP handshakes through these links announce to what the routes to both ends carry.
+    /// Path MTU discovery cannot do that where large packets vanish without an ICMP error.
+    static func segmentClamps(on links: String) -> [String] {
+        ["iifname", "oifname"].map { "tcp flags & syn == syn \($0) \(links) tcp option maxseg size set rt mtu" }
+    }
+
     static func set(_ elements: [some CustomStringConvertible]) -> String {
         "{ " + elements.map(\.description).joined(separator: ", ") + " }"
     }
@@ -80,11 +86,6 @@ enum RuleText {
     /// Joins each list of commands into one transaction and leaves out the empty ones.
     static func transactions(_ lists: [String]...) -> [String] {
         lists.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }
-    }
-
-    /// Replaces the table in one transaction, whether it exists or not. Established connections continue.
-    static func replace(table: String, with content: String) -> String {
-        "table \(table)\ndelete table \(table)\ntable \(table) {\n\(content)}\n"
     }
 
     /// Whether nftables reads the name, between quotes, as exactly that link. It has no escape for quotes.

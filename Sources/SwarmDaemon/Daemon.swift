@@ -49,6 +49,7 @@ package enum Daemon {
             defer { try? KeeperProcess.stop(keeperFiles) }
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
+        DaemonProcess.startEventLoops()
         let webhook = try WebhookClient(configuration, logger: logger)
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
@@ -129,6 +130,7 @@ package enum Daemon {
                 { await node.scheduledBackups.run() }, { await node.audit.run() },
                 { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
+                { await TunnelTracking.run(network, logger: logger) },
                 { await refusals.run() }, { await node.peering.run() }, { await node.followPersistedFiles() },
                 { await node.imageExchange.replicate() }, { await node.webhook.run(webhook) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },

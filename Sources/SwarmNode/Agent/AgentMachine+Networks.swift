@@ -125,8 +125,8 @@ extension AgentMachine {
         if sandboxes.values.contains(where: { $0.defaultNetwork == Self.localNetworkID }) {
             networks[Self.localNetworkID] = DesiredNetwork(
                 id: Self.localNetworkID, name: Self.localNetworkID, subnet: facts.localSubnet,
-                gateway: facts.localSubnet.network.advanced(by: 1), mtu: 1500, vni: nil, isInternal: false,
-                isIngress: false, nodeAddress: nil, services: [])
+                gateway: facts.localSubnet.network.advanced(by: 1), mtu: DesiredNetwork.bridgeMTUMax, vni: nil,
+                isInternal: false, isIngress: false, nodeAddress: nil, services: [])
         }
         var desired = DesiredNetworking(
             networks: networks, sandboxes: sandboxes, publishedPorts: services.publishedPorts + hostModePorts(),
@@ -233,7 +233,7 @@ extension AgentMachine {
     /// The ports, with a free number for each that was asked for without one.
     mutating func numbered(_ ports: [PortConfig]) -> [PortConfig] {
         guard ports.contains(where: { ($0.publishedPort ?? 0) == 0 }) else { return ports }
-        var taken = Set(machines.values.flatMap(\.hostModePorts).compactMap(\.publishedPort))
+        var taken = facts.daemonPorts.union(machines.values.flatMap(\.hostModePorts).compactMap(\.publishedPort))
         for service in assignment?.services ?? [] { taken.formUnion(service.ports.compactMap(\.publishedPort)) }
         var ports = ports
         for index in ports.indices where (ports[index].publishedPort ?? 0) == 0 {
