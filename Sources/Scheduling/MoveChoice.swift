@@ -77,7 +77,9 @@ struct MoveChoice {
         let nodes = ledger.nodes.indices.filter { ledger.isAvailable[$0] }
         let targets = nodes.filter { lastingFilters.refusal(at: $0, ledger, tally) == nil }
         let sources = nodes.filter { tally.counts[$0] > 0 }
-        return best(from: sources, to: targets, ledger) != nil
+        // A difference of one is worth a move once other services have filled the fuller node.
+        let fewest = targets.map { tally.counts[$0] }.min() ?? .max
+        return sources.contains { tally.counts[$0] > fewest } || best(from: sources, to: targets, ledger) != nil
     }
 
     /// Counts a move as done, and returns its task.
