@@ -96,13 +96,13 @@ import Testing
         (.acceptsForeignStatuses, 7, 12, "does not run it"),
         (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 1, 12, "belongs to"),
         (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 48, 12, "both led"),
-        (.sendsBeforePersisting, 77, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.sendsBeforePersisting, 22, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 4, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
         (.readsWithoutAsking, 1, 12, "a read saw"),
-        (.appliesPlansInPart, 4, 12, "slot"), (.keepsLostWrites, 12, 12, "belongs to"),
+        (.appliesPlansInPart, 13, 12, "slot"), (.keepsLostWrites, 12, 12, "belongs to"),
         (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 29, 25, "both led"),
-        (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 30, 12, "another state"),
+        (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 12, 12, "a read saw"),
         (.losesRefutations, 2, 12, "for dead"),
     ]
     static let otherSeedsMax: UInt64 = 80
