@@ -274,11 +274,10 @@ import Testing
         cluster.spec.dispatcher = DispatcherConfig(heartbeatPeriod: 20_000_000_000)
         apply([.update(.cluster(cluster))])
         _ = changed()
-        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(119)) == .doubted)
-        #expect(dispatcher.presence(of: "w1", .absent, at: now + .seconds(121)) == .silent)
-        #expect(dispatcher.presence(of: "w1", .alive, at: now + .seconds(1199)) == .doubted)
-        #expect(dispatcher.presence(of: "w1", .dead, at: now + .seconds(60)) == .doubted)
-        #expect(dispatcher.presence(of: "w1", .dead, at: now + .seconds(63)) == .silent)
+        for (liveness, limit) in [(Dispatcher.Liveness.dead, 62), (.absent, 120), (.alive, 1200)] {
+            #expect(dispatcher.presence(of: "w1", liveness, at: now + .seconds(limit - 1)) == .doubted)
+            #expect(dispatcher.presence(of: "w1", liveness, at: now + .seconds(limit + 1)) == .silent)
+        }
     }
 
     // MARK: Coming back

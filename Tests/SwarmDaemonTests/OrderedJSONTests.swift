@@ -63,8 +63,8 @@ import Testing
         func check<Value: Codable & Equatable>(_ type: Value.Type, _ seed: UInt64) throws {
             var value = try MadeUp.value(type, seed: seed)
             if var status = value as? TaskStatus {
-                // This field is private, so the API does not write it.
-                status.isNotReady = nil
+                // These fields are private, so the API does not write them.
+                (status.isNotReady, status.isInterrupted) = (nil, nil)
                 value = try #require(status as? Value)
             }
             let data = Data(try OrderedJSON.encode(value))

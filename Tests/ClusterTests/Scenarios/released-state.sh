@@ -39,7 +39,8 @@ check_services() {
   is "the config" colour=blue "$(in_service 1 store cat /settings)"
   eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
   ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
-  is "the feature level of the upgraded swarm" 6 "$(ctl swarm features --format '{{.Level}}')"
+  # A recorded node that is down keeps its level.
+  is "the feature level of the upgraded node" 6 "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
 }
 check_node() {
   is "the standalone container's log" "single started" "$(ctl logs single)"
