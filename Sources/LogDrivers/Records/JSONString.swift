@@ -23,11 +23,9 @@ package enum JSONString {
     static func escape(_ text: ArraySlice<UInt8>, hasShortTab: Bool = true, to output: inout [UInt8]) {
         var (start, index) = (text.startIndex, text.startIndex)
         while index < text.endIndex {
+            index = ByteWord.firstIndex(in: text, from: index, where: mayNeedEscape)
+            guard index < text.endIndex else { break }
             let byte = text[index]
-            if isPlain(byte) {
-                index += 1
-                continue
-            }
             var (length, code) = (1, Int(byte))
             if byte >= 0x80 {
                 length = UTF8Sequence.validLength(in: text, at: index)
@@ -46,10 +44,9 @@ package enum JSONString {
         output.append(contentsOf: text[start...])
     }
 
-    private static func isPlain(_ byte: UInt8) -> Bool {
-        // One bit for each byte below 64 that needs an escape: control characters, and " & < >.
-        let escaped: UInt64 = 0x5000_0044_FFFF_FFFF
-        return byte < 64 ? (escaped &>> UInt64(byte)) & 1 == 0 : byte < 0x80 && byte != backslash
+    private static func mayNeedEscape(_ word: ByteWord) -> UInt64 {
+        let markup: UInt64 = word.equal(to: "&") | word.equal(to: "<") | word.equal(to: ">")
+        return word.below(0x20) | word.nonASCII | word.equal(to: "\"") | word.equal(to: "\\") | markup
     }
 
     private static func appendEscape(of code: Int, hasShortTab: Bool, to output: inout [UInt8]) {

@@ -18,9 +18,10 @@ package struct LineSplitter: Sendable {
         var lines: [ArraySlice<UInt8>] = []
         while true {
             let window = rest.prefix(Self.fragmentBytesMax)
-            if let end = window.firstIndex(of: UInt8(ascii: "\n")) {
-                lines.append(rest[..<end])
-                rest = rest[(end + 1)...]
+            let newline = ByteWord.firstIndex(in: window, from: window.startIndex) { $0.equal(to: "\n") }
+            if newline < window.endIndex {
+                lines.append(rest[..<newline])
+                rest = rest[(newline + 1)...]
                 continue
             }
             if !lines.isEmpty { emit(lines, false) }

@@ -62,15 +62,13 @@ extension LogLine.Stream {
 extension [UInt8] {
     /// Appends a number that is not negative, padded with zeros to `width` digits.
     mutating func appendDecimal(_ number: Int64, width: Int = 1) {
-        var (rest, start) = (number, count)
-        while rest > 0 || count - start < width {
-            append(UInt8(ascii: "0") + UInt8(rest % 10))
+        var (rest, digits) = (number, 0)
+        while rest > 0 { (rest, digits) = (rest / 10, digits + 1) }
+        append(contentsOf: repeatElement(UInt8(ascii: "0"), count: Swift.max(digits, width)))
+        rest = number
+        for index in (count - digits..<count).reversed() {
+            self[index] += UInt8(rest % 10)
             rest /= 10
-        }
-        var end = count - 1
-        while start < end {
-            swapAt(start, end)
-            (start, end) = (start + 1, end - 1)
         }
     }
 
