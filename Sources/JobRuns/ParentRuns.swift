@@ -84,12 +84,20 @@ struct ParentRuns {
         if let known = outlooks[key] { return known }
         outlooks[key] = .pending
         guard depth < Self.maximumDepth else { return .pending }
-        for parent in job.service.spec.parentJobNames
-        where outlook(of: parent, for: instant, depth: depth + 1) == .absent {
-            outlooks[key] = .absent
-            return .absent
+        let names = job.service.spec.parentJobNames
+        let parents = names.map { outlook(of: $0, for: instant, depth: depth + 1) }
+        // A job that has acted on all of its parents' runs makes no other, even if its own has left the history.
+        let isComing = parents.contains(.pending) || names.contains { hasUnseenRun(of: $0, for: instant, job) }
+        let result: Outlook = isComing && !parents.contains(.absent) ? .pending : .absent
+        outlooks[key] = result
+        return result
+    }
+
+    private mutating func hasUnseenRun(of name: String, for instant: Timestamp, _ child: ScheduledJob) -> Bool {
+        guard let parent = find(name), let order = parent.log.run(scheduledAt: instant)?.finishOrder else {
+            return false
         }
-        return .pending
+        return order > child.log.seenOfParents[parent.service.id] ?? 0
     }
 
     private mutating func find(_ name: String) -> ScheduledJob? {

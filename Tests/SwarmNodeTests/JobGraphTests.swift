@@ -94,4 +94,15 @@ import Testing
         try swarm.command(.trigger, "t_own")
         #expect(swarm.live("t_own").count == 1)
     }
+
+    @Test mutating func `no run waits for a parent that was created after its time`() throws {
+        try swarm.create("a", ["schedule": "@hourly"])
+        try swarm.create("b", ["after": "a"])
+        swarm.advance(3600)
+        swarm.report("a", .complete)
+        try swarm.create("c", ["after": "a"])
+        try swarm.create("d", ["after": "b,c"])
+        swarm.report("b", .complete)
+        #expect(try swarm.states("b") == [.succeeded] && swarm.states("d").isEmpty)
+    }
 }
