@@ -102,6 +102,8 @@ extension Workspace {
 
     private func mustMove(_ task: SwarmTask, of service: Service) -> Bool {
         if mustLeaveNode(task) || unfit.contains(task.id) || task.status.state == .orphaned { return true }
+        // A reboot says nothing about the version.
+        if task.status.isInterrupted == true { return true }
         guard let node = store.nodes[task.nodeID ?? ""] else {
             return task.spec.placement != service.spec.taskTemplate.placement
         }

@@ -9,7 +9,7 @@ extension Workspace {
     mutating func reconcileJob(_ service: Service) {
         let iteration = service.jobStatus?.jobIteration
         for task in store.tasks(ofService: service.id)
-        where task.jobIteration != iteration && task.isCurrent {
+        where task.isCurrent && (task.jobIteration != iteration || runsAgainElsewhere(task, of: service)) {
             // Also of what has ended: only then it becomes history, which is cut.
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
             want(.shutdown, of: task)
@@ -38,9 +38,10 @@ extension Workspace {
             var startAfter: Timestamp?
             var backoff: Duration?
             if let last = slot.newest {
-                guard RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
+                let isLost = last.isAbandoned == true && last.spec.restartCondition != "none"
+                guard isLost || RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 want(.shutdown, of: last)
-                if last.status.isInterrupted != true {
+                if last.status.isInterrupted != true, !isLost {
                     backoff = RestartBackoff.delay(after: last, spec: service.spec)
                     startAfter = last.status.timestamp + (backoff ?? service.spec.taskTemplate.restartDelay)
                 }
@@ -49,6 +50,11 @@ extension Workspace {
             room -= 1
         }
         promote(service, to: .complete)
+    }
+
+    /// Whether a replicated job's task is given up with its node. One that must not run twice waits for the node.
+    private func runsAgainElsewhere(_ task: SwarmTask, of service: Service) -> Bool {
+        !service.spec.isGlobal && task.spec.restartCondition != "none" && RunProgress.isLost(task, nodes: store.nodes)
     }
 
     /// Of what ended unwell only a slot's last task counts, and none once the slot's work is done.

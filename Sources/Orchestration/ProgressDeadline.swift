@@ -1,3 +1,4 @@
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -46,7 +47,8 @@ struct ProgressDeadline {
                 limit = Self.selfBlockedLimit
             }
             let remedy: String = service.canary == nil ? "use --update-order stop-first" : "raise the limit"
-            reason += "; the old tasks hold what it needs, so add a node or \(remedy)"
+            let room: String = tasks.contains(where: \.waitsForVolumeNode) ? "make room there" : "add a node"
+            reason += "; the old tasks hold what it needs, so \(room) or \(remedy)"
         }
         let startPeriod: Int64? = tasks.filter { $0.status.state == .starting }
             .compactMap { $0.spec.containerSpec?.healthcheck?.startPeriod }.max()
@@ -84,6 +86,7 @@ struct ProgressDeadline {
     /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
     private func isSelfBlocked(_ task: SwarmTask) -> Bool {
         guard task.status.state == .pending, task.isStandby != true, let error = task.status.err else { return false }
+        if task.lacksRoomBesidePredecessor { return true }
         let needsPort: Bool = error.contains("host-mode port already in use")
         let needsPlace: Bool = error.contains("max replicas per node")
         guard needsPort || needsPlace else { return false }

@@ -119,9 +119,12 @@ extension Workspace {
                 want(.shutdown, of: task)
                 let hasSuccessor = slot.current.contains { $0.id != task.id && !$0.isStopped }
                 // With start-first, a slot's old and new task can end together. They get one replacement.
-                guard !hasSuccessor, task.id == slot.current.last?.id,
-                    RestartDecision.shouldRestart(task, in: slot, spec: service.spec), isOpen(slot.key)
-                else { continue }
+                guard !hasSuccessor, task.id == slot.current.last?.id, isOpen(slot.key) else { continue }
+                // A task that could not be prepared passes its restart attempt on to the version that it falls back to.
+                let fallback = fallbackVersion(after: task, in: slot, of: service)
+                guard fallback != nil || RestartDecision.shouldRestart(task, in: slot, spec: service.spec) else {
+                    continue
+                }
                 guard task.status.isInterrupted != true else {
                     // Without a start time, the new task counts as no restart attempt.
                     createTask(of: service, in: slot.key, desired: .ready)
@@ -130,7 +133,7 @@ extension Workspace {
                 // A lost task is replaced without the policy's delay: nothing is gained by waiting.
                 let backoff = mustLeaveNode(task) ? nil : RestartBackoff.delay(after: task, spec: service.spec)
                 let delay = mustLeaveNode(task) ? .zero : backoff ?? service.spec.taskTemplate.restartDelay
-                let next = version(after: task, in: slot, of: service)
+                let next = fallback ?? service
                 createTask(of: next, in: slot.key, desired: .ready, startAfter: now + delay, backoff: backoff)
             }
         }
@@ -190,6 +193,7 @@ extension Workspace {
 
     /// Docker's order of who goes: each slot is numbered as the n-th copy on its node, running ones and low slot
     /// numbers first, and those with the highest numbers go; slots without a node go before all others.
+    /// Unlike in Docker, no running slot goes while one that does not run stays.
     private func victims(among slots: [Slot], keeping wanted: Int) -> [Slot] {
         guard slots.count > wanted else { return [] }
         let ordered = slots.sorted { left, right in
@@ -206,7 +210,11 @@ extension Workspace {
             copies[node, default: 0] += 1
             ranked.append((copies[node, default: 0], position, slot))
         }
-        ranked.sort { ($0.rank, $0.position) < ($1.rank, $1.position) }
+        let running = ordered.count(where: \.isRunning)
+        ranked.sort {
+            ($0.position < running ? 0 : 1, $0.rank, $0.position)
+                < ($1.position < running ? 0 : 1, $1.rank, $1.position)
+        }
         return ranked.dropFirst(max(wanted, 0)).map(\.slot)
     }
 

@@ -91,14 +91,14 @@ extension Workspace {
         createTask(of: version, in: slot.slot.key, desired: .ready)
     }
 
-    /// The version that replaces `task`. While an update is paused, a slot returns to the version that it last ran if
-    /// the new one cannot be prepared, unless a new container has started there.
-    func version(after task: SwarmTask, in slot: Slot, of service: Service) -> Service {
-        guard service.updateStatus?.state == "paused", task.status.state == .rejected,
+    /// While an update or a rollback is paused, a slot returns to the version that it last ran if the new one cannot be
+    /// prepared, unless a new container has started there. Returns nil in all other cases.
+    func fallbackVersion(after task: SwarmTask, in slot: Slot, of service: Service) -> Service? {
+        guard service.updateStatus?.isPaused == true, task.status.state == .rejected,
             isCurrentVersion(task, of: service),
             let old = slot.tasks.last(where: { $0.runningSince != nil || $0.status.containerStatus != nil }),
             old.runningSince != nil, !isCurrentVersion(old, of: service), hasFiles(of: old)
-        else { return service }
+        else { return nil }
         return service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)
     }
 

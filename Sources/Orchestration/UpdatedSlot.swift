@@ -11,7 +11,8 @@ struct UpdatedSlot {
     private(set) var outdated: [SwarmTask] = []
     /// The tasks of the service's version that are meant to run.
     private(set) var upToDate: [SwarmTask] = []
-    /// The tasks of the service's version since the update began, without those that were moved before they ran.
+    /// The tasks of the service's version since the update began, without those that were moved before they ran
+    /// or that ended with their node.
     private(set) var attempts: [SwarmTask] = []
 
     init(_ slot: Slot, since start: Timestamp, isUpToDate: (SwarmTask) -> Bool) {
@@ -22,6 +23,7 @@ struct UpdatedSlot {
                 continue
             }
             if task.isCurrent { upToDate.append(task) }
+            guard task.status.isInterrupted != true else { continue }
             let counts: Bool = task.isCurrent || task.runningSince != nil || Self.hasEndedByItself(task)
             if task.createdAt >= start, counts || task.missedDeadline == true, task.isCanary != true {
                 attempts.append(task)

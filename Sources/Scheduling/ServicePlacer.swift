@@ -151,7 +151,9 @@ struct ServicePlacer {
             store.forEachTask(onNode: node.id) { other in
                 if other.holdsResources, !other.takesRoom || other.isStandby == true { isFreeing = true }
             }
-            return isFreeing ? waits("where another task is about to stop") : nil
+            if isFreeing { return waits("where another task is about to stop") }
+            let startsFirst = task.isStandby != true && history.servingNode(of: task) == node.id
+            return startsFirst ? waits(SwarmTask.noRoomCause) : nil
         default: return nil
         }
     }

@@ -1,6 +1,7 @@
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 import Testing
 
 /// A stop-first update prepares the new task before it stops the old one.
@@ -117,5 +118,57 @@ import Testing
         swarm.images["v2"] = .assigned
         try deploy("v2")
         #expect(swarm.wanted("web").map(\.isStandby) == [nil])
+    }
+
+    @Test mutating func `a scale-down after a failed pull keeps the tasks that work`() throws {
+        try swarm.changeNode("n2") { $0.spec.availability = "pause" }
+        try swarm.create("web", 2)
+        try swarm.changeNode("n2") { $0.spec.availability = "active" }
+        let before = running.map(\.id)
+        swarm.images["typo"] = .rejected
+        try deploy("typo")
+        try swarm.update("web") { $0.scale(to: 3) }
+        try swarm.update("web") { $0.scale(to: 2) }
+        #expect(running.map(\.id) == before)
+        try swarm.update("web") { $0.scale(to: 3) }
+        try swarm.update("web") { $0.scale(to: 1) }
+        #expect(running.map(\.image) == ["v1"])
+    }
+
+    @Test mutating func `a task that crashes during a paused rollback comes back`() throws {
+        try swarm.create("web", 1)
+        try deploy("v2")
+        swarm.advance(60)
+        swarm.images["v1"] = .rejected
+        let web = try swarm.service("web")
+        var options = ServiceUpdateOptions()
+        options.rollback = true
+        try swarm.submit(.updateService(id: web.id, version: web.version.index, web.spec, options))
+        swarm.crash(try #require(running.first))
+        swarm.advance(15)
+        #expect(running.map(\.image) == ["v2"] && state == "rollback_paused")
+    }
+
+    @Test mutating func `a failed pull uses up no restart attempt`() throws {
+        try swarm.create("web", 1) { $0.taskTemplate.restartPolicy = RestartPolicy(condition: "any", maxAttempts: 1) }
+        swarm.images["typo"] = .rejected
+        try deploy("typo")
+        swarm.crash(try #require(running.first))
+        swarm.advance(15)
+        #expect(running.map(\.image) == ["v1"])
+        swarm.crash(try #require(running.first))
+        swarm.advance(15)
+        #expect(running.isEmpty)
+    }
+
+    @Test(arguments: [[:], ["canary.steps": "50%:20s"]])
+    mutating func `a reboot does not roll back a healthy version`(options: [String: String]) throws {
+        try swarm.create("web", 2, options) {
+            $0.updateConfig = UpdateConfig(parallelism: 1, failureAction: "rollback")
+        }
+        try deploy("v2")
+        swarm.interrupt(try #require(running.first { $0.image == "v2" }))
+        swarm.advance(120)
+        #expect(running.map(\.image) == ["v2", "v2"] && state == "completed")
     }
 }

@@ -81,4 +81,15 @@ import Testing
         swarm.crash(try task)
         #expect(swarm.wanted("db").isEmpty)
     }
+
+    @Test mutating func `a start-first update without room pauses instead of leaving the volume`() throws {
+        try swarm.update("db") {
+            $0.taskTemplate.containerSpec?.image = "v2"
+            $0.updateConfig = UpdateConfig(parallelism: 1, order: "start-first")
+        }
+        swarm.advance(25)
+        let status = try #require(try swarm.service("db").updateStatus)
+        #expect(try swarm.nodes("db") == ["n2"] && task.image == "v1")
+        #expect(status.isPaused && status.message?.hasSuffix("use --update-order stop-first") == true)
+    }
 }
