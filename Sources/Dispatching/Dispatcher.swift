@@ -54,6 +54,8 @@ package struct Dispatcher: Sendable {
     package private(set) var refusedStatuses: [ObjectID: Int] = [:]
     private var sessions: [ObjectID: Session] = [:]
     private var lastHeard: [ObjectID: Instant] = [:]
+    /// When this leader learned of each node. One that joins later has not been silent since the election.
+    private var knownSince: [ObjectID: Instant] = [:]
     /// How many times the configured patience the cluster's settings ask for.
     private var stretch = 1.0
     private var massOutage = MassOutage()
@@ -108,6 +110,8 @@ package struct Dispatcher: Sendable {
         reshaped = []
         let hasSameNodes = store.nodes.ids == knownNodes
         let joined = hasSameNodes ? [] : Set(store.nodes.ids).subtracting(knownNodes).sorted()
+        if !hasSameNodes { knownSince = knownSince.filter { store.nodes.contains($0.key) } }
+        for node in joined { knownSince[node] = knownNodes.isEmpty ? startedAt : now }
         knownNodes = store.nodes.ids
         for node in joined { messages.append(Outgoing(node: node, message: .leader(claim))) }
         for node in stale.isEmpty ? nodes?.sorted() ?? store.nodes.ids : store.nodes.ids where sessions[node] != nil {
@@ -407,7 +411,7 @@ package struct Dispatcher: Sendable {
 
     /// What sessions say of a node, with what gossip says.
     package func presence(of node: ObjectID, _ liveness: Liveness, at now: Instant) -> Presence {
-        let silence = now - (lastHeard[node] ?? startedAt)
+        let silence = now - lastContact(with: node)
         if now - startOfSilence(of: node) >= silenceMax(of: node, liveness) { return .silent }
         if liveness == .dead || liveness == .absent || silence >= stretched(configuration.doubtAfter) {
             return .doubted
@@ -417,7 +421,7 @@ package struct Dispatcher: Sendable {
 
     /// When a node's presence changes next although nothing happens; not after `now` when it never will.
     package func nextChange(of node: ObjectID, _ liveness: Liveness, at now: Instant) -> Instant {
-        let heard = lastHeard[node] ?? startedAt
+        let heard = lastContact(with: node)
         let doubted = heard + stretched(configuration.doubtAfter)
         let down = startOfSilence(of: node) + silenceMax(of: node, liveness)
         return doubted > now ? min(doubted, down) : down
@@ -426,6 +430,8 @@ package struct Dispatcher: Sendable {
     /// Must precede questions about presence. `others` are the nodes that are not down, without the leader.
     /// - Returns: whether most nodes are silent.
     package mutating func countSilent(_ others: [ObjectID], at now: Instant, liveness: (ObjectID) -> Liveness) -> Bool {
+        // The join of such a node is not committed yet.
+        for node in others where knownSince[node] == nil { knownSince[node] = now }
         let silent = others.count { [.doubted, .silent].contains(presence(of: $0, liveness($0), at: now)) }
         massOutage.update(silent: silent, of: others.count + 1, at: now)
         return massOutage.isActive
@@ -436,15 +442,18 @@ package struct Dispatcher: Sendable {
         now - startOfSilence(of: node) - configuration.outageMargin
     }
 
+    private func lastContact(with node: ObjectID) -> Instant { lastHeard[node] ?? knownSince[node] ?? startedAt }
+
     private func startOfSilence(of node: ObjectID) -> Instant {
         massOutage.startOfSilence(
-            lastHeard: lastHeard[node] ?? startedAt, delay: stretched(configuration.replacementDelay))
+            lastHeard: lastContact(with: node), delay: stretched(configuration.replacementDelay))
     }
 
     /// This process did not run for so long: what it did not hear in that time says nothing about the nodes.
     package mutating func forgive(_ pause: Duration) {
         startedAt = startedAt + pause
         lastHeard = lastHeard.mapValues { $0 + pause }
+        knownSince = knownSince.mapValues { $0 + pause }
     }
 
     private func silenceMax(of node: ObjectID, _ liveness: Liveness) -> Duration {
