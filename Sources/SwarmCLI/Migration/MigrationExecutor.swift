@@ -4,9 +4,6 @@ import SwarmModel
 
 /// Sends a plan's requests to the target.
 struct MigrationExecutor {
-    /// A node's version also changes when it reports its status.
-    private static let nodeUpdateAttemptsMax = 5
-
     private let invocation: Invocation
     private var ids: PortableService.Identifiers
     private var client: EngineClient { invocation.client }
@@ -52,17 +49,6 @@ struct MigrationExecutor {
     }
 
     private func add(_ labels: [String: String], to nodeID: String) async throws(SwarmError) {
-        for attempt in 1... {
-            let node = try await client.node(nodeID)
-            var spec = node.spec
-            spec.labels.merge(labels) { present, _ in present }
-            do {
-                return try await client.updateNode(node, to: spec)
-            } catch {
-                guard error.code == .outdatedVersion, attempt < Self.nodeUpdateAttemptsMax else {
-                    throw error
-                }
-            }
-        }
+        try await client.editNode(try await client.node(nodeID)) { $0.labels.merge(labels) { present, _ in present } }
     }
 }

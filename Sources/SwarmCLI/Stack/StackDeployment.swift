@@ -7,8 +7,6 @@ import SwarmModel
 struct StackDeployment {
     /// Requests for services at the same time.
     static let requestsMax = 8
-    /// How often an update is sent again because the engine wrote to the service in between.
-    static let attemptsMax = 5
     /// How often services are looked at.
     static let pollMilliseconds: Int64 = 200
     /// How long a deployment that is under way bears with a swarm that does not answer.
@@ -354,19 +352,10 @@ struct StackRequest: Sendable {
 
     private func update(_ old: Service) async throws(SwarmError) {
         var (seen, spec) = (old, spec)
-        for attempt in 1... {
-            do throws(SwarmError) {
-                let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
-                for warning in try await client.updateService(
-                    seen, to: spec, query: query, registryAuth: auth)
-                {
-                    console.complain(warning)
-                }
-                return
-            } catch {
-                guard error.code == .outdatedVersion, attempt < StackDeployment.attemptsMax else {
-                    throw error
-                }
+        let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
+        let warnings: [String] = try await VersionedWrite.run(
+            from: old,
+            reread: { _ throws(SwarmError) in
                 let now = try await client.service(old.id)
                 // The engine notes how an update goes in the same object; a change by a user is another matter.
                 var expected = old.spec
@@ -377,7 +366,11 @@ struct StackRequest: Sendable {
                         .conflict, "another client has changed it; deploy again to overwrite that change")
                 }
                 seen = now
-            }
-        }
+                return now
+            },
+            write: { current throws(SwarmError) in
+                try await client.updateService(current, to: spec, query: query, registryAuth: auth)
+            })
+        for warning in warnings { console.complain(warning) }
     }
 }

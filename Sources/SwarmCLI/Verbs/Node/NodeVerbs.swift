@@ -80,9 +80,7 @@ enum NodeVerbs {
         try await forEachArgument(invocation) { argument in
             let node = try await invocation.client.node(argument)
             guard node.spec.role != role else { return "Node \(node.id) is already a \(role)." }
-            var spec = node.spec
-            spec.role = role
-            try await invocation.client.updateNode(node, to: spec)
+            try await invocation.client.editNode(node) { $0.role = role }
             return done(argument)
         }
     }
@@ -99,7 +97,9 @@ enum NodeVerbs {
         let node = try await invocation.client.node(invocation.arguments[0])
         let spec = try NodeChange.apply(invocation.flags, to: node.spec)
         let timeout = try NodeDrainWait.timeout(invocation.flags, for: spec)
-        try await invocation.client.updateNode(node, to: spec)
+        try await invocation.client.editNode(node) { spec throws(SwarmError) in
+            spec = try NodeChange.apply(invocation.flags, to: spec)
+        }
         if let timeout { try await NodeDrainWait.run(node.id, timeout: timeout, invocation) }
         invocation.console.print(invocation.arguments[0])
     }

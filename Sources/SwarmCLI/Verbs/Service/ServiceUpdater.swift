@@ -6,8 +6,6 @@ import SwarmModel
 ///
 /// The swarm keeps the progress of updates and jobs in the service, so its version also changes without any client.
 struct ServiceUpdater {
-    static let maximumAttempts: Int = 5
-
     var read: (ObjectID) async throws(SwarmError) -> Service
     /// Sends the change against this version of the service, and returns the warnings.
     var write: (Service) async throws(SwarmError) -> [String]
@@ -25,16 +23,12 @@ struct ServiceUpdater {
     }
 
     func update(_ service: Service) async throws(SwarmError) -> [String] {
-        var current: Service = service
-        for _ in 1..<Self.maximumAttempts {
-            do {
-                return try await write(current)
-            } catch {
-                guard error.code == .outdatedVersion else { throw error }
-                current = try await read(service.id)
-                guard current.spec == service.spec, current.previousSpec == service.previousSpec else { throw error }
-            }
-        }
-        return try await write(current)
+        try await VersionedWrite.run(
+            from: service,
+            reread: { refusal throws(SwarmError) in
+                let now: Service = try await read(service.id)
+                guard now.spec == service.spec, now.previousSpec == service.previousSpec else { throw refusal }
+                return now
+            }, write: write)
     }
 }

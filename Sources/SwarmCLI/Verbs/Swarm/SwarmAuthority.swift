@@ -35,7 +35,9 @@ extension SwarmVerbs {
             throw CommandFailure(
                 "the --ca-cert flag requires that a --ca-key flag and/or --external-ca flag be provided as well")
         }
-        try await client.updateCluster(cluster, to: try RootRotationRequest.spec(flags, from: cluster.spec))
+        try await client.editCluster(cluster) { spec throws(SwarmError) in
+            spec = try RootRotationRequest.spec(flags, from: spec)
+        }
         guard !flags.isOn("detach") else { return }
         guard try await waitForRotation(invocation) else { return }
         if !flags.isOn("quiet") { print(try await client.cluster(), invocation) }

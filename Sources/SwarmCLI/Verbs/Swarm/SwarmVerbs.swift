@@ -130,9 +130,8 @@ enum SwarmVerbs {
         let isQuiet = invocation.isOn("quiet")
         if invocation.isOn("rotate") {
             let cluster = try await invocation.client.cluster()
-            try await invocation.client.updateCluster(
-                cluster, to: cluster.spec,
-                rotate: ClusterRotation(workerToken: role == "worker", managerToken: role == "manager"))
+            try await invocation.client.editCluster(
+                cluster, rotate: ClusterRotation(workerToken: role == "worker", managerToken: role == "manager"))
             if !isQuiet { invocation.console.print("Successfully rotated \(role) join token.\n") }
         }
         guard !isQuiet else {
@@ -174,8 +173,9 @@ enum SwarmVerbs {
         }
         let cluster = try await invocation.client.cluster()
         let wasLocked = cluster.isAutolocked
-        try await invocation.client.updateCluster(
-            cluster, to: try ClusterChange.apply(invocation.flags, to: cluster.spec))
+        try await invocation.client.editCluster(cluster) { spec throws(SwarmError) in
+            spec = try ClusterChange.apply(invocation.flags, to: spec)
+        }
         invocation.console.print("Swarm updated.")
         if !wasLocked, invocation.isOn("autolock") {
             printUnlockHint(try await invocation.client.unlockKey(), invocation)
@@ -206,8 +206,7 @@ enum SwarmVerbs {
             guard cluster.isAutolocked else {
                 throw CommandFailure("cannot rotate because autolock is not turned on")
             }
-            try await invocation.client.updateCluster(
-                cluster, to: cluster.spec, rotate: ClusterRotation(unlockKey: true))
+            try await invocation.client.editCluster(cluster, rotate: ClusterRotation(unlockKey: true))
             if !isQuiet { invocation.console.print("Successfully rotated manager unlock key.") }
         }
         let key: String
