@@ -33,6 +33,11 @@ extension EngineClient {
         query.append("version", String(service.version.index))
         let answer = try await post(
             "/services/\(service.id)/update", query, body: spec, headers: Self.authentication(registryAuth))
+        return try Self.warnings(in: answer)
+    }
+
+    /// The warnings in the answer to an update, which may be empty.
+    package static func warnings(in answer: [UInt8]) throws(SwarmError) -> [String] {
         guard !answer.isEmpty else { return [] }
         return try JSONValue(parsing: answer)["Warnings"]?.elements.compactMap(\.text) ?? []
     }

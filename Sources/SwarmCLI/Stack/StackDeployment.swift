@@ -337,8 +337,10 @@ struct StackRequest: Sendable {
         do {
             if isReplaced { try await client.removeService(old?.id ?? name) }
             if let old, !isReplaced {
-                try await update(old)
-                if skipsCanary { try await RolloutVerbs.skipNewCanary(after: old, client) }
+                let warnings: [String] = try await update(old)
+                for warning in warnings { console.complain(warning) }
+                let later: [String] = skipsCanary ? try await RolloutVerbs.skipNewCanary(after: old, client) : []
+                for warning in later where !warnings.contains(warning) { console.complain(warning) }
             } else {
                 for warning in try await client.createService(spec, registryAuth: auth).warnings {
                     console.complain(warning)
@@ -350,10 +352,10 @@ struct StackRequest: Sendable {
         }
     }
 
-    private func update(_ old: Service) async throws(SwarmError) {
+    private func update(_ old: Service) async throws(SwarmError) -> [String] {
         var (seen, spec) = (old, spec)
         let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
-        let warnings: [String] = try await VersionedWrite.run(
+        return try await VersionedWrite.run(
             from: old,
             reread: { _ throws(SwarmError) in
                 let now = try await client.service(old.id)
@@ -371,6 +373,5 @@ struct StackRequest: Sendable {
             write: { current throws(SwarmError) in
                 try await client.updateService(current, to: spec, query: query, registryAuth: auth)
             })
-        for warning in warnings { console.complain(warning) }
     }
 }

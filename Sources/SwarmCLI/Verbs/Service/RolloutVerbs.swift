@@ -31,9 +31,10 @@ enum RolloutVerbs {
         let service: Service = try await client.service(invocation.arguments[0])
         // The counts start again with the next share.
         let before: CanaryReport? = try await report(on: service, client)?.canary
-        _ = try await request("service promote") { () throws(SwarmError) in
+        let answer: [UInt8] = try await request("service promote") { () throws(SwarmError) in
             try await client.bytes(.post, path(service, "promote"), invocation.isOn("all") ? ["all": "true"] : [:])
         }
+        for warning in try EngineClient.warnings(in: answer) { invocation.console.complain(warning) }
         if let before {
             invocation.console.print("Measured at \(before.share): \(RolloutDescription.measured(before))")
         }
@@ -46,16 +47,17 @@ enum RolloutVerbs {
         let answer: [UInt8] = try await request("service rollback --to") { () throws(SwarmError) in
             try await client.bytes(.post, path(service, "rollback"), ["to": String(revision)])
         }
-        return answer.isEmpty ? [] : try JSONValue(parsing: answer)["Warnings"]?.elements.compactMap(\.text) ?? []
+        return try EngineClient.warnings(in: answer)
     }
 
     /// Skips the steps of a canary that an update of `old` has just started. One that ran before is left alone.
-    static func skipNewCanary(after old: Service, _ client: EngineClient) async throws(SwarmError) {
+    /// Returns the daemon's warnings.
+    static func skipNewCanary(after old: Service, _ client: EngineClient) async throws(SwarmError) -> [String] {
         let service: Service = try await client.service(old.id)
         guard !service.spec.options.canarySteps.isEmpty, service.updateStatus?.describesCanary == true,
             service.spec.taskTemplate.containerSpec != old.spec.taskTemplate.containerSpec
-        else { return }
-        _ = try await client.bytes(.post, path(service, "promote"), ["all": "true"])
+        else { return [] }
+        return try EngineClient.warnings(in: try await client.bytes(.post, path(service, "promote"), ["all": "true"]))
     }
 
     /// The lines about a canary and about injected faults; none if the service has neither.
