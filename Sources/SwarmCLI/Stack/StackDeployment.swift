@@ -55,7 +55,7 @@ struct StackDeployment {
         do {
             try await createBases()
             try await record()
-            let first = Set(intent.plan.removedFirst(from: intent.snapshot.state))
+            let first = Set(intent.plan.removedFirst(from: intent.snapshot.state) + storagePredecessors)
             try await prune { $0.kind == .service && first.contains($0.name) }
             try await rollOut()
             try await prune { $0.kind != .service || !first.contains($0.name) }
@@ -293,6 +293,14 @@ struct StackDeployment {
     }
 
     // MARK: What no file names
+
+    private var storagePredecessors: [String] {
+        let plan: StackPlan = intent.plan
+        let pruned: Set<String> = Set(plan.changes.filter { $0.kind == .service && $0.action == .remove }.map(\.name))
+        return StorageHandover.predecessors(
+            among: intent.snapshot.state.services.map(\.spec).filter { pruned.contains($0.name) },
+            of: plan.touchedServices.compactMap { plan.services[$0] })
+    }
 
     private mutating func prune(_ isDue: (StackPlan.Change) -> Bool) async throws {
         for change in intent.plan.changes where change.action == .remove && isDue(change) {
