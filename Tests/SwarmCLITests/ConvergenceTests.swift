@@ -81,6 +81,35 @@ import Testing
         #expect(later.observe(Self.seen([.running], update: paused), at: Self.at(0)).outcome == .waiting)
     }
 
+    @Test(arguments: [("paused", "update"), ("rollback_paused", "rollback")])
+    func `a pause that comes before the first poll ends the wait`(state: String, word: String) {
+        let seen = Self.seen([.running], update: UpdateStatus(state: state, message: "held"))
+        var convergence = Convergence()
+        _ = convergence.observe(seen, at: Self.at(0))
+        #expect(convergence.observe(seen, at: Self.at(1)).outcome == .failed("service \(word) paused: held"))
+    }
+
+    @Test func `a quarantined canary fails the wait, also at a manual step`() {
+        let message = "canary at 10%, waiting for promotion: task web.1 is quarantined"
+        let seen = Self.seen([.running], update: UpdateStatus(state: "updating", message: message))
+        var convergence = Convergence()
+        #expect(convergence.observe(seen, at: Self.at(0)).outcome == .failed(message))
+    }
+
+    @Test func `a task that waits for a volume says so`() {
+        var convergence = Convergence()
+        let result = convergence.observe(Self.seen([.ready], err: "waiting for volume data: in use"), at: Self.at(0))
+        #expect(result.lines.last?.text == "1/1: waiting for volume data: in use" && result.outcome == .waiting)
+    }
+
+    @Test func `a node that a global service has left is not waited for`() {
+        var seen = Self.seen([.running, .shutdown], global: true)
+        seen.nodes.append(Self.node)
+        (seen.nodes[1].id, seen.tasks[1].nodeID, seen.tasks[1].desiredState) = ("left", "left", .shutdown)
+        var convergence = Convergence()
+        #expect(convergence.observe(seen, at: Self.at(0)).lines.first?.text == "overall progress: 1 out of 1 tasks")
+    }
+
     @Test func `a rollback says so in every header`() {
         var convergence = Convergence()
         let rolling = UpdateStatus(state: "rollback_started", message: "update rolled back due to failure")

@@ -38,6 +38,8 @@ package struct Convergence: Sendable {
     /// Longest bar, reached by a running task.
     static let barLength = 9
     static let defaultMonitorNanoseconds: Int64 = 5_000_000_000
+    /// A pause that is there from the start may be that of the update before, but only for this long.
+    static let oldPauseLimit: Duration = .seconds(1)
 
     private static let ranks: [TaskState: Int] = [
         .new: 1, .pending: 2, .assigned: 3, .accepted: 4, .preparing: 5, .ready: 6, .starting: 7, .running: 9,
@@ -48,7 +50,7 @@ package struct Convergence: Sendable {
     private var saidRollback = false
     /// The update's state when waiting began: an old outcome is no news.
     private var startState: String?
-    private var hasStarted = false
+    private var startedAt: Instant?
     private var sawCanary = false
     /// The task after which a place seemed to get no other. Where attempts count only within a window, there is a
     /// moment before each successor that looks the same: it has to be seen twice.
@@ -64,19 +66,23 @@ package struct Convergence: Sendable {
     ) -> (lines: [ProgressLine], outcome: ConvergenceOutcome) {
         let status = seen.service.updateStatus
         var lines: [ProgressLine] = []
-        if !hasStarted {
-            hasStarted = true
+        if startedAt == nil {
+            startedAt = now
             startState = status?.state
         }
         if let status, status.describesCanary, let message = status.message {
+            if WaitJudge.isQuarantinedCanary(message) { return ([], .failed(message)) }
             (sawCanary, startState) = (true, status.state)
             return status.awaitsPromotion ? ([], .held(message)) : ([ProgressLine("overall", message)], .waiting)
         }
         if let failure = status.flatMap(unfinishedUpdate) { return ([], .failed(failure)) }
+        if status?.isPaused == true, status?.state == startState, now - (startedAt ?? now) < Self.oldPauseLimit {
+            return ([], .waiting)
+        }
         switch status?.state {
-        case "paused" where startState != "paused":
+        case "paused":
             return ([], .failed("service update paused: \(status?.message ?? "")"))
-        case "rollback_paused" where startState != "rollback_paused":
+        case "rollback_paused":
             return ([], .failed("service rollback paused: \(status?.message ?? "")"))
         case "rollback_started":
             if !saidRollback, let message = status?.message, !message.isEmpty {
@@ -227,7 +233,9 @@ package struct Convergence: Sendable {
         let eligible = seen.nodes.filter { node in
             guard node.status.state != "down", let tasks = byNode[node.id] else { return false }
             // A drained node's task is to stop; an active node's that has failed is still missing.
-            return node.spec.availability == "active" || tasks.contains { $0.desiredState <= .running }
+            let last: TaskStatus? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }?.status
+            let hasLeft: Bool = last?.state == .shutdown || last?.err == SwarmTask.unfitError
+            return node.spec.availability == "active" && !hasLeft || tasks.contains { $0.desiredState <= .running }
         }
         return eligible.sorted { $0.id < $1.id }.map { node in
             slot(node.id, node.description.hostname ?? node.id, byNode[node.id] ?? [])
@@ -272,7 +280,7 @@ package struct Convergence: Sendable {
                     "active",
                     "active tasks: \(active) out of \(max(active, min(total - complete, total))) tasks"),
             ]
-        guard complete >= total, total > 0 else {
+        guard complete >= total else {
             return (lines, failure(of: seen.service, Self.endedPlaces(tasks)) ?? .waiting)
         }
         return (lines + [ProgressLine("verify", "job complete")], .converged)

@@ -29,16 +29,15 @@ enum ConvergenceWait {
         let (client, console) = (invocation.client, invocation.console)
         var convergence = Convergence(name: name)
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
+        var watch: WaitWatch = WaitWatch(client)
+        let subjects: [WaitSubject] = [.service(serviceID)]
         Interrupt.watch()
         defer { Interrupt.ignore() }
         console.flush()
         while true {
-            let service = try await client.service(serviceID)
+            let seen: ServiceObservation = try await observe(serviceID, name: name, client)
+            let (service, tasks) = (seen.service, seen.tasks)
             guard !service.spec.isExternal else { return }
-            let tasks = try await client.tasks(filters: [
-                (key: "service", value: serviceID), (key: "_up-to-date", value: "true"),
-            ])
-            let seen = ServiceObservation(service: service, tasks: tasks, nodes: try await client.nodes())
             let (lines, outcome) = convergence.observe(
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             if !quiet {
@@ -51,8 +50,10 @@ enum ConvergenceWait {
                 return
             case .held(let message):
                 return console.print("The update of \(name) is not finished: \(message)")
-            case .failed(let message): throw CommandFailure(message)
-            case .waiting: break
+            case .failed(let message): throw await watch.failure(message.printable, about: subjects)
+            case .waiting:
+                guard let reason = await watch.reasonToStop(waitingFor: subjects) else { break }
+                throw await watch.failure("service \(service.spec.name) did not converge: \(reason)", about: subjects)
             }
             if Interrupt.happened {
                 console.print("Operation continuing in background.")
@@ -63,12 +64,25 @@ enum ConvergenceWait {
         }
     }
 
+    private static func observe(_ id: String, name: String, _ client: EngineClient) async throws -> ServiceObservation {
+        do throws(SwarmError) {
+            let service = try await client.service(id)
+            let tasks = try await client.tasks(filters: [
+                (key: "service", value: id), (key: "_up-to-date", value: "true"),
+            ])
+            return ServiceObservation(service: service, tasks: tasks, nodes: try await client.nodes())
+        } catch {
+            guard error.code == .notFound else { throw error }
+            throw CommandFailure("service \(name) was removed")
+        }
+    }
+
     /// A changed probe replaces no task, so the service converges even if its tasks now fail the probe.
     private static func checkReadiness(of tasks: [SwarmTask], name: String, _ console: Console) throws {
         let running = tasks.filter { $0.desiredState == .running && $0.status.state == .running }
         let reasons = running.compactMap(\.status.err)
         guard let reason = reasons.first else { return }
-        let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason)"
+        let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason.printable)"
         guard reasons.count == running.count else { return console.complain("Warning: " + text) }
         throw CommandFailure(text + "\nCorrect the probe, or undo the update with `swarmctl service rollback \(name)`.")
     }

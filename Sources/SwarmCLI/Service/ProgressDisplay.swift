@@ -11,7 +11,7 @@ package struct ProgressDisplay: Sendable {
     /// The text to write for the newest lines.
     package mutating func show(_ lines: [ProgressLine]) -> String {
         var changed: [String] = []
-        for line in lines {
+        for line in lines.map({ ProgressLine($0.key, $0.text.printable) }) {
             if texts[line.key] == nil { order.append(line.key) }
             // A bar that is not seen being drawn says no more than its state.
             if texts[line.key] != line.text && !line.text.isEmpty { changed.append(plain(line.text)) }

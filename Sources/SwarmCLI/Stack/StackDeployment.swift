@@ -136,6 +136,8 @@ struct StackDeployment {
     private mutating func rollOut() async throws {
         var rollout = StackRollout(intent.specs, intent.plan, over: intent.snapshot.state, awaitsAll: waits)
         var stableUntil: Instant?
+        var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
+        var watch: WaitWatch = WaitWatch(client)
         Interrupt.watch()
         defer { Interrupt.ignore() }
         while true {
@@ -150,6 +152,12 @@ struct StackDeployment {
             show(rollout, services)
             guard !rollout.hasFailed else { continue }
             let now = StackClock.now
+            wait.observe(services, rollout, at: now)
+            let verdict: String? = await watch.reasonToStop(waitingFor: wait.subjects)
+            if let reason = wait.deadEnd ?? verdict {
+                throw await watch.failure(
+                    unfinished(reason, rollout), about: wait.subjects, status: StackStatus.unsettled)
+            }
             if rollout.isSettled {
                 let until = stableUntil ?? now + stay(rollout)
                 stableUntil = rollout.isStable ? until : nil
@@ -157,7 +165,7 @@ struct StackDeployment {
             }
             if Interrupt.happened {
                 guard rollout.waiting.isEmpty else {
-                    throw unfinished("interrupted", rollout, StackStatus.interrupted)
+                    throw CommandFailure(unfinished("interrupted", rollout), status: StackStatus.interrupted)
                 }
                 invocation.console.print("Operation continuing in background.")
                 invocation.console.print("Use `swarmctl stack ps \(stack)` to check progress.")
@@ -165,8 +173,9 @@ struct StackDeployment {
             }
             if let deadline, now >= deadline {
                 let time = invocation.flag("timeout") ?? Self.timeoutStandard
-                throw unfinished(
-                    "--timeout (\(time)) has expired", rollout, StackStatus.timedOut)
+                throw await watch.failure(
+                    unfinished("--timeout (\(time)) has expired", rollout), about: wait.subjects,
+                    status: StackStatus.timedOut)
             }
             try await Task.sleep(for: .milliseconds(Self.pollMilliseconds))
         }
@@ -177,8 +186,10 @@ struct StackDeployment {
             "service \(stack)_\($0.key) was not started: it waits for \($0.reason)"
         }
         let isRefused = !account.refused.isEmpty
-        throw CommandFailure(
-            (failures + waiting).joined(separator: "\n"), status: isRefused ? 1 : StackStatus.unsettled)
+        guard !isRefused else { throw CommandFailure((failures + waiting).joined(separator: "\n")) }
+        throw await watch.failure(
+            (failures + waiting).map(\.printable).joined(separator: "\n"),
+            about: rollout.failures.map { .service("\(stack)_\($0.key)") }, status: StackStatus.unsettled)
     }
 
     /// Looks at the stack, and goes on looking while managers elect a leader or the daemon is started again.
@@ -208,13 +219,13 @@ struct StackDeployment {
         return max(created, standard - min(age, standard))
     }
 
-    private func unfinished(_ reason: String, _ rollout: StackRollout, _ status: Int32) -> CommandFailure {
+    private func unfinished(_ reason: String, _ rollout: StackRollout) -> String {
         var lines = [reason]
         lines += rollout.rolling.map { key in
             "service \(stack)_\(key) has not converged" + (rollout.complaint(key).map { ": \($0)" } ?? "")
         }
         lines += rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
-        return CommandFailure(lines.joined(separator: "\n"), status: status)
+        return lines.map(\.printable).joined(separator: "\n")
     }
 
     private func keyed(_ services: [String: ServiceProgress]) -> [String: ServiceProgress] {
@@ -231,7 +242,9 @@ struct StackDeployment {
                 continue
             }
             guard rollout.isOpen(service.key), stage == .rolling || stage == .settled else { continue }
-            lines.append(ProgressLine(service.key, "\(service.spec.name): \(progress.words)"))
+            let note: String = progress.isInPlace || progress.canary != nil ? "" : progress.complaint ?? ""
+            let words: String = progress.words + (note.isEmpty ? "" : " (\(note.ellipsis(Convergence.errorColumns)))")
+            lines.append(ProgressLine(service.key, "\(service.spec.name): \(words)"))
         }
         for (key, reason) in rollout.waiting where reason != StackRollout.turn {
             lines.append(ProgressLine(key, "\(stack)_\(key): waits for \(reason)"))

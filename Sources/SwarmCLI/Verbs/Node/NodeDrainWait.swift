@@ -1,3 +1,4 @@
+import Explanations
 import SwarmClient
 import SwarmCore
 package import SwarmModel
@@ -42,6 +43,17 @@ package struct NodeDrainProgress: Sendable {
         return missing
     }
 
+    /// Whether a pending task can run only on the drained node, so that the drain cannot bring it a replacement.
+    static func isBound(_ finding: Explanation.Finding, to node: Node) -> Bool {
+        if finding.reason == "sticky-node" {
+            return finding.message.contains("for node \(node.description.hostname ?? node.id),")
+        }
+        let allowed: [Explanation.NodeChecks] = finding.nodeGroups.flatMap(\.nodes).filter { candidate in
+            candidate.checks.allSatisfy { $0.isPassed || !["constraint", "platform"].contains($0.filter) }
+        }
+        return finding.reason == "no-suitable-node" && allowed.map(\.id) == [node.id]
+    }
+
     /// One line for a task that is waited for: `web.2: pending (no suitable node)`.
     package static func describe(_ task: SwarmTask, service: String) -> String {
         let name: String = task.slot.map { "\(service).\($0)" } ?? service
@@ -55,7 +67,7 @@ package struct NodeDrainProgress: Sendable {
                     ? "waiting for its replacement"
                     : task.status.message == "started" ? "stopping" : task.status.message
         }
-        return "\(name): \(state)" + (detail.map { " (\($0.replacing("\n", with: " ")))" } ?? "")
+        return "\(name): \(state)" + (detail.map { " (\($0.replacing("\n", with: " ").printable))" } ?? "")
     }
 }
 
@@ -86,19 +98,37 @@ enum NodeDrainWait {
         let (client, name): (EngineClient, String) = (invocation.client, invocation.arguments[0])
         let deadline: Instant = Instant(nanoseconds: WallClock.monotonicNanoseconds) + timeout
         var progress: NodeDrainProgress = NodeDrainProgress()
+        var watch: WaitWatch = WaitWatch(client)
+        var boundByTask: [ObjectID: Bool] = [:]
         while true {
             let isOverdue: Bool = Instant(nanoseconds: WallClock.monotonicNanoseconds) >= deadline
-            do throws(SwarmError) {
-                let waiting: [SwarmTask] = try await poll(nodeID, &progress, client)
-                if waiting.isEmpty { return }
-                if isOverdue {
-                    let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
-                    throw SwarmError(
-                        .failedPrecondition,
-                        "node \(name) is not drained after \(limit). The drain continues; these tasks remain:\n"
-                            + (try await list(waiting, client)))
+            do {
+                let node: Node = try await client.node(nodeID)
+                let open: [SwarmTask] = try await poll(node, &progress, client)
+                for task in open where task.status.state == .pending && task.status.err != nil {
+                    guard boundByTask[task.id] == nil else { continue }
+                    let explanation: Explanation? = try? await watch.explain(.task(task))
+                    boundByTask[task.id] = explanation?.findings.contains { NodeDrainProgress.isBound($0, to: node) }
                 }
-            } catch {
+                let waiting: [SwarmTask] = open.filter { boundByTask[$0.id] != true || $0.status.state != .pending }
+                guard !open.isEmpty else { return }
+                guard !waiting.isEmpty else {
+                    return invocation.console.complain(
+                        "Warning: these tasks can run only on node \(name), and wait until it is active again:\n"
+                            + (try await list(open, client)))
+                }
+                let subjects: [WaitSubject] = waiting.map { .task($0) }
+                let reason: String? = await watch.reasonToStop(waitingFor: subjects)
+                if isOverdue || reason != nil {
+                    let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
+                    let cause: String = reason.map { ": \($0)" } ?? " after \(limit)"
+                    let tasks: String = try await list(waiting, client)
+                    throw await watch.failure(
+                        "node \(name) is not drained\(cause). The drain continues; these tasks remain:\n\(tasks)",
+                        about: subjects)
+                }
+            } catch let error as SwarmError {
+                if error.code == .notFound { throw CommandFailure("stopped waiting: node \(name) was removed") }
                 // The managers may be electing a leader.
                 guard [.unavailable, .notLeader].contains(error.code), !isOverdue else {
                     throw CommandFailure(error.description)
@@ -109,15 +139,14 @@ enum NodeDrainWait {
     }
 
     private static func poll(
-        _ nodeID: ObjectID, _ progress: inout NodeDrainProgress, _ client: EngineClient
+        _ node: Node, _ progress: inout NodeDrainProgress, _ client: EngineClient
     ) async throws(SwarmError) -> [SwarmTask] {
-        let node: Node = try await client.node(nodeID)
         guard node.spec.availability == "drain" else {
             throw SwarmError(
                 .failedPrecondition, "stopped waiting: the node's availability was set to \(node.spec.availability)")
         }
         var waiting: [SwarmTask] = progress.remaining(
-            of: try await client.tasks(filters: [(key: "node", value: nodeID)]), on: node)
+            of: try await client.tasks(filters: [(key: "node", value: node.id)]), on: node)
         guard waiting.isEmpty else { return waiting }
         for service in progress.serviceIDs {
             var tasks: [SwarmTask] = []

@@ -56,7 +56,9 @@ enum JobVerbs {
         let number = try JSONValue(parsing: answer)["Number"]?.integer.map { UInt64(clamping: $0) }
         let instant = try await report(on: services[0], client).runs.first { $0.number == number }?.scheduledAt
         var failures: [String] = []
-        for service in services {
+        var failedTasks: [WaitSubject] = []
+        var watch: WaitWatch = WaitWatch(client)
+        for (index, service) in services.enumerated() {
             // Newest first, and a retry has the instant of the run that it repeats.
             func find() async throws -> JobReport.Run {
                 let runs = try await report(on: service, client).runs
@@ -67,6 +69,12 @@ enum JobVerbs {
             }
             var run = try await find()
             while invocation.isOn("wait"), run.endedAt == nil {
+                // This run may wait for that of a job that is named later.
+                let open: [WaitSubject] = services[index...].map { .service($0.id) }
+                if let reason = await watch.reasonToStop(waitingFor: open) {
+                    failures.append("\(service.spec.name): run \(run.number) has not ended: \(reason)")
+                    throw await watch.failure(failures.joined(separator: "\n"), about: failedTasks + open)
+                }
                 try await Task.sleep(for: pollInterval)
                 run = try await find()
             }
@@ -74,10 +82,11 @@ enum JobVerbs {
             if run.endedAt == nil || run.state == "succeeded" {
                 invocation.console.print(line)
             } else {
-                failures.append(line)
+                failures.append(line.printable)
+                failedTasks += run.tasks.reversed().map { .task(id: $0) }
             }
         }
-        guard failures.isEmpty else { throw CommandFailure(failures.joined(separator: "\n")) }
+        guard failures.isEmpty else { throw await watch.failure(failures.joined(separator: "\n"), about: failedTasks) }
     }
 
     private static func printLogs(of number: String, _ report: JobReport, _ invocation: Invocation) async throws {

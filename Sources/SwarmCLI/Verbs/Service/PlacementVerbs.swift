@@ -1,3 +1,4 @@
+import Explanations
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -100,6 +101,8 @@ enum PlacementVerbs {
     {
         var states = Dictionary(first.moves.map { ($0.id, $0.state) }) { old, _ in old }
         var failedPolls = 0
+        var failed: [WaitSubject] = []
+        var watch: WaitWatch = WaitWatch(invocation.client)
         while true {
             try await Task.sleep(for: pollInterval)
             let report: Report
@@ -113,12 +116,18 @@ enum PlacementVerbs {
             }
             for move in report.moves where states.updateValue(move.state, forKey: move.id) != move.state {
                 invocation.console.print("\(move.text) \(move.state)")
+                if move.state == "failed", let id = move.id { failed.append(.task(id: id)) }
+            }
+            let open: [WaitSubject] = report.moves.filter { $0.state == "started" }.compactMap(\.id).map {
+                WaitSubject(kind: .task, reference: $0, key: $0, service: name)
+            }
+            let ending: String? =
+                report.obstacle ?? (report.failures.isEmpty ? nil : report.failures.joined(separator: "; "))
+            if let cause = report.isRequested ? await watch.reasonToStop(waitingFor: open) : ending {
+                throw await watch.failure(
+                    "rebalancing of service \(name) is incomplete: \(cause.printable)", about: open + failed)
             }
             guard !report.isRequested else { continue }
-            if let cause = report.obstacle ?? (report.failures.isEmpty ? nil : report.failures.joined(separator: "; "))
-            {
-                throw CommandFailure("rebalancing of service \(name) is incomplete: \(cause)")
-            }
             return invocation.console.print("\(name): rebalanced")
         }
     }

@@ -57,7 +57,9 @@ private struct StackRemoval {
         let rounds = StackRemovalOrder.rounds(ids.keys.sorted(), snapshot.revisions.last?.revision)
         for round in rounds {
             complaints += await remove(round.map { (name: $0, id: ids[$0] ?? $0) })
-            if waits { try await untilEnded(Set(round.compactMap { ids[$0] })) }
+            guard waits else { continue }
+            let unstopped: [String] = try await untilEnded(Set(round.compactMap { ids[$0] }))
+            for line in unstopped where !complaints.contains(line) { complaints.append(line) }
         }
         for secret in secrets.sorted(by: { $0.spec.name < $1.spec.name }) {
             complaints += await remove("secret", secret.id, secret.spec.name)
@@ -106,16 +108,24 @@ private struct StackRemoval {
         }
     }
 
-    private func untilEnded(_ services: Set<ObjectID>) async throws {
+    /// - Returns: the tasks that cannot be seen to stop because their node is down, in words.
+    private func untilEnded(_ services: Set<ObjectID>) async throws -> [String] {
         while true {
             let left = try await StackObservation.live(stack, client).filter {
                 services.contains($0.serviceID ?? "")
             }
-            guard !left.isEmpty else { return }
+            guard !left.isEmpty else { return [] }
+            let hosts: [Node] = try await client.nodes().filter { node in left.contains { $0.nodeID == node.id } }
+            if !hosts.isEmpty, hosts.allSatisfy({ $0.status.state == "down" }) {
+                return hosts.map { node in
+                    "stack \(stack): node \((node.description.hostname ?? node.id).printable) is down; "
+                        + "its tasks stop when it returns"
+                }
+            }
             if let deadline, StackClock.now >= deadline {
-                throw CommandFailure(
+                throw await WaitWatch(client).failure(
                     "stack \(stack): --timeout has expired and \(left.count) tasks have not stopped; repeat the "
-                        + "command to continue", status: StackStatus.timedOut)
+                        + "command to continue", about: left.map { .task($0) }, status: StackStatus.timedOut)
             }
             try await Task.sleep(for: .milliseconds(StackDeployment.pollMilliseconds))
         }

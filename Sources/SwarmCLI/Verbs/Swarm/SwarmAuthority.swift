@@ -62,16 +62,22 @@ extension SwarmVerbs {
         let isQuiet = invocation.isOn("quiet")
         var progress = RootRotationProgress(
             isTerminal: invocation.console.isTerminal, columns: invocation.console.columns)
+        var watch: WaitWatch = WaitWatch(invocation.client)
         Interrupt.watch()
         defer { Interrupt.ignore() }
         while true {
             let cluster = try await invocation.client.cluster()
-            let isOver = progress.take(cluster, try await invocation.client.nodes())
+            let nodes: [Node] = try await invocation.client.nodes()
+            let isOver = progress.take(cluster, nodes)
             if !isQuiet {
                 invocation.console.write(progress.takeText())
                 invocation.console.flush()
             }
             if isOver { return true }
+            let down: [WaitSubject] = nodes.filter { $0.status.state == "down" }.map { .node($0.id) }
+            if let reason = await watch.reasonToStop(waitingFor: down) {
+                throw await watch.failure("the rotation needs every node: \(reason)", about: down)
+            }
             if Interrupt.happened {
                 if !isQuiet {
                     invocation.console.print("Operation continuing in background.")

@@ -1,0 +1,70 @@
+import Explanations
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Accompanies a command that waits: tells it when to give up, and explains any failure with what `explain` knows.
+///
+/// The command itself knows only its goal. With a daemon that cannot explain, it waits and fails without this help.
+struct WaitWatch {
+    private static let interval: Duration = .seconds(2)
+    /// Later subjects are checked when earlier ones are done.
+    private static let maximumChecked: Int = 20
+    private static let maximumExplained: Int = 5
+
+    private let client: EngineClient
+    private var judge: WaitJudge = WaitJudge()
+    private var nextCheck: Instant = StackClock.now + WaitWatch.interval
+
+    init(_ client: EngineClient) { self.client = client }
+
+    /// Returns why the wait should end, or nil. It may be called on every poll, and asks the daemon less often.
+    mutating func reasonToStop(waitingFor subjects: [WaitSubject]) async -> String? {
+        guard StackClock.now >= nextCheck else { return nil }
+        var all: [WaitEvidence] = []
+        for subject in subjects.prefix(Self.maximumChecked) {
+            // The command's own poll reports an outage or a removed object.
+            if let evidence = try? await evidence(on: subject) { all.append(evidence) }
+        }
+        nextCheck = StackClock.now + Self.interval
+        return judge.verdict(on: all, at: StackClock.now)
+    }
+
+    /// The message, followed by what is wrong with the subjects.
+    func failure(_ message: String, about subjects: [WaitSubject], status: Int32 = 1) async -> CommandFailure {
+        var texts: [String] = []
+        for subject in subjects.prefix(Self.maximumChecked) where texts.count < Self.maximumExplained {
+            let explanation: Explanation? = try? await explain(subject, logLines: Explanation.logLines.standard)
+            if let text = explanation.flatMap(Self.text) { texts.append(text) }
+        }
+        return CommandFailure(([message] + texts).joined(separator: "\n\n"), status: status)
+    }
+
+    /// The explanation without its background; nil if nothing else is in it.
+    static func text(of explanation: Explanation) -> String? {
+        var shown: Explanation = explanation
+        // Where the old version serves again, the failure that stopped the update counts as background.
+        let hasStopped: Bool = shown.findings.contains { ["rolled-back", "update-paused"].contains($0.reason) }
+        let cause: Explanation.Finding? = hasStopped ? shown.findings.first { $0.topic == "restart" } : nil
+        shown.findings.removeAll { $0.severity == .info && $0 != cause }
+        return shown.findings.isEmpty ? nil : String(ExplanationText(shown, listsAll: false).text.dropLast())
+    }
+
+    func explain(_ subject: WaitSubject, logLines: Int = 0) async throws(SwarmError) -> Explanation {
+        try await client.get(
+            "/swarmd/explain/" + subject.reference, ["type": subject.kind.rawValue, "tail": String(logLines)])
+    }
+
+    private func evidence(on subject: WaitSubject) async throws(SwarmError) -> WaitEvidence {
+        var evidence: WaitEvidence = WaitEvidence(subject: subject, findings: try await explain(subject).findings)
+        guard let reference = subject.service, let service = try? await client.service(reference) else {
+            return evidence
+        }
+        evidence.spec = service.spec
+        if subject.kind == .service {
+            let tasks: [SwarmTask] = try await client.tasks(filters: [(key: "service", value: service.id)])
+            evidence.running = Set(tasks.filter { $0.status.state == .running }.map(\.id))
+        }
+        return evidence
+    }
+}
