@@ -25,7 +25,9 @@ enum ConvergenceWait {
     /// How often the service is read.
     static let pollMilliseconds: Int64 = 200
 
-    static func run(_ serviceID: String, name: String, _ invocation: Invocation, quiet: Bool) async throws {
+    static func run(
+        _ serviceID: String, name: String, _ invocation: Invocation, quiet: Bool, isRollback: Bool = false
+    ) async throws {
         let (client, console) = (invocation.client, invocation.console)
         var convergence = Convergence(name: name)
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
@@ -46,6 +48,11 @@ enum ConvergenceWait {
             }
             switch outcome {
             case .converged:
+                // Docker's client succeeds after an automatic rollback, so this is only a warning.
+                if !isRollback, service.updateStatus?.isRollback == true {
+                    let warning: String = "Warning: the update of \(name) was rolled back"
+                    console.complain(await watch.failure(warning, about: subjects).message)
+                }
                 if service.spec.options.hasReadinessProbe { try checkReadiness(of: tasks, name: name, console) }
                 return
             case .held(let message):

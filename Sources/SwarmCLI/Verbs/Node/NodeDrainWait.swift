@@ -64,7 +64,7 @@ package struct NodeDrainProgress: Sendable {
                 task.jobIteration != nil
                 ? "a job's task runs until it completes"
                 : task.desiredState == .running
-                    ? "waiting for its replacement"
+                    ? "not told to stop yet"
                     : task.status.message == "started" ? "stopping" : task.status.message
         }
         return "\(name): \(state)" + (detail.map { " (\($0.replacing("\n", with: " ").printable))" } ?? "")

@@ -79,7 +79,8 @@ extension ServiceVerbs {
         }
         invocation.console.print(name)
         guard !flags.isOn("detach") else { return }
-        try await ConvergenceWait.run(service.id, name: name, invocation, quiet: flags.isOn("quiet"))
+        try await ConvergenceWait.run(
+            service.id, name: name, invocation, quiet: flags.isOn("quiet"), isRollback: flags.isOn("rollback"))
     }
 }
 

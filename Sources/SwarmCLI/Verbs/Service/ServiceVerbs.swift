@@ -83,7 +83,8 @@ enum ServiceVerbs {
         }
         invocation.console.print(name)
         guard !invocation.isOn("detach") else { return }
-        try await ConvergenceWait.run(service.id, name: name, invocation, quiet: invocation.isOn("quiet"))
+        try await ConvergenceWait.run(
+            service.id, name: name, invocation, quiet: invocation.isOn("quiet"), isRollback: true)
     }
 
     /// Asks the engine to swap the spec with the one before.
