@@ -5,8 +5,8 @@ import SwarmModel
 /// Decides from successive explanations that a wait will not reach its goal.
 struct WaitJudge: Sendable {
     /// How long a task may be blocked, or a slot's tasks may keep failing.
-    static let patience: Duration = .seconds(60)
-    static let slowPatience: Duration = .seconds(600)
+    static let timeout: Duration = .seconds(60)
+    static let slowTimeout: Duration = .seconds(600)
     /// A slot with fewer failures is not in a crash loop, however long they take.
     static let minimumFailures: Int = 3
     /// Added to a service's own deadline, so that the update's failure action comes first.
@@ -80,8 +80,8 @@ struct WaitJudge: Sendable {
     /// Returns nil if the service has turned its deadline off.
     private static func limit(for obstacle: WaitObstacle, _ spec: ServiceSpec?) -> Duration? {
         guard let spec, spec.labels?[ServiceOptionTable.prefix + "update.deadline"] != nil else {
-            return obstacle == .slow ? slowPatience + deadlineMargin : patience
+            return obstacle == .slow ? slowTimeout + deadlineMargin : timeout
         }
-        return spec.options.updateDeadline.map { max($0 + deadlineMargin, patience) }
+        return spec.options.updateDeadline.map { max($0 + deadlineMargin, timeout) }
     }
 }
