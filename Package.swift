@@ -109,7 +109,7 @@ let modules: [Module] = [
         [
             "JobRuns",
             "Scheduling",
-            "Autoscaling",
+            "Autoscaling", "Admission",
             "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
             "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
         ]),

@@ -11,6 +11,11 @@ struct SimulatedNode {
     struct Container {
         var info: ContainerInfo
         var task: String
+        /// The task as the node knew it when it created the container.
+        var assigned: SwarmTask?
+        var isReady = true
+
+        var application: SimulatedApplication? { SimulatedApplication(image: info.image) }
     }
     let index: Int
     let id: String
@@ -43,6 +48,7 @@ struct SimulatedNode {
     /// What the machine has not taken yet; a crash loses it.
     var arrived: [NodeEvent] = []
     var containers: [String: Container] = [:]
+    var probedTasks: Set<ObjectID> = []
     var networking = DesiredNetworking()
     var managers: [String] = []
     var pausedUntil: Int64 = 0

@@ -9,6 +9,9 @@ protocol Workload {
     mutating func act(in world: inout World, through manager: Int) throws(Violation)
     /// Called whenever the agreed state has moved forward, possibly by several commits.
     mutating func observe(_ before: ObjectStore, _ after: ObjectStore, in world: inout World) throws(Violation)
+    /// Called with the state that a leader has planned from, and the state that its plan would lead to.
+    func checkPlan(from before: ObjectStore, to after: ObjectStore, at time: Timestamp, in world: World)
+        throws(Violation)
     /// Called every 500 ms after the faults, until the cluster is at rest. Nothing may be written at rest.
     mutating func windDown(in world: inout World, through leader: Int) throws(Violation)
     /// The first thing that is not yet as it should be; nil at rest.
@@ -17,6 +20,10 @@ protocol Workload {
     func owns(_ service: Service) -> Bool
     /// Whether ``unsettled(_:)`` replaces the ordinary check of this service's tasks.
     func replacesRestCheck(of service: Service) -> Bool
+}
+
+extension Workload {
+    func checkPlan(from before: ObjectStore, to after: ObjectStore, at time: Timestamp, in world: World) {}
 }
 
 /// The workloads that ``WorldPlan/workloads`` can name.
@@ -28,6 +35,7 @@ package enum Workloads {
         all["jobs"] = JobWorkload()
         all["autoscaling"] = AutoscalingWorkload()
         all["placement"] = PlacementWorkload()
+        all["features"] = FeatureWorkload()
         return all
     }
 }
@@ -57,6 +65,21 @@ extension World {
         guard !workloads.isEmpty, checker.truth.index != before.index else { return }
         unobserved.append((before, checker.truth))
         try forEachWorkload { _, _ in }
+    }
+
+    mutating func showWorkloads(_ plan: Plan, from store: ObjectStore, at time: Timestamp) throws(Violation) {
+        guard !workloads.isEmpty, !plan.actions.isEmpty else { return }
+        checker.writers.noteLostNodes(in: store)
+        var after: ObjectStore = store
+        _ = after.apply(Transaction(actions: plan.actions, time: time), at: store.index + 1)
+        for workload in workloads { try workload.checkPlan(from: store, to: after, at: time, in: self) }
+    }
+
+    /// What the leader would make of a request in the agreed state.
+    func dryRun(_ request: ControlRequest) -> Result<RequestHandler.Outcome, SwarmError> {
+        let handler = RequestHandler(store: checker.truth, time: clocks(of: 0).1, nodeID: nodes[0].id)
+        var generator = SeededGenerator(seed: 0)
+        return Result { () throws(SwarmError) in try handler.handle(request, using: &generator) }
     }
 
     /// A workload's request can commit within its own call. It sees that change once the call has returned.

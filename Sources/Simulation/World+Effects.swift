@@ -1,4 +1,5 @@
 import Consensus
+import Dispatching
 import Execution
 import Membership
 import Overlay
@@ -18,6 +19,7 @@ extension World {
             let (_, time) = clocks(of: node)
             var result = Planner.plan(store, at: time, facts: facts, maximumActions: limit, seed: seed)
             spoil(&result)
+            try showWorkloads(result, from: store, at: time)
             schedule(.event(node: node, boot: boot, .planned(result)), after: milliseconds(planMilliseconds))
         case .saveSnapshot(let store, let index, let term, let configuration):
             let image = codec.encode(store)
@@ -141,17 +143,19 @@ extension World {
         }
         let failures = isCalm ? 0 : runtimeFailures
         switch effect {
-        case .ensureImage(let task, _, _):
-            let failed = chance(failures)
+        case .ensureImage(let task, let image, _):
+            let failed = chance(failures) || !isCalm && SimulatedApplication(image: image)?.behavior == .missing
             schedule(
                 answer(task, failed ? .failed(.ensureImage, "the registry does not answer") : .imageReady),
                 after: milliseconds(5...300))
         case .createContainer(let task, let request):
             let (_, time) = clocks(of: node)
-            let info = ContainerInfo(
+            var info = ContainerInfo(
                 id: request.id, name: request.name, image: request.image, imageID: "", labels: request.labels,
                 state: .created, createdAt: time)
-            nodes[node].containers[request.id] = SimulatedNode.Container(info: info, task: task)
+            info.request = request
+            let assigned = nodes[node].machine?.agent.assignment?.tasks.first { $0.id == task }
+            nodes[node].containers[request.id] = SimulatedNode.Container(info: info, task: task, assigned: assigned)
             schedule(answer(task, .created), after: milliseconds(5...60))
         case .startContainer(let task, let id):
             if chance(failures) {
@@ -160,7 +164,12 @@ extension World {
                 nodes[node].containers[id]?.info.state = .running
                 nodes[node].containers[id]?.info.pid = 4711
                 schedule(answer(task, .started(pid: 4711)), after: milliseconds(5...50))
-                if plan.isVaried { live(task, id, on: node) }
+                if let container = nodes[node].containers[id], let application = container.application {
+                    try checker.writers.checkStart(of: container, on: node, in: self)
+                    application.start(id, on: node, in: &self)
+                } else if plan.isVaried {
+                    live(task, id, on: node)
+                }
             }
         case .stopContainer(let task, let id, _):
             try checker.checkStop(of: task, id, on: nodes[node], now)
@@ -168,6 +177,9 @@ extension World {
             // Old nodes confirm nothing, and a node that leaves does not wait.
             if plan.levels == .uniform, !nodes[node].hasLeft {
                 try checker.routes.checkSignal(to: task, all: nodes, checker.truth, at: now)
+            }
+            guard nodes[node].containers[id]?.application == nil else {
+                return schedule(.finish(node: node, container: id), after: milliseconds(50...2500))
             }
             nodes[node].containers[id]?.info.state = .exited
             nodes[node].containers[id]?.info.exitCode = 143
@@ -186,7 +198,8 @@ extension World {
         case .drain(let task, .countConnections):
             let count = !isCalm && chance(300) ? 1 : 0
             schedule(.event(node: node, boot: boot, .drain(task: task, .counted(count))), after: milliseconds(1...5))
-        case .drain(let task, .runPreStop):
+        case .drain(let task, .runPreStop(let id, let command, _)):
+            try nodes[node].containers[id]?.application?.checkVersion(of: command)
             schedule(.event(node: node, boot: boot, .drain(task: task, .preStopEnded)), after: milliseconds(5...200))
         case .drain(_, .finished): break
         case .applyNetworking(let networking, _, let version):
@@ -200,7 +213,8 @@ extension World {
                     node: node, boot: boot,
                     .agent(.networkApplied(version: version, failures: [:], ports: [:]))),
                 after: milliseconds(1...15))
-        case .probe, .report, .awaitWithdrawal: break
+        case .probe(let change): try SimulatedApplication.follow(change, on: node, in: &self)
+        case .report, .awaitWithdrawal: break
         }
     }
 

@@ -82,7 +82,8 @@ package struct World {
         case workload
         case upgrade
         case join(node: Int)
-        case finish(node: Int, container: String)
+        case finish(node: Int, container: String, code: Int = 0)
+        case probe(node: Int, container: String)
         case leave(node: Int)
         case gone(node: Int, at: Int64)
     }
@@ -109,6 +110,7 @@ package struct World {
     var clients = Clients()
     var checker = Checker()
     var workloads: [any Workload] = []
+    package var coverage = FeatureCoverage()
     var isInWorkload = false
     /// Changes of the agreed state that the workloads have yet to see.
     var unobserved: [(before: ObjectStore, after: ObjectStore)] = []
@@ -140,6 +142,7 @@ package struct World {
 
     mutating func below(_ bound: Int) -> Int { Int(generator.next() % UInt64(max(bound, 1))) }
     mutating func chance(_ perThousand: Int) -> Bool { below(1000) < perThousand }
+    mutating func pick<Element>(_ choices: [Element]) -> Element { choices[below(choices.count)] }
     /// Milliseconds as nanoseconds, uniform.
     mutating func milliseconds(_ range: ClosedRange<Int64>) -> Int64 {
         let width = UInt64(range.upperBound - range.lowerBound) * 1_000_000 + 1
@@ -285,7 +288,8 @@ package struct World {
         case .workload: try runWorkloads()
         case .upgrade: try continueUpgrade()
         case .join(let node): join(node)
-        case .finish(let node, let container): endContainer(container, on: node, code: 0)
+        case .finish(let node, let container, let code): endContainer(container, on: node, code: code)
+        case .probe(let node, let container): try SimulatedApplication.answerProbe(of: container, on: node, in: &self)
         case .leave(let node): try leave(node)
         case .gone(let node, let end): go(node, at: end)
         }
@@ -459,6 +463,7 @@ package struct World {
             nodes[node].disk.entries.removeLast(min(30, nodes[node].disk.entries.count))
         }
         nodes[node].machine = nil
+        nodes[node].probedTasks = []
         nodes[node].boot += 1
         nodes[node].arrived = []
         nodes[node].troubledAt = now

@@ -1,0 +1,67 @@
+import Execution
+import Ports
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+/// What runs in the containers of a ``DrawnService``. The image's tag names the version and its fault.
+///
+/// Faults end when the world becomes calm. Every version takes its time to stop, as a database does.
+struct SimulatedApplication {
+    enum Behavior: String, CaseIterable { case good, missing, crashing, unready }
+
+    let version: String
+    let behavior: Behavior
+
+    var image: String { "app:\(version)-\(behavior.rawValue)" }
+
+    init(version: String, behavior: Behavior) { (self.version, self.behavior) = (version, behavior) }
+
+    init?(image: String) {
+        guard image.hasPrefix("app:") else { return nil }
+        let parts: [String] = image.dropFirst(4).split(separator: "-").map(String.init)
+        guard parts.count == 2, let behavior = Behavior(rawValue: parts[1]) else { return nil }
+        self.init(version: parts[0], behavior: behavior)
+    }
+
+    func start(_ id: String, on node: Int, in world: inout World) {
+        let behavior: Behavior = world.isCalm ? .good : behavior
+        world.nodes[node].containers[id]?.isReady = behavior != .unready
+        guard behavior == .crashing || world.nodes[node].containers[id]?.assigned?.jobIteration != nil else { return }
+        let delay: Int64 = world.milliseconds(100...1500)
+        world.schedule(.finish(node: node, container: id, code: behavior == .crashing ? 1 : 0), after: delay)
+    }
+
+    /// Throws if a probe's path or a command belongs to another version.
+    func checkVersion(of text: String) throws(Violation) {
+        guard !text.hasSuffix(version) else { return }
+        throw Violation(text: "a container of \(version) is given \"\(text)\", which belongs to another version")
+    }
+
+    static func follow(_ change: ProbeChange, on node: Int, in world: inout World) throws(Violation) {
+        switch change {
+        case .remove(let task): world.nodes[node].probedTasks.remove(task)
+        case .set(let task, let target, _):
+            guard case .container(let id, _, _) = target.location,
+                let application = world.nodes[node].containers[id]?.application
+            else { return }
+            for check in target.settings.checks {
+                if case .http(let request) = check { try application.checkVersion(of: request.path) }
+                if case .command(let command) = check { try application.checkVersion(of: command) }
+            }
+            world.nodes[node].probedTasks.insert(task)
+            let delay: Int64 = world.milliseconds(20...600)
+            world.schedule(.probe(node: node, container: id), after: delay)
+        }
+    }
+
+    static func answerProbe(of id: String, on node: Int, in world: inout World) throws(Violation) {
+        guard let container = world.nodes[node].containers[id], world.nodes[node].probedTasks.contains(container.task)
+        else { return }
+        // Waiting events may end the probe.
+        guard world.nodes[node].pausedUntil < world.now, world.nodes[node].arrived.isEmpty else {
+            return world.schedule(.probe(node: node, container: id), after: 100_000_000)
+        }
+        try world.step(node, .agent(.task(container.task, .readiness(isReady: container.isReady))))
+    }
+}

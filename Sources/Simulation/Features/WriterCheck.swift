@@ -1,0 +1,49 @@
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+
+/// No exclusive volume or persisted file has two running containers.
+///
+/// It knows an exclusive volume by its name, so it does not share a mistake with the planner.
+struct WriterCheck {
+    static let exclusiveMark: String = "exclusive"
+
+    /// The tasks of nodes that a leader has given up. Only fencing could keep them from storage on a server.
+    private var unfenced: Set<ObjectID> = []
+
+    mutating func noteLostNodes(in store: ObjectStore) {
+        store.tasks.forEach { task in
+            if let node = task.nodeID, store.nodes[node]?.cannotStop(task) != false { unfenced.insert(task.id) }
+        }
+    }
+
+    func checkStart(of new: SimulatedNode.Container, on node: Int, in world: World) throws(Violation) {
+        let wanted: Set<String> = Self.holdings(of: new, on: node, world.checker.truth)
+        guard !wanted.isEmpty else { return }
+        for other in world.nodes where !other.hasLeft {
+            for (_, old) in other.containers.sorted(by: { $0.key < $1.key }) where old.info.state == .running {
+                let held: Set<String> = Self.holdings(of: old, on: other.index, world.checker.truth)
+                guard old.task != new.task, let name = held.intersection(wanted).min() else { continue }
+                guard other.index == node || unfenced.isDisjoint(with: [old.task, new.task]) else { continue }
+                throw Violation(text: "\(name) has two writers: \(old.info.name) and \(new.info.name)")
+            }
+        }
+    }
+
+    private static func holdings(
+        of container: SimulatedNode.Container, on node: Int, _ store: ObjectStore
+    ) -> Set<String> {
+        var names: Set<String> = []
+        for mount in container.info.request?.spec.mounts ?? [] {
+            guard let source = mount.source, source.contains(exclusiveMark) else { continue }
+            names.insert("\(source) on \(mount.volumeOptions == nil ? "node-\(node)" : "the server")")
+        }
+        if let task = container.assigned, task.options.persistFile != nil,
+            let service = store.services[task.serviceID ?? ""], !service.spec.update.isStartFirst
+        {
+            names.insert("the persisted file of \(service.id)")
+        }
+        return names
+    }
+}
