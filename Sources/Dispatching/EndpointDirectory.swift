@@ -46,9 +46,15 @@ struct EndpointDirectory: Sendable {
     /// Only these tasks of the service have changed: its other endpoints are kept.
     mutating func update(_ id: ObjectID, tasks: [ObjectID], in store: ObjectStore) {
         guard let entry = entries[id] else { return }
+        guard let stored = store.services[id] else {
+            // A removed service has the labels of the tasks that it has left.
+            entries[id] = ServiceEndpoints(removedService: id, in: store).map {
+                Entry(whole: View($0, after: entry.whole), networks: $0.allNetworks, formerParts: entry.parts)
+            }
+            return
+        }
         var service = entry.whole.service
         var keepsNetworks = true
-        let stored = store.services[id]
         for taskID in tasks {
             let endpoint = store.tasks[taskID].flatMap { task in
                 TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: stored)
@@ -61,7 +67,7 @@ struct EndpointDirectory: Sendable {
                 service.endpoints.removeAll { $0.taskID == taskID }
             }
         }
-        service.updateCanaryShare(stored?.canary)
+        service.updateCanaryShare(stored.canary)
         entries[id] = Entry(
             whole: View(service, after: entry.whole), networks: keepsNetworks ? entry.networks : service.allNetworks,
             formerParts: entry.parts)

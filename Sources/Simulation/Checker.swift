@@ -270,8 +270,10 @@ extension World {
         guard let meant = checker.sent[key], let held = machine.session.assignment, meant != held else {
             return
         }
+        let difference = meant.delta(from: held.fingerprints)
         throw Violation(
-            text: "\(machine.nodeID) holds another assignment than its leader sent as version \(key.version)")
+            text: "\(machine.nodeID) holds another assignment than its leader sent as version \(key.version): "
+                + "outdated \(difference.changed.map(\.key)), surplus \(difference.removed)")
     }
 
     /// Nobody sends traffic to a node that it holds for dead.
