@@ -28,6 +28,13 @@ package struct AdmissionCheck {
     /// Judges a service that is created, updated or rolled back. `old` is the stored one.
     package func verdict(on service: Service, replacing old: Service?) -> Verdict {
         var verdict = verdictWithoutUsage(on: service.spec, replacing: old?.spec)
+        verdict.refusals += quotaVerdict(on: service, replacing: old).refusals
+        return verdict
+    }
+
+    /// Judges only whether the change raises the stack's usage above a quota.
+    package func quotaVerdict(on service: Service, replacing old: Service?) -> Verdict {
+        var verdict = Verdict(subject: "service \(service.spec.name)")
         let stack = stackName(in: service.spec.labels)
         let policy = policies.policy(of: stack)
         for resource in QuotaResource.allCases where principal.covers(stack: stack) {

@@ -10,12 +10,13 @@ struct MetricReader: Sendable {
     }
 
     private struct TaskSample {
+        var isServing: Bool
         var cpus: Double?
         var bytes: Double?
         var connections: Double?
     }
 
-    /// Only of tasks that were ready when they were read, so the CPU time of a start never counts as load.
+    /// Only of tasks that have been ready, so the CPU time of a start never counts as load.
     private var counters: [ObjectID: Counter] = [:]
 
     mutating func readings(
@@ -26,24 +27,26 @@ struct MetricReader: Sendable {
         return policy.targets.map { target in
             let calculator = ReplicaCalculator(target: target, current: current, tolerance: policy.tolerance)
             return switch target.metric {
-            case .cpu: reading(samples.map(\.cpus), calculator)
-            case .memory: reading(samples.map(\.bytes), calculator)
-            case .connections: reading(samples.map(\.connections), calculator)
+            case .cpu: reading(samples, \.cpus, calculator)
+            case .memory: reading(samples, \.bytes, calculator)
+            case .connections: reading(samples, \.connections, calculator)
             case .query: reading(policy.query.flatMap { results.queries[$0] }, calculator)
             }
         }
     }
 
     private mutating func samples(of id: ObjectID, in store: ObjectStore, _ results: RoundResults) -> [TaskSample] {
-        var ready: [(task: ObjectID, node: ObjectID)] = []
-        store.forEachTask(ofService: id) { if $0.isSampled, let node = $0.nodeID { ready.append(($0.id, node)) } }
+        var ready: [(task: ObjectID, node: ObjectID, isServing: Bool)] = []
+        store.forEachTask(ofService: id) {
+            if $0.isSampled, let node = $0.nodeID { ready.append(($0.id, node, $0.isServing)) }
+        }
         // A sum of floating-point numbers depends on their order.
         ready.sort { $0.task < $1.task }
         let earlier: [ObjectID: Counter] = exchange(&counters, with: [:])
-        return ready.map { task, node in
+        return ready.map { task, node, isServing in
             // A node reports only on its own tasks.
-            guard let answer = results.nodes[node] else { return TaskSample() }
-            var sample = TaskSample(connections: answer.connections[task].map { Double($0) })
+            guard let answer = results.nodes[node] else { return TaskSample(isServing: isServing) }
+            var sample = TaskSample(isServing: isServing, connections: answer.connections[task].map { Double($0) })
             guard let usage = answer.usage[task] else { return sample }
             sample.bytes = Double(usage.memoryBytes)
             counters[task] = Counter(cpuNanoseconds: usage.cpuNanoseconds, nanoseconds: answer.nanoseconds)
@@ -55,8 +58,13 @@ struct MetricReader: Sendable {
         }
     }
 
-    /// `samples` has one element for each ready task.
-    private func reading(_ samples: [Double?], _ calculator: ReplicaCalculator) -> MetricReading {
+    private func reading(_ tasks: [TaskSample], _ metric: (TaskSample) -> Double?, _ calculator: ReplicaCalculator)
+        -> MetricReading
+    {
+        // A task that gets no traffic counts only if it is overloaded: its being idle says nothing about the load.
+        let target: MetricTarget = calculator.target
+        let samples: [Double?] = tasks.filter { $0.isServing || (metric($0) ?? 0) * target.factor > target.value }
+            .map(metric)
         var reading = MetricReading(calculator.target)
         let values: [Double] = samples.compactMap { $0.map { $0 * calculator.target.factor } }
         (reading.sampled, reading.missing) = (values.count, samples.count - values.count)

@@ -52,9 +52,6 @@ package struct RoundResults: Sendable {
 }
 
 extension SwarmTask {
-    /// Whether the task takes traffic and is meant to go on doing so.
-    var isSampled: Bool {
-        desiredState <= .running && status.state == .running && !status.isWithdrawn && status.isNotReady != true
-            && quarantine == nil
-    }
+    /// Load may be why a task has stopped passing its readiness probe.
+    var isSampled: Bool { isServing || hasLostReadiness }
 }

@@ -123,8 +123,7 @@ struct NetworkExpectation: Sendable {
     }
 
     private static func isServing(_ task: SwarmTask, _ store: ObjectStore) -> Bool {
-        task.status.state == .running && task.desiredState <= .running && !task.status.isWithdrawn
-            && task.status.isNotReady != true && store.isUp(task.nodeID ?? "") && task.quarantine == nil
+        task.isServing && store.isUp(task.nodeID ?? "")
     }
 }
 

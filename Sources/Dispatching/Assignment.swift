@@ -137,8 +137,7 @@ extension TaskEndpoint {
     /// - Parameter node: where it runs; a node that is down serves nobody.
     package init?(seenFromAfar task: SwarmTask, on node: Node?) {
         guard task.nodeID != nil, task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
-        let isUp = task.status.state == .running && !task.status.isWithdrawn && task.status.isNotReady != true
-        let serves = isUp && task.desiredState <= .running && node?.status.state != "down" && task.quarantine == nil
+        let serves = task.isServing(on: node)
         self.init(
             task, containerID: serves ? task.status.containerStatus?.containerID ?? "" : "",
             node: node?.description.hostname ?? "")

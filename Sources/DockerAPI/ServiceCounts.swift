@@ -8,9 +8,8 @@ extension ObjectStore {
         var (running, completed, wanted, unfinished) = (0, 0, 0, 0)
         forEachTask(ofService: service.id) { task in
             let state = task.status.state
-            if state == .running, task.desiredState <= .complete, nodes[task.nodeID ?? ""]?.status.state != "down" {
-                running += 1
-            }
+            let isAtWork = task.desiredState == .complete ? state == .running : task.isServing
+            if isAtWork, nodes[task.nodeID ?? ""]?.status.state != "down" { running += 1 }
             if task.desiredState <= .running { wanted += 1 }
             guard task.jobIteration == iteration else { return }
             if state == .complete { completed += 1 }

@@ -78,6 +78,7 @@ package struct TaskMachine: Sendable, Equatable {
     private var awaitsReadiness: Bool
     private var hasReadinessProbe: Bool
     private var isQuarantined: Bool
+    private var isStorageFree: Bool
     /// The output of a health check that failed during the quarantine, and has not passed since.
     private var deferredFailure: String?
 
@@ -96,14 +97,18 @@ package struct TaskMachine: Sendable, Equatable {
         desired = task.desiredState
         needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
         isQuarantined = task.quarantine != nil
+        isStorageFree = task.writableStorage.isEmpty
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }
 
     /// Whether names and balancers may send traffic to the task.
-    package var isServing: Bool {
-        step == .running && status.state == .running && desired <= .running && status.isNotReady != true
-            && !isQuarantined
+    package var isServing: Bool { step == .running && status.isServing(desired: desired, isQuarantined: isQuarantined) }
+    /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
+    package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
+    /// Whether the task has a process that is to end.
+    package var isStopping: Bool {
+        step == .withdrawing || step == .stopping || step == .starting && desired > .complete
     }
     /// Whether a readiness probe may run: the process has started, and the task is not draining.
     package var isProbed: Bool { step == .running && desired <= .running }
@@ -218,6 +223,12 @@ package struct TaskMachine: Sendable, Equatable {
         isQuarantined = isSet
         guard !isSet, let output = deferredFailure.take() else { return [] }
         return health(false, output, at: time)
+    }
+
+    /// Says which storage a task with writable storage waits for. Nil lets it start.
+    package mutating func setStorageWait(_ subject: String?, at time: Timestamp) -> [TaskOperation] {
+        (isStorageFree, status.err) = (subject == nil, subject.map { TaskStatus.storageWaitPrefix + $0 })
+        return proceed(at: time)
     }
 
     private mutating func reportRunningIfDue(at time: Timestamp) {
@@ -353,7 +364,7 @@ package struct TaskMachine: Sendable, Equatable {
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
             guard hasNetwork else { return [] }
             report(.ready, "prepared", at: time)
-            guard desired >= .running else { return [] }
+            guard desired >= .running, isStorageFree else { return [] }
             step = .starting
             report(.starting, "starting", at: time)
             return [.startContainer]

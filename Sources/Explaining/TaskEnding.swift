@@ -50,6 +50,9 @@ enum TaskEnding: Hashable {
             return "because its move to this node was given up"
         }
         if task.evictionDeadline != nil { return "because its node was drained" }
+        if let replacement = task.replacement, replacement.outcome == .cancelled {
+            return "because the \(replacement.reason.rawValue) no longer needed it, and the previous task stayed"
+        }
         if task.isCanary == true { return "as a canary that was rolled back or moved" }
         if let successor, successor.spec != task.spec || successor.options.needsNewTasks(for: task.options) {
             return "and replaced with another version of the service"

@@ -9,7 +9,7 @@ enum TaskWait: Hashable {
     case address(error: String)
     case node([Requirement])
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
-    case replacement, stop, quarantine, silentNode, downNode
+    case replacement, handover, storage, stop, quarantine, silentNode, downNode
 
     /// Returns nil for a task that has ended, or that serves and is meant to.
     init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
@@ -38,7 +38,8 @@ enum TaskWait: Hashable {
 
     private static func onItsNode(_ task: SwarmTask) -> TaskWait? {
         if task.status.state < .ready { return .preparation }
-        if task.status.state == .ready { return .start }
+        if task.status.awaitsStorage { return .storage }
+        if task.status.state == .ready { return task.isStandby ? .handover : .start }
         if task.status.isWithdrawn { return .unhealthy }
         if task.status.isNotReady == true || StatusText.isProbeFailure(task.status) { return .readiness }
         if task.status.state == .starting { return .healthCheck }
@@ -63,7 +64,9 @@ enum TaskWait: Hashable {
             ("fails its readiness probe and gets no traffic", "fail the readiness probe and get no traffic")
         case .unhealthy: `is`("unhealthy and being stopped")
         case .routing: waits("to be added to every node's load balancers")
-        case .replacement: `is`("serving on a drained node until a replacement does")
+        case .replacement: `is`("serving on a drained node until a replacement is ready")
+        case .handover: `is`("prepared, and the previous task still runs")
+        case .storage: waits("for another writer to stop")
         case .stop: `is`("stopping")
         case .quarantine: `is`("quarantined")
         case .silentNode: `is`("on a node that is not responding")

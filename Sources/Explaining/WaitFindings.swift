@@ -58,6 +58,8 @@ struct WaitFindings {
         case .allocation, .address, .node: (.waiting, .scheduling, "awaits-scheduler")
         case .restartDelay: (.waiting, .restart, "restart-delay")
         case .predecessor: (.waiting, .start, "awaits-predecessor")
+        case .handover: (.waiting, .start, "awaits-handover")
+        case .storage: (.waiting, .start, "awaits-storage")
         case .preparation: (.waiting, .start, "preparing")
         case .start, .healthCheck: (.waiting, .start, "starting")
         // A probe is expected to fail while its task starts.
@@ -87,14 +89,17 @@ struct WaitFindings {
         let left = context.left(until: end(of: wait, entry) ?? context.now)
         switch wait {
         case .allocation, .start, .routing: return nil
-        case .address, .node: return status.err
+        case .address, .node, .storage: return status.err
+        case .handover: return "that task stops once both nodes respond, and it is not the last one that serves"
         case .restartDelay:
             let delay = task.restartBackoff.map { Duration.nanoseconds($0) } ?? task.spec.restartDelay
             return "starts in \(left), after a delay of \(Wording.duration(delay))"
         case .predecessor:
             let stopping = StopWait(of: task, among: entry.slot, in: context.store)?.stopping ?? []
             let states = stopping.map { "the one on \(context.nodeName($0.nodeID)) is \(stopProgress(of: $0))" }
-            return states.joined(separator: "; ") + "; the new one starts in \(left) at the latest"
+            let limit: String =
+                end(of: wait, entry) == nil ? "needs the same storage" : "starts in \(left) at the latest"
+            return states.joined(separator: "; ") + "; the new one \(limit)"
         case .preparation:
             guard status.state > .assigned else { return "assigned \(since) ago, and not yet accepted by the node" }
             return "\(preparationSteps(of: task)), for \(since)"
@@ -132,7 +137,7 @@ struct WaitFindings {
     private func addAdvice(for wait: TaskWait, _ task: SwarmTask, to finding: inout Finding) {
         let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
         switch wait {
-        case .predecessor, .stop:
+        case .predecessor, .storage, .stop:
             finding.remedies = ["To stop tasks sooner, lower --drain-timeout or --stop-grace-period."]
         case .preparation where context.now - task.status.timestamp >= Self.slowPreparation:
             finding.remedies = [

@@ -46,12 +46,15 @@ package struct PersistedFileRules: Sendable {
         return spec == old.spec ? nil : .update(id: old.id, version: old.version.index, spec)
     }
 
-    /// The resources whose service is gone or has lost the option.
+    /// The resources whose service is gone or has lost the option, also in the spec that a rollback restores.
     package var unusedFiles: [ObjectID] {
         store.resources(ofKind: PersistedFile.kind).filter { !persistsFile($0.spec.name) }.map(\.id)
     }
 
-    private func persistsFile(_ service: ObjectID) -> Bool { store.services[service]?.spec.options.persistFile != nil }
+    private func persistsFile(_ service: ObjectID) -> Bool {
+        guard let stored = store.services[service] else { return false }
+        return stored.spec.options.persistFile != nil || stored.previousSpec?.options.persistFile != nil
+    }
 
     private func resource(of task: SwarmTask) -> CustomResource? {
         task.serviceID.flatMap { store.resource(ofKind: PersistedFile.kind, named: $0) }
@@ -68,7 +71,7 @@ package struct PersistedFileRules: Sendable {
     private func isSuperseded(_ task: SwarmTask, in service: ObjectID) -> Bool {
         task.desiredState > .running
             && store.tasks(ofService: service).contains { other in
-                other.createdAt > task.createdAt
+                other.createdAt > task.createdAt && other.options.persistFile != nil
                     && (other.status.state == .starting || other.status.containerStatus != nil)
             }
     }

@@ -41,7 +41,13 @@ extension Workspace {
         if let cause = failure(among: tasks, of: service, since: canary.enteredAt) {
             return service.rollBackAutomatically(message: "update rolled back: \(cause)", cause: cause, at: now)
         }
-        if !draft.isFull, tasks.allSatisfy(\.isRoutedEverywhere), !tasks.isEmpty || step == nil {
+        let quarantined: SwarmTask? = tasks.first { $0.quarantine != nil }
+        // The step has not tested the version for its whole time, so it begins again after the release.
+        if quarantined != nil { canary.holdingSince = nil }
+        let areServing: Bool = tasks.allSatisfy {
+            $0.isRoutedEverywhere && $0.isServing(on: store.nodes[$0.nodeID ?? ""])
+        }
+        if !draft.isFull, areServing, !tasks.isEmpty || step == nil {
             if let step {
                 let start: Timestamp = canary.holdingSince ?? now
                 (canary.holdingSince, canary.share) = (start, step.share)
@@ -53,7 +59,7 @@ extension Workspace {
             }
         }
         service.canary = canary
-        service.describeCanary(at: now)
+        service.describeCanary(at: now, quarantined: quarantined)
     }
 
     /// Starts and stops canary tasks until there are enough for the share, and returns those that count.
@@ -66,9 +72,10 @@ extension Workspace {
         let places: [SlotKey] = places(for: service)
         let wanted: Int = share.map { ($0.hundredths * places.count + 9_999) / 10_000 } ?? staying.count
         let needed: Int = min(max(wanted, 1), places.count)
-        // A failed task stays, so that it aborts the canary.
-        while staying.count > needed, let last = staying.last, !last.isStopped, draft.accepts(.task, last.id) {
-            want(.remove, of: staying.removeLast())
+        // A failed task stays, so that it aborts the canary, and a quarantined one, so that it holds the step.
+        while staying.count > needed, !staying.contains(where: { $0.isStopped || $0.quarantine != nil }), !draft.isFull
+        {
+            want(.remove, of: staying.remove(at: staying.lastIndex { !$0.isServing } ?? staying.count - 1))
         }
         let taken: Set<SlotKey> = Set(staying.map { SlotKey($0, isGlobal: service.spec.isGlobal) })
         for key in places.filter({ !taken.contains($0) && isOpen($0) }).prefix(max(0, needed - staying.count)) {
@@ -77,8 +84,7 @@ extension Workspace {
         }
         // A task on a drained node serves until its replacement does, unless the replacement cannot start.
         let isReplaced: Bool =
-            staying.allSatisfy(\.isRoutedEverywhere)
-            || staying.contains { $0.status.state < .assigned && $0.status.err != nil }
+            staying.allSatisfy(\.isRoutedEverywhere) || staying.contains(where: \.isUnplaceable)
         for task in leaving where draft.accepts(.task, task.id) {
             let isServing: Bool = task.isRoutedEverywhere && store.nodes[task.nodeID ?? ""]?.status.state == "ready"
             if isReplaced || !isServing { want(.shutdown, of: task) }
@@ -101,6 +107,7 @@ extension Workspace {
     }
 
     private func mustMove(_ task: SwarmTask, of service: Service) -> Bool {
+        guard !task.isHeld else { return false }
         if mustLeaveNode(task) || unfit.contains(task.id) || task.status.state == .orphaned { return true }
         // A reboot says nothing about the version.
         if task.status.isInterrupted == true { return true }
@@ -132,7 +139,7 @@ extension Workspace {
     ) -> (time: Timestamp, reason: String)? {
         var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
         for task in tasks { deadline.note(new: task) }
-        let waiting: [SwarmTask] = tasks.filter { !$0.isRoutedEverywhere }
+        let waiting: [SwarmTask] = tasks.filter { !$0.isRoutedEverywhere && $0.quarantine == nil }
         guard !waiting.isEmpty || tasks.isEmpty && service.spec.isGlobal else { return nil }
         store.forEachTask(ofService: service.id) { task in
             if task.isCanary == true, !task.isCurrent { deadline.note(replaced: task) }
@@ -144,12 +151,16 @@ extension Workspace {
 
 extension Service {
     /// Sets the update's status from the canary's progress.
-    package mutating func describeCanary(at time: Timestamp) {
+    package mutating func describeCanary(at time: Timestamp, quarantined: SwarmTask? = nil) {
         guard let canary else { return }
         let steps: [CanaryStep] = spec.options.canarySteps
         var message: String = UpdateStatus.canaryPrefix + "steps are over: waiting for its tasks to be ready"
         if canary.isPromoted {
             message = "update in progress"
+        } else if let quarantined {
+            message =
+                UpdateStatus.canaryPrefix + "task \(quarantined.displayName) is quarantined, which holds the steps; "
+                + "release it, or run swarmctl service rollback \(spec.name)"
         } else if steps.indices.contains(canary.step) {
             let step: CanaryStep = steps[canary.step]
             message = UpdateStatus.canaryPrefix + "step \(canary.step + 1) of \(steps.count) (\(step.share)): "

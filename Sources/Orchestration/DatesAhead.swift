@@ -31,7 +31,9 @@ extension Workspace {
             task.createdAt = min(known.createdAt, moment(position))
             task.status.timestamp = min(known.status.timestamp, now)
             task.runningSince = known.runningSince.map { min($0, now) }
-            task.handoverAt = known.handoverAt.map { min($0, now) }
+            task.replacement?.endedAt = known.replacement?.endedAt.map { min($0, now) }
+            let shift = task.createdAt - known.createdAt
+            task.replacement?.deadline = known.replacement?.deadline.map { $0 + shift }
             task.startAfter = known.startAfter.map { min($0, now + known.longestRestartDelay) }
             draft.put(.task(task))
         }

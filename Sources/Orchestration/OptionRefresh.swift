@@ -13,10 +13,8 @@ extension Workspace {
             guard !task.isStopped || task.desiredState == .ready else { return }
             var rows = task.options.differingRows(from: options).filter { !$0.replacesTasks }
             // A probe that comes with a new version may fail on the old one, which must serve until it is replaced.
-            if !rows.isEmpty, options.hasReadinessProbe,
-                !task.isUpToDate(with: service, on: store.nodes[task.nodeID ?? ""])
-            {
-                rows.removeAll { $0.key.hasPrefix("ready.") }
+            if !rows.isEmpty, !task.isUpToDate(with: service, on: store.nodes[task.nodeID ?? ""]) {
+                rows.removeAll { $0.scope == .version }
             }
             guard !rows.isEmpty else { return }
             var (copy, labels) = (task, task.serviceLabels ?? [:])

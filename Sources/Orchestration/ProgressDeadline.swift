@@ -41,7 +41,9 @@ struct ProgressDeadline {
     /// Returns nil if the service has no deadline.
     func expiry(waitingFor tasks: [SwarmTask], obstacle: String? = nil) -> (time: Timestamp, reason: String)? {
         guard var limit = service.spec.options.updateDeadline else { return nil }
-        var reason: String = tasks.first.map { "task \($0.displayName) \(blocker(of: $0))" } ?? obstacle ?? ""
+        // A prepared standby may wait for one of the others.
+        let first: SwarmTask? = tasks.first { !$0.isStandby || $0.status.state != .ready } ?? tasks.first
+        var reason: String = first.map { "task \($0.displayName) \(blocker(of: $0))" } ?? obstacle ?? ""
         if !tasks.isEmpty, tasks.allSatisfy(isSelfBlocked) {
             if service.spec.labels?[ServiceOptionTable.prefix + "update.deadline"] == nil {
                 limit = Self.selfBlockedLimit
@@ -69,7 +71,10 @@ struct ProgressDeadline {
         case .accepted, .preparing:
             let image: String = Self.shortened(task.spec.containerSpec?.image ?? "")
             return "is still pulling image \(image) or being prepared on node \(node)"
-        case .ready where task.isStandby == true: return "waits for a silent node before the old task is stopped"
+        case .ready where task.isStandby:
+            return "waits for a silent node, or for another task to serve, before the old task is stopped"
+        case .ready where task.status.awaitsStorage: return "is \(error)"
+        case .ready where task.desiredState == .ready: return "waits for the previous task to stop"
         case .ready: return "has not been started on node \(node)"
         case .starting, .running:
             if let message = task.status.message, message.hasPrefix("not ready") {
@@ -85,7 +90,7 @@ struct ProgressDeadline {
 
     /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
     private func isSelfBlocked(_ task: SwarmTask) -> Bool {
-        guard task.status.state == .pending, task.isStandby != true, let error = task.status.err else { return false }
+        guard task.status.state == .pending, !task.isStandby, let error = task.status.err else { return false }
         if task.lacksRoomBesidePredecessor { return true }
         let needsPort: Bool = error.contains("host-mode port already in use")
         let needsPlace: Bool = error.contains("max replicas per node")

@@ -54,7 +54,7 @@ extension Workspace {
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
         }
-        if draft.changes == before, !draft.isFull, !awaitsAddress {
+        if draft.changes == before, !draft.isFull, !awaitsOtherService {
             draft.settle(service.id, until: revisit)
         } else {
             draft.unsettle(service.id)
@@ -62,13 +62,15 @@ extension Workspace {
     }
 
     mutating func reconcileService(_ stored: Service) {
-        let service = advanceCanary(followMoves(of: stored))
+        reviewMoves(of: stored)
+        advanceReplacements(of: advanceCanary(store.services[stored.id] ?? stored), allowsHandover: false)
+        guard let service = store.services[stored.id]?.forSlots, !draft.isFull else { return revisit(at: now) }
         evict(service)
         restart(service)
         updateProgress(service)
         guard let service = store.services[service.id]?.forSlots else { return }
-        advanceHandovers(of: service)
         if service.spec.isGlobal { fillNodes(service) } else { scale(service) }
+        advanceReplacements(of: service, allowsHandover: true)
         promote(service, to: .running)
         startMoves(of: service)
     }
@@ -93,13 +95,7 @@ extension Workspace {
                 if !isUnfit, replaceBeforeEvicting(task, in: slot, of: service) { continue }
                 if isUnfit, !service.spec.isGlobal { draft.put(.task(task.noLongerMeetingConstraints)) }
                 want(.shutdown, of: task)
-                let hasSuccessor = slot.current.contains {
-                    $0.id != task.id && $0.createdAt >= task.createdAt
-                }
-                // The update makes another standby for as long as the old task is there.
-                let hasPredecessor =
-                    task.isStandby == true && slot.tasks.contains { store.tasks[$0.id]?.isCurrent == true }
-                if !service.spec.isGlobal && !hasSuccessor && !hasPredecessor {
+                if !service.spec.isGlobal, !slot.tasks.contains(where: { store.tasks[$0.id]?.isCurrent == true }) {
                     createTask(of: service, in: slot.key, desired: .ready)
                 }
             }
@@ -142,14 +138,14 @@ extension Workspace {
     /// Lets prepared tasks start once their delay is over and the tasks before them have stopped.
     mutating func promote(_ service: Service, to state: TaskState) {
         for slot in slots(of: service).values {
-            for task in slot.tasks where task.desiredState == .ready && !task.isStopped && task.isStandby != true {
+            for task in slot.tasks where task.desiredState == .ready && !task.isStopped && !task.isStandby {
                 let start = max(task.startAfter ?? .zero, .zero)
                 if start > now {
                     revisit(at: start)
                     continue
                 }
-                if let wait = StopWait(of: task, among: slot.tasks, in: store), wait.deadline > now {
-                    revisit(at: wait.deadline)
+                if let wait = StopWait(of: task, among: slot.tasks, in: store), wait.lasts(at: now) {
+                    if let deadline = wait.deadline { revisit(at: deadline) } else { awaitsOtherService = true }
                     continue
                 }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
@@ -173,12 +169,7 @@ extension Workspace {
             }
         }
         guard filled.count > wanted else { return }
-        let free = filled.filter { !$0.isHeld }
-        let kept = max(0, wanted - (filled.count - free.count))
-        // Sticky slots go from the highest number down, also while a lower one waits for its node.
-        let isSticky = service.spec.options.placementSticky
-        let leaving =
-            isSticky ? Array(free.sorted { $0.key < $1.key }.dropFirst(kept)) : victims(among: free, keeping: kept)
+        let leaving = ScaleDown(service: service, nodes: store.nodes).victims(among: filled)
         if let stored = store.services[service.id] {
             guard draft.accepts(.service, service.id) else { return revisit(at: now) }
             draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))
@@ -189,33 +180,6 @@ extension Workspace {
                 want(.remove, of: task)
             }
         }
-    }
-
-    /// Docker's order of who goes: each slot is numbered as the n-th copy on its node, running ones and low slot
-    /// numbers first, and those with the highest numbers go; slots without a node go before all others.
-    /// Unlike in Docker, no running slot goes while one that does not run stays.
-    private func victims(among slots: [Slot], keeping wanted: Int) -> [Slot] {
-        guard slots.count > wanted else { return [] }
-        let ordered = slots.sorted { left, right in
-            (left.isRunning ? 0 : 1, left.key) < (right.isRunning ? 0 : 1, right.key)
-        }
-        var copies: [ObjectID: Int] = [:]
-        var ranked: [(rank: Int, position: Int, slot: Slot)] = []
-        for (position, slot) in ordered.enumerated() {
-            let nodes = Set(slot.current.map { $0.nodeID ?? "" })
-            guard let node = nodes.first, nodes.count == 1, !node.isEmpty else {
-                ranked.append((Int.max, position, slot))
-                continue
-            }
-            copies[node, default: 0] += 1
-            ranked.append((copies[node, default: 0], position, slot))
-        }
-        let running = ordered.count(where: \.isRunning)
-        ranked.sort {
-            ($0.position < running ? 0 : 1, $0.rank, $0.position)
-                < ($1.position < running ? 0 : 1, $1.rank, $1.position)
-        }
-        return ranked.dropFirst(max(wanted, 0)).map(\.slot)
     }
 
     /// Gives each eligible node its task of a global service.

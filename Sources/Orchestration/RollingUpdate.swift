@@ -15,13 +15,8 @@ extension Workspace {
         let isActive = status?.isInProgress == true
         let started = isActive || status?.isPaused == true ? status?.startedAt ?? now : now
         let isRollback = status?.isRollback == true
-        let config = isRollback ? service.spec.rollback : service.spec.update
-        // Also of a paused update: what it has begun in a slot would leave two tasks there.
-        var all = updatedSlots(of: service, since: started)
-        if all.contains(where: \.isHalfReplaced) {
-            finishReplacements(all)
-            all = updatedSlots(of: service, since: started)
-        }
+        let config = service.rolloutConfig
+        let all = updatedSlots(of: service, since: started)
         // What a global service has on a paused node stays as it is: a successor would wait there.
         let movable = all.filter(isMovable)
         let held = all.first { $0.slot.isHeld && $0.outdated.contains(where: \.isCurrent) }?.slot
@@ -36,20 +31,27 @@ extension Workspace {
         }
         if giveUpOnFailures(movable, &service, config, isRollback: isRollback) { return }
         let open = outdated.filter { !$0.isGivenUp }.map(\.slot)
-        let busy = movable.count { isBusy($0, config) }
-        if open.isEmpty && busy == 0 && !isWatching(movable, config) {
+        let busy = movable.filter { isBusy($0, config) }
+        if open.isEmpty && busy.isEmpty && !isWatching(movable, config) {
             if let held { return pauseUpdate(of: service, for: held) }
             return finish(service, movable, notReplaced: outdated)
         }
-        let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - busy)
+        // The last serving task gives its turn to the slots that it waits for.
+        let last = LastServingTask(of: service, slots: all.map(\.slot), nodes: store.nodes)
+        let taken = busy.count { $0.task?.replacement.map(last.holdsBack) != true }
+        let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - taken)
         // A task of the abandoned version that has not started must not start while it waits for its turn.
         func isUrgent(_ slot: Slot) -> Bool {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
         }
-        let urgent = open.filter(isUrgent)
-        let batch = urgent + open.filter { !isUrgent($0) }.prefix(max(0, room - urgent.count))
+        // Nothing is lost with a task that does not serve. One without a node may need the room of the others.
+        func isIdle(_ slot: Slot) -> Bool { !slot.current.contains { $0.isServing || $0.isUnplaceable } }
+        let free = open.filter { !$0.isBeingReplaced }
+        let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
+        let batch = urgent + (others.filter(isIdle) + others.filter { !isIdle($0) }).prefix(max(0, room - urgent.count))
+        let startsFirst = config.isStartFirst || service.canary != nil && service.spec.exclusiveStorage.isEmpty
         let changes = draft.changes
-        let obstacle = replace(batch, of: &service, startFirst: config.isStartFirst || service.canary != nil)
+        let obstacle = replace(batch, of: &service, startFirst: startsFirst)
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
     }
@@ -99,8 +101,7 @@ extension Workspace {
         guard !slots.isEmpty else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
-        // An older leader would start a standby beside the task that it replaces.
-        let usesStandby = store.featureLevel >= .resilience
+        let usesStandby = usesStandbys
         for slot in slots {
             guard !draft.isFull else {
                 revisit(at: now)
@@ -110,7 +111,7 @@ extension Workspace {
             guard verdict == .available else { break }
             replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby)
         }
-        awaitsAddress = verdict != .available
+        awaitsOtherService = verdict != .available
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
         let waiting = "\(operation) is waiting for a free IP address on network "
         if case .full(let network) = verdict {
@@ -136,26 +137,19 @@ extension Workspace {
     }
 
     private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) {
-        if startFirst {
-            createTask(of: service, in: slot.key, desired: .running)
-            return
-        }
-        let kept = usesStandby ? Handover.protectedTasks(in: slot, of: service, store).map(\.id) : []
-        for task in slot.current where !kept.contains(task.id) { want(.shutdown, of: task) }
-        var task = createTask(of: service, in: slot.key, desired: .ready)
-        if !kept.isEmpty { task.isStandby = true }
-        draft.put(.task(task))
-    }
-
-    /// Start-first: the old task goes once every balancer has the new one. A task that has not started goes at once.
-    private mutating func finishReplacements(_ slots: [UpdatedSlot]) {
-        for slot in slots where slot.isHalfReplaced && !slot.slot.isHeld {
-            let isReplaced = slot.upToDate.contains(where: \.isRoutedEverywhere)
-            for task in slot.outdated where task.isCurrent {
-                // After a rollback, the outdated task is the younger one.
-                let isYounger = slot.upToDate.contains { $0.createdAt < task.createdAt }
-                if isReplaced || task.status.state < (isYounger ? .running : .starting) { want(.shutdown, of: task) }
+        var old = slot.live.first
+        if !startFirst {
+            if !usesStandby || old?.status.state ?? .new < .starting { old = nil }
+            if case .node(let id) = slot.key, store.nodes[id]?.satisfies(service.spec.taskTemplate.placement) != true {
+                old = nil
             }
+        }
+        for task in slot.current where task.id != old?.id { want(.shutdown, of: task) }
+        if let old {
+            let replacement = TaskReplacement(.update, startFirst ? .startFirst : .stopFirst, of: old.id)
+            startReplacement(replacement, in: slot.key, of: service)
+        } else {
+            createTask(of: service, in: slot.key, desired: startFirst ? .running : .ready)
         }
     }
 

@@ -70,7 +70,7 @@ package struct ServiceSurvey {
     private mutating func readUpdate(
         of service: Service, _ status: UpdateStatus, _ work: inout Workspace<SeededGenerator>
     ) {
-        let (config, now) = (status.isRollback ? service.spec.rollback : service.spec.update, work.now)
+        let (config, now) = (service.rolloutConfig, work.now)
         let all = work.updatedSlots(of: service, since: status.startedAt ?? now)
         let movable = all.filter(work.isMovable)
         var update = Update(config: config)

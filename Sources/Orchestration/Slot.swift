@@ -28,6 +28,10 @@ struct Slot {
 
     /// Tasks that are meant to run now or soon.
     var current: [SwarmTask] { tasks.allSatisfy { $0.isCurrent } ? tasks : tasks.filter { $0.isCurrent } }
+    var live: [SwarmTask] { tasks.filter { $0.isLive } }
+    var isBeingReplaced: Bool {
+        tasks.count { $0.isLive } > 1 || tasks.contains { $0.isReplacing || $0.move?.state == .started }
+    }
     var newest: SwarmTask? { tasks.last }
     var isRunning: Bool { tasks.contains { $0.isCurrent && $0.status.state == .running } }
 
@@ -55,6 +59,9 @@ extension SwarmTask {
     var isCurrent: Bool { desiredState <= .complete }
     /// Whether nothing of it runs and nothing will.
     var isStopped: Bool { status.state.isTerminal }
+    var isLive: Bool { isCurrent && !isStopped }
+    /// Whether the task has been refused a node or an address.
+    var isUnplaceable: Bool { status.state < .assigned && status.err != nil }
 }
 
 extension Node {

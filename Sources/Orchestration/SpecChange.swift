@@ -28,10 +28,14 @@ extension Service {
         let old: Service = self
         // The failed version is nothing to go back to.
         (spec, previousSpec, canary) = (previous, nil, nil)
+        // The previous spec runs the same tasks, so the policy that differs is not what has failed.
+        if previous.hasSameTasks(as: old.spec) { spec.labels = old.spec.labels }
         spec.keepAutoscaledCount(of: old.spec)
+        let lost: [String] = old.spec.options.protections(missingIn: spec.options).map(\.key)
+        let notice: String = lost.isEmpty ? "" : "; that also ends \(lost.joined(separator: ", ")), set by that update"
         (registryAuth, previousRegistryAuth) = (previousRegistryAuth ?? registryAuth, nil)
-        updateStatus = UpdateStatus(state: "rollback_started", startedAt: time, message: message)
-        updateStatus?.cause = cause
+        updateStatus = UpdateStatus(state: "rollback_started", startedAt: time, message: message + notice)
+        updateStatus?.cause = lost.isEmpty ? cause : (cause ?? message) + notice
         recordChange(after: old, at: time, isRollback: true)
     }
 
@@ -40,7 +44,9 @@ extension Service {
         var service: Service = self
         (service.spec.taskTemplate, service.registryAuth) = (template, registryAuth)
         var merged: [String: String] = spec.labels ?? [:]
-        for row in ServiceOptionTable.rows where row.replacesTasks { merged[row.label] = labels?[row.label] }
+        for row in ServiceOptionTable.rows where row.replacesTasks || row.scope == .version {
+            merged[row.label] = labels?[row.label]
+        }
         service.spec.labels = merged
         return service
     }
@@ -54,6 +60,12 @@ extension Service {
 }
 
 extension ServiceSpec {
+    /// Whether a change from one spec to the other replaces no task.
+    package func hasSameTasks(as other: ServiceSpec) -> Bool {
+        taskTemplate == other.taskTemplate && endpointSpec ?? EndpointSpec() == other.endpointSpec ?? EndpointSpec()
+            && !options.needsNewTasks(for: other.options)
+    }
+
     fileprivate var faultLabels: [String: String] {
         (labels ?? [:]).filter { $0.key.hasPrefix(ServiceOptionTable.prefix + "fault.") }
     }

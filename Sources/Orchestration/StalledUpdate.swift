@@ -82,7 +82,7 @@ extension Workspace {
         guard var task = slot.task.flatMap({ store.tasks[$0.id] }) else { return }
         task.missedDeadline = true
         draft.put(.task(task))
-        guard !slot.hasFallback else { return want(.shutdown, of: task) }
+        guard !slot.hasFallback else { return endReplacement(by: task, as: .failed) }
         guard restoring, task.status.state < .starting, let old = slot.outdated.last(where: { $0.runningSince != nil }),
             !old.isCurrent, old.spec != task.spec || !old.runsVersion(of: service.spec), hasFiles(of: old)
         else { return }

@@ -57,10 +57,8 @@ struct UpdatedSlot {
 
     /// Whether an older task keeps the slot filled if ``task`` is cancelled.
     var hasFallback: Bool {
-        guard let task else { return false }
-        return outdated.contains {
-            $0.isCurrent && !$0.isStopped && $0.evictionDeadline == nil && $0.createdAt < task.createdAt
-        }
+        guard let task, task.isReplacing else { return false }
+        return outdated.contains { $0.id == task.replacement?.predecessor && $0.isLive && $0.evictionDeadline == nil }
     }
 
     /// Whether the update has stopped trying to replace the slot's task.

@@ -52,14 +52,5 @@ struct VolumeNodes {
 }
 
 extension TaskSpec {
-    /// Whether the task mounts a volume that only its node has, and that the slot's next task would mount again.
-    fileprivate var hasNamedLocalVolume: Bool {
-        (containerSpec?.mounts ?? []).contains { mount in
-            let (name, driver): (String, Driver?) = (mount.source ?? "", mount.volumeOptions?.driverConfig)
-            let fileSystem: String = driver?.options?["type"] ?? ""
-            return ["", "volume"].contains(mount.type ?? "") && !name.isEmpty && !name.contains(".Task.ID")
-                && !name.contains(".Task.Name") && ["", "local"].contains(driver?.name ?? "")
-                && fileSystem != "tmpfs" && !Mount.networkFileSystems.contains(fileSystem)
-        }
-    }
+    fileprivate var hasNamedLocalVolume: Bool { containerSpec?.mounts?.contains(where: \.isLocalVolume) == true }
 }

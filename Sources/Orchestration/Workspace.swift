@@ -15,8 +15,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private var known: (service: ObjectID, changes: Int, slots: [SlotKey: Slot], canaries: [SwarmTask])?
     /// The current service's endpoint and its task copy, which takes long to compute for thousands of ports.
     private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
-    /// The current service's update waits for an address, which any other service may free.
-    var awaitsAddress = false
+    /// The current service waits for an address or for storage, which another service may free.
+    var awaitsOtherService = false
     /// Of the current service.
     private(set) var volumeNodes = VolumeNodes()
     /// Made when the first service needs it, so that all moves of a plan count against the same resources.
@@ -27,6 +27,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     }
 
     var store: ObjectStore { draft.store }
+    /// An older leader would start a standby beside the task that it replaces.
+    var usesStandbys: Bool { store.featureLevel >= .resilience }
 
     mutating func revisit(at time: Timestamp) { revisitAt = revisitAt.map { min($0, time) } ?? time }
 
@@ -43,7 +45,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// Resets the state that belongs to one service.
     mutating func begin(_ service: Service) {
         endpoint = (service.spec.endpointSpec ?? EndpointSpec(), taskEndpoint(of: service))
-        awaitsAddress = false
+        awaitsOtherService = false
         volumeNodes = VolumeNodes(of: service, in: store)
     }
 
@@ -78,6 +80,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.desiredState = desired
         task.isCanary = isCanary ? true : nil
         task.volumeNode = isCanary ? nil : volumeNodes[key]
+        let shared = service.spec.writableStorage.filter { $0.access == .shared || service.spec.update.isStartFirst }
+        task.sharedPaths = shared.isEmpty ? nil : shared.map(\.target)
         task.startAfter = startAfter
         task.restartBackoff = backoff?.wholeNanoseconds
         task.jobIteration = service.jobStatus?.jobIteration
@@ -159,7 +163,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
             var generic = GenericPool(offer)
             var tasks: [SwarmTask] = []
             store.forEachTask(onNode: node.id) { task in
-                guard task.isCurrent, !task.isStopped, task.status.state >= .assigned, task.isStandby != true,
+                guard task.isCurrent, !task.isStopped, task.status.state >= .assigned, !task.isStandby,
                     task.spec.resources?.reservations != nil
                 else { return }
                 tasks.append(task)

@@ -112,7 +112,7 @@ struct FilterChain {
             case .platform(let wanted): platforms.platforms = wanted
             case .hostPort(let port): hostPorts.ports.insert(port)
             case .maxReplicas(let limit): replicas.limit = Int(clamping: limit)
-            case .with(let service): affinity.require(locations.nodes(keeping: service))
+            case .with(let service): affinity.require(locations.nodes(ofPartner: service))
             case .avoid(let service, _): antiAffinity.exclude(locations.nodes(running: service))
             case .alone: antiAffinity.avoidsOwnTasks = true
             }

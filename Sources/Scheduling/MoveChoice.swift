@@ -34,7 +34,7 @@ struct MoveChoice {
         let claims = RivalClaims(service: service, counts: tally.counts, ledger: ledger, locations: locations, now: now)
         for requirement in affinities {
             if case .with(let partner) = requirement {
-                isMisplaced = zip(isMisplaced, locations.nodes(keeping: partner)).map { $0 || !$1 }
+                isMisplaced = zip(isMisplaced, locations.nodes(ofPartner: partner)).map { $0 || !$1 }
             } else if case .avoid(let rival, _) = requirement {
                 isMisplaced = zip(isMisplaced, locations.nodes(keeping: rival)).map { $0 || $1 }
                 claimed.formUnion(claims.nodes(for: rival))
@@ -124,8 +124,5 @@ extension SwarmTask {
     }
 
     /// It serves, and nothing else is replacing or holding it.
-    fileprivate var isMovable: Bool {
-        desiredState == .running && status.state == .running && !status.isWithdrawn && status.isNotReady != true
-            && evictionDeadline == nil && quarantine == nil && isCanary != true
-    }
+    fileprivate var isMovable: Bool { isServing && evictionDeadline == nil && isCanary != true }
 }

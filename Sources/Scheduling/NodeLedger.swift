@@ -59,7 +59,7 @@ struct NodeLedger {
             hostPorts[position].formUnion(task.fixedHostPorts)
         }
         if task.takesRoom { totals[position] += 1 }
-        if task.isStandby == true { standbyNodes.insert(position) }
+        if task.isStandby { standbyNodes.insert(position) }
         return given
     }
 

@@ -21,6 +21,9 @@ package enum RebalanceRules {
         return parallelism == 0 ? maximumMovesPerService : min(parallelism, maximumMovesPerService)
     }
 
+    /// How long a moved task may take to serve.
+    package static func timeout(of spec: ServiceSpec) -> Duration { spec.options.updateDeadline ?? probation }
+
     /// When a node may be tried again.
     package static func retryTime(after failure: PlacementState.MoveFailure) -> Timestamp {
         let isGivenUp = failure.count >= maximumFailures
@@ -30,13 +33,17 @@ package enum RebalanceRules {
 
 /// Why none of a service's tasks may be moved.
 package enum RebalanceObstacle: String, Sendable {
-    case global, job, sticky, binpack, canary, update, quarantine
+    case global, job, sticky, binpack, storage, canary, update, quarantine
 
     package init?(of service: Service) {
         let (spec, status) = (service.spec, service.updateStatus)
+        // Sharing during an update does not make a node's data follow its task.
+        let ownsData: Bool =
+            !spec.exclusiveStorage.isEmpty || spec.writableStorage.contains { $0.isLocal && $0.access != .shared }
         let found: [(Bool, RebalanceObstacle)] = [
             (spec.isJob, .job), (spec.isGlobal, .global), (spec.options.placementSticky, .sticky),
-            (spec.options.placementStrategy == .binpack, .binpack), (service.canary != nil, .canary),
+            (spec.options.placementStrategy == .binpack, .binpack), (ownsData, .storage),
+            (service.canary != nil, .canary),
             (status?.isInProgress == true || status?.isPaused == true, .update),
             (service.quarantine != nil, .quarantine),
         ]
@@ -50,6 +57,7 @@ package enum RebalanceObstacle: String, Sendable {
         case .job: "a job's tasks run to completion"
         case .sticky: "sticky slots stay on the nodes that hold their volumes"
         case .binpack: "the strategy binpack keeps nodes empty on purpose"
+        case .storage: "each task has storage of its own, which stays behind or would get a second writer"
         case .canary: "a canary is under way"
         case .update: "an update is under way or paused"
         case .quarantine: "the service is quarantined"

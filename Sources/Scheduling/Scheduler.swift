@@ -20,7 +20,7 @@ package struct Scheduler {
             let service = task.serviceID ?? ""
             pending[service, default: []].append((task.volumeNode == nil ? 1 : 0, task.slot ?? 0, task.id))
             if task.volumeNode != nil { withVolumes.insert(service) }
-            if task.isStandby == true { withStandbys.insert(service) }
+            if task.isStandby { withStandbys.insert(service) }
         }
         guard !pending.isEmpty else { return }
         var scheduler = Scheduler(draft: draft, now: now, loads: loads)

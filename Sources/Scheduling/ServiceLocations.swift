@@ -28,7 +28,8 @@ struct ServiceLocations {
         let name = service.lowercased()
         // Of services that need each other, one has to go first.
         let partners = graph.partners(of: name).filter { partner in
-            !graph.group(of: partner).contains(name) || zip(nodes(keeping: partner), isAvailable).contains { $0 && $1 }
+            !graph.group(of: partner).contains(name)
+                || zip(nodes(ofPartner: partner), isAvailable).contains { $0 && $1 }
         }
         return partners.map { .with(service: $0) }
             + graph.rivals(of: name).map {
@@ -38,6 +39,19 @@ struct ServiceLocations {
 
     /// For each node, whether it has a task of the service that is meant to stay there.
     func nodes(keeping service: String) -> [Bool] { nodes(of: [service], countsLeaving: false) }
+
+    /// The nodes that satisfy `placement.with`. A job has left its files where it last completed.
+    func nodes(ofPartner service: String) -> [Bool] {
+        guard let job = store.services.named(service), job.spec.isJob else { return nodes(keeping: service) }
+        let completed: [SwarmTask] = store.tasks(ofService: job.id).filter { $0.status.state == .complete }
+        guard let run = completed.compactMap(\.jobIteration?.index).max() else { return nodes(keeping: service) }
+        // A scheduled job's next run may have begun elsewhere, and has produced nothing yet.
+        var found: [Bool] = job.runLog == nil ? nodes(keeping: service) : isAvailable.map { _ in false }
+        for task in completed where task.jobIteration?.index == run {
+            if let position = positions[task.nodeID ?? ""] { found[position] = true }
+        }
+        return found
+    }
 
     /// For each node, whether it has a task of the service, even one that is stopping.
     func nodes(running service: String) -> [Bool] { nodes(of: [service], countsLeaving: true) }

@@ -52,7 +52,7 @@ struct ServicePlacer {
 
     /// The tasks that stop before this one starts, although they are still meant to run.
     func predecessors(of task: SwarmTask, in store: ObjectStore) -> [SwarmTask] {
-        task.isStandby == true ? history.predecessors(of: task).compactMap { store.tasks[$0] } : []
+        task.isStandby ? history.predecessors(of: task).compactMap { store.tasks[$0] } : []
     }
 
     /// Places a task as if its predecessors had stopped. Only their own successor may count on that.
@@ -149,10 +149,10 @@ struct ServicePlacer {
         case .resources, .hostPort, .maxReplicas:
             var isFreeing = ledger.standbyNodes.contains(position)
             store.forEachTask(onNode: node.id) { other in
-                if other.holdsResources, !other.takesRoom || other.isStandby == true { isFreeing = true }
+                if other.holdsResources, !other.takesRoom || other.isStandby { isFreeing = true }
             }
             if isFreeing { return waits("where another task is about to stop") }
-            let startsFirst = task.isStandby != true && history.servingNode(of: task) == node.id
+            let startsFirst = !task.isStandby && history.servingNode(of: task) == node.id
             return startsFirst ? waits(SwarmTask.noRoomCause) : nil
         default: return nil
         }
@@ -164,7 +164,7 @@ struct ServicePlacer {
         of task: SwarmTask, at position: Int, _ filters: FilterChain, _ ledger: NodeLedger
     ) -> Refusal? {
         let refusal = filters.refusal(at: position, ledger, tally)
-        guard refusal == .with || refusal == .avoid, task.isStandby != true else { return refusal }
+        guard refusal == .with || refusal == .avoid, !task.isStandby else { return refusal }
         return history.servingNode(of: task) == ledger.nodes[position].id ? nil : refusal
     }
 

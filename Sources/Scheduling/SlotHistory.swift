@@ -29,7 +29,9 @@ struct SlotHistory {
     init(of service: ObjectID, in store: ObjectStore) {
         store.forEachTask(ofService: service) { task in
             guard let node = task.nodeID, task.status.state >= .assigned else { return }
-            let isVacating = task.holdsResources && (task.desiredState == .remove || task.isAbandoned == true)
+            let isVacating =
+                task.holdsResources && (task.desiredState == .remove || task.isAbandoned == true)
+                && !task.writableStorage.isEmpty
             entries[Key(task), default: []].append(
                 Entry(
                     id: task.id, createdAt: task.createdAt, node: node, takesRoom: task.takesRoom,

@@ -31,6 +31,8 @@ package struct CanaryProgress: Sendable, Equatable, Codable {
 extension Service {
     /// The version that serves beside a canary; nil without one, and after its promotion.
     package var stableSpec: ServiceSpec? { canary?.isPromoted == false ? previousSpec : nil }
+    /// The settings of the update or rollback that is under way.
+    package var rolloutConfig: UpdateConfig { updateStatus?.isRollback == true ? spec.rollback : spec.update }
 }
 
 extension SwarmTask {

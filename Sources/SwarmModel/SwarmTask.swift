@@ -58,6 +58,9 @@ package struct TaskStatus: Sendable, Hashable, Codable {
 
     /// What ``err`` says of a task that still runs although its health check has failed.
     package static let unhealthy = "unhealthy container"
+    /// How ``err`` begins while a node holds a prepared task back for another writer of its storage.
+    package static let storageWaitPrefix = "waiting for "
+    package var awaitsStorage: Bool { state == .ready && err?.hasPrefix(Self.storageWaitPrefix) == true }
     /// Whether the task runs, but only until its container has stopped.
     package var isWithdrawn: Bool { state == .running && err == Self.unhealthy }
 
@@ -158,7 +161,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var awaitsRouting: Bool?
     /// True once every live node has confirmed that it no longer routes to the task, or the leader has stopped waiting.
     package var isUnrouted: Bool?
-    /// The task's node is being drained, and its replacement starts first. At this time the task stops in any case.
+    /// The task's node is being drained, and it runs on until it is replaced. At this time the task stops in any case.
     package var evictionDeadline: Timestamp?
     /// True while the task runs a new version beside the stable task of its slot, and has not been promoted.
     package var isCanary: Bool?
@@ -174,10 +177,9 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var isRestricted: Bool?
     /// The node that had the slot's named local volumes when the task was created.
     package var volumeNode: ObjectID?
-    /// True while a stop-first update prepares this task, and the task that it replaces is still meant to run.
-    package var isStandby: Bool?
-    /// When the task stopped being a standby. The wait for its predecessor's end counts from here.
-    package var handoverAt: Timestamp?
+    package var replacement: TaskReplacement?
+    /// The container's paths whose storage other tasks of the service may write to at the same time.
+    package var sharedPaths: [String]?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -223,7 +225,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
-            move = "Move", volumeNode = "VolumeNode", isStandby = "Standby", handoverAt = "HandoverAt",
+            move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
             volumeRule = "VolumeRule", isRestricted = "Restricted"
     }
 
@@ -241,9 +243,6 @@ extension SwarmTask {
         task.status.err = Self.unfitError
         return task
     }
-
-    /// Whether the task is a standby that has neither failed nor been cancelled.
-    package var isWaitingStandby: Bool { isStandby == true && desiredState == .ready && !status.state.isTerminal }
 
     /// `web.1`, or `web.<node id>` for a global service.
     package var displayName: String {

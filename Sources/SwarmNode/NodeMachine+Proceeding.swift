@@ -298,20 +298,26 @@ extension StoreChange {
         guard old.desiredState == new.desiredState, old.nodeID == new.nodeID, old.status.state >= .assigned else {
             return false
         }
-        if new.status.state < .running { return new.status.state != .ready || new.isStandby != true }
+        if new.status.state < .running { return new.status.state != .ready || !new.isStandby }
         // Only the task's own node acts on the progress of a drain.
         if new.desiredState >= .shutdown, old.status.state == new.status.state { return true }
         guard old.status.state < .running, new.status.state == .running, let service = new.serviceID else {
             return false
         }
         var isAwaited = false
-        store.services.visit(service) { isAwaited = ["updating", "rollback_started"].contains($0.updateStatus?.state) }
+        var room = Int.max
+        store.services.visit(service) {
+            isAwaited = ["updating", "rollback_started"].contains($0.updateStatus?.state)
+            if $0.spec.mode.replicated != nil { room = Int(clamping: $0.spec.replicas) }
+        }
         guard !isAwaited else { return false }
         // With start-first, the task's predecessor stops now, even if the update has been paused.
         store.forEachTask(ofService: service) { other in
+            if other.desiredState <= .running { room -= 1 }
             guard other.slot == new.slot, other.id != new.id, other.desiredState <= .complete else { return }
             if new.slot != nil || other.nodeID == new.nodeID { isAwaited = true }
         }
-        return !isAwaited
+        // A drain or a scale-down may keep another task for as long as it is the only one that serves.
+        return !isAwaited && room >= 0
     }
 }

@@ -64,13 +64,8 @@ package struct RebalanceReport: Sendable, Equatable, Encodable {
 
     /// Nil unless the tasks write to a bind mount or to a local volume.
     static func volumeWarning(for spec: ServiceSpec) -> String? {
-        let mount = spec.taskTemplate.containerSpec?.mounts?.first { mount in
-            let driver = mount.volumeOptions?.driverConfig
-            let isLocal = ["", "local"].contains(driver?.name ?? "") && driver?.options?["device"] == nil
-            return mount.readOnly != true && mount.type != "tmpfs" && mount.type != "image" && isLocal
-        }
-        return mount.map {
-            "service \(spec.name) writes to \($0.target ?? ""), which stays behind when a task moves to another node. "
+        spec.writableStorage.first(where: \.isLocal).map {
+            "service \(spec.name) writes to \($0.target), which stays behind when a task moves to another node. "
                 + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
         }
     }

@@ -9,9 +9,10 @@ package struct ServiceHistory {
     package private(set) var revisions: [ServiceRevision]
     private let service: Service
     private let log: RevisionLog
+    private let policy: StandingPolicy
 
     package init(of service: Service, in store: ObjectStore) throws(SwarmError) {
-        self.service = service
+        (self.service, policy) = (service, StandingPolicy(store: store))
         do {
             log = try RevisionLog(of: service)
             revisions = try log.revisions(of: service)
@@ -37,7 +38,9 @@ package struct ServiceHistory {
         }
         var options: ServiceUpdateOptions = ServiceUpdateOptions()
         (options.revision, options.registryAuth) = (number, log.registryAuth(ofRevision: number, of: service))
-        return .updateService(id: service.id, version: service.version.index, revision.spec, options)
+        let spec: ServiceSpec = policy.restoring(
+            revision.spec, before: revisions.filter { $0.number > number }.map(\.spec))
+        return .updateService(id: service.id, version: service.version.index, spec, options)
     }
 }
 

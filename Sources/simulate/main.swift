@@ -10,6 +10,7 @@ import SwarmNode
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
 /// `--upgrade` starts the nodes at the lowest feature level and upgrades them during the run;
 /// `--workload NAME`, which can be repeated, adds the clients and checks of one feature;
+/// `--no-clients` leaves out all other clients;
 /// `bench`, `scale` and `growth` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
 let workloads = zip(words, words.dropFirst()).filter { $0.0 == "--workload" }.map(\.1)
@@ -25,6 +26,7 @@ func run(_ seed: UInt64, _ mutant: Mutant?) -> Bool {
     plan.sharesSteps = words.contains("--shared")
     if words.contains("--upgrade") { plan.levels = .rollingUpgrade }
     plan.workloads = workloads
+    plan.hasClients = !words.contains("--no-clients")
     if let seconds = number(after: "--faults") { plan.faultSeconds = Int64(clamping: seconds) }
     if let seconds = number(after: "--settle") { plan.settleSeconds = Int64(clamping: seconds) }
     mutant?.plant(in: &plan)
@@ -84,7 +86,7 @@ if mutant != nil && !Mutants.areCompiledIn {
     exit(failures.isEmpty ? 0 : 1)
 } else if let word = words.first, UInt64(word) == nil, !word.hasPrefix("--") || word == "--help" {
     print("usage: simulate [SEED] [--verbose] | --count N [--from SEED]; --varied --upgrade --faults N --settle N")
-    print("       --workload \(Workloads.names)")
+    print("       --workload \(Workloads.names) --no-clients")
     print("       --all --mutant \(Mutant.allCases.map(\.rawValue))")
     exit(word == "--help" ? 0 : 2)
 } else {

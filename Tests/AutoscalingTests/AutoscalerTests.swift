@@ -102,6 +102,15 @@ import Testing
         #expect(web.run(1) == [3])
     }
 
+    @Test(arguments: [(2.8, 4), (0.1, 2)] as [(Double, UInt64)])
+    func `tasks that have lost their readiness count only if they are overloaded`(cpus: Double, expected: UInt64) {
+        var web = ScaledService(replicas: 2, ["cpu": "70%", "down-window": "0s"])
+        web.hasBeenReady = true
+        (web.unready, web.cpus) = ([0, 1], cpus)
+        web.setReplicas(2)
+        #expect(web.run(2).last == expected)
+    }
+
     @Test func `tasks that never become ready do not drive the count to its maximum`() {
         var web = ScaledService(replicas: 2, ["connections": "10"])
         (web.unready, web.connections) = (Set(2..<50), 60)

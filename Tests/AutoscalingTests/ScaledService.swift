@@ -16,6 +16,7 @@ struct ScaledService {
     var bytes: UInt64 = 0
     var query: Result<Double, SwarmError> = .success(0)
     /// Slots whose task is not ready, and slots whose task has no sample.
+    var hasBeenReady = false
     var unready: Set<Int> = []
     var silent: Set<Int> = []
     var refusal: SwarmError?
@@ -58,7 +59,11 @@ struct ScaledService {
             (0..<Int(count) + extra).map { slot in
                 var task = SwarmTask(id: "t\(slot)", serviceID: "s", slot: slot, nodeID: "n")
                 task.status.state = .running
-                task.status.isNotReady = unready.contains(slot)
+                if hasBeenReady {
+                    task.status.isNotReady = unready.contains(slot)
+                } else if unready.contains(slot) {
+                    task.status.state = .starting
+                }
                 return .create(.task(task))
             })
     }

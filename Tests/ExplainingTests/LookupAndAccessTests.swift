@@ -73,6 +73,8 @@ struct LookupAndAccessTests {
         swarm.create(replicas: 2)
         swarm.startTasks()
         try swarm.fail("web.2", code: 137, suffix: ": \u{301}hunter2: dockerexec: unhealthy container")
+        swarm.advance(5)
+        swarm.startTasks()
         try swarm.update()
         swarm.stopTasks()
         swarm.report(try swarm.task(), .starting) { status in

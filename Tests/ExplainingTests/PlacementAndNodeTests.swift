@@ -90,7 +90,7 @@ struct PlacementAndNodeTests {
         try swarm.changeNode("id-node1") { $0.spec.availability = "drain" }
         let expected = [
             "batch.0 belongs to a job, and runs to completion",
-            "web.1 on node1 is serving on a drained node until a replacement does: stops in 2m at the latest",
+            "web.1 on node1 is serving on a drained node until a replacement is ready: stops in 2m at the latest",
         ]
         #expect(try swarm.finding("drain-awaits-tasks", of: "node1").details == expected)
         #expect(try swarm.finding("replacements-not-running", of: "node1").tasks.map(\.node) == ["node2"])

@@ -180,6 +180,8 @@ import Testing
         node.ignoresStopSignals = true
         try setAvailability("drain")
         pass(seconds: 5)
+        #expect(isOldTaskWanted, "until the new task has its image and its container")
+        try reportReplacement(.ready)
         #expect(!isOldTaskWanted)
         #expect(replacement?.desiredState == .ready)
     }

@@ -117,7 +117,7 @@ import Testing
         try swarm.create("web", 1)
         swarm.images["v2"] = .assigned
         try deploy("v2")
-        #expect(swarm.wanted("web").map(\.isStandby) == [nil])
+        #expect(swarm.wanted("web").map(\.isStandby) == [false])
     }
 
     @Test mutating func `a scale-down after a failed pull keeps the tasks that work`() throws {

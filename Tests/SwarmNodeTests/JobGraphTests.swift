@@ -105,4 +105,16 @@ import Testing
         swarm.report("b", .complete)
         #expect(try swarm.states("b") == [.succeeded] && swarm.states("d").isEmpty)
     }
+
+    @Test func `a job that is placed with its parent runs where the parent has completed`() throws {
+        var swarm = JobSwarm()
+        try swarm.create("dump", ["schedule": "@yearly"])
+        var spec = JobSwarm.spec("upload", ["after": "dump"])
+        spec.set("placement.with", "dump")
+        try swarm.submit(.createService(spec, registryAuth: nil))
+        try swarm.command(.trigger, "dump")
+        let node = try #require(swarm.live("dump").first?.nodeID)
+        swarm.report("dump", .complete)
+        #expect(swarm.live("upload").map(\.nodeID) == [node])
+    }
 }

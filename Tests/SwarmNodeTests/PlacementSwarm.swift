@@ -97,6 +97,13 @@ struct PlacementSwarm {
         settle()
     }
 
+    mutating func change(_ task: SwarmTask, _ change: (inout SwarmTask) -> Void) throws {
+        var stored = try #require(store.tasks[task.id])
+        change(&stored)
+        commit([.update(.task(stored))])
+        settle()
+    }
+
     /// The task ends as in a reboot of its node.
     mutating func interrupt(_ task: SwarmTask) {
         var status = TaskStatus(timestamp: time, state: .failed)
@@ -152,7 +159,7 @@ struct PlacementSwarm {
         if task.desiredState >= .shutdown { return ignoresStops ? nil : .shutdown }
         if task.status.state == .assigned {
             if let state = images[task.spec.containerSpec?.image ?? ""] { return state == .assigned ? nil : state }
-            if task.isStandby == true { return .ready }
+            if task.isStandby { return .ready }
         }
         let isPrepared = task.status.state == .assigned || task.status.state == .ready
         return task.desiredState == .running && isPrepared ? outcomes[node.id] ?? .running : nil

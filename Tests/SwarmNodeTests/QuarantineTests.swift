@@ -77,9 +77,9 @@ struct QuarantineTests {
     @Test mutating func `scaling down stops a quarantined task only after its release`() throws {
         try quarantine(task)
         try update { $0.mode.replicated?.replicas = 1 }
-        #expect(node.running(service).map(\.id) == [task])
+        #expect(isRunning && node.running(service).count(where: \.isServing) == 1)
         try update { $0.mode.replicated?.replicas = 0 }
-        #expect(isRunning)
+        #expect(node.running(service).map(\.id) == [task])
         try release(task)
         node.advance(.seconds(20))
         #expect(!isRunning)

@@ -172,7 +172,7 @@ import Testing
 
     @Test func `the label warns of volumes that stay behind`() throws {
         var swarm = PlacementSwarm(nodes: 1)
-        let response = try swarm.create("db", 1, Self.automatic) {
+        let response = try swarm.create("db", 2, Self.automatic) {
             $0.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: "data", target: "/data")]
         }
         #expect(response.contains("writes to /data, which stays behind"))

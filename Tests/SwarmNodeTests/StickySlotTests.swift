@@ -43,10 +43,12 @@ import Testing
         #expect(swarm.nodes("db") == ["n2", "n3", "n1"])
     }
 
-    @Test func `scaling down removes the highest slot, also while a lower one waits`() throws {
+    @Test func `scaling down removes the highest slot, as soon as a lower one serves`() throws {
         var swarm = try swarm()
         try swarm.changeNode("n2") { $0.status.state = "down" }
         try swarm.update("db") { $0.scale(to: 1) }
+        #expect(swarm.wanted("db").map(\.slot) == [1, 2])
+        try swarm.changeNode("n2") { $0.status.state = "ready" }
         #expect(swarm.wanted("db").map(\.slot) == [1])
     }
 

@@ -32,10 +32,13 @@ package enum OptionValidation {
                     .invalidArgument, "invalid value \(quoted(value)) for label \(label): \(error.message)")
             }
         }
-        let known: [String] = stored.first.map(OptionApplicability.problems) ?? []
-        if let problem = OptionApplicability.problems(of: spec).first(where: { !known.contains($0) }) {
-            throw SwarmError(.invalidArgument, problem)
-        }
+        if let problem = problem(of: spec, replacing: stored.first) { throw SwarmError(.invalidArgument, problem) }
+    }
+
+    /// Why the service cannot have its options together. Problems that `old` had are accepted.
+    package static func problem(of spec: ServiceSpec, replacing old: ServiceSpec?) -> String? {
+        let known: [String] = old.map(OptionApplicability.problems) ?? []
+        return OptionApplicability.problems(of: spec).first { !known.contains($0) }
     }
 
     /// The known key that is most similar to this one. Neither has the prefix.

@@ -4,10 +4,12 @@ package enum PersistOption {
     package static let kind: String = "persisted-file"
 
     static func problems(of spec: ServiceSpec) -> [String] {
-        guard spec.options.persistFile != nil, spec.isJob || spec.isGlobal || spec.replicas > 1 else { return [] }
+        guard spec.options.persistFile != nil, let setting = spec.isJob ? "a job" : spec.settingForSeveralTasks else {
+            return []
+        }
         return [
-            "\(ServiceOptionTable.prefix)persist.file cannot be used: the file can have only one writer. Make this a "
-                + "replicated service with one replica, or remove the label"
+            "\(ServiceOptionTable.prefix)persist.file cannot be used with \(setting): the file can have only one "
+                + "writer. Make this a replicated service with one replica, or remove the label"
         ]
     }
 }

@@ -8,17 +8,28 @@ package struct ServiceOption<Value: Sendable & Equatable>: OptionDeclaration {
 
     init(
         _ key: String, _ type: OptionType<Value>, default defaultValue: Value, since level: FeatureLevel,
-        replacesTasks: Bool = false, help: String
+        scope: OptionScope, replacesTasks: Bool = false, help: String
     ) {
         (self.type, self.defaultValue) = (type, defaultValue)
         row = OptionRow(
             key: key, label: ServiceOptionTable.prefix + key, syntax: type.syntax,
-            defaultText: type.format(defaultValue), help: help, level: level, replacesTasks: replacesTasks,
+            defaultText: type.format(defaultValue), help: help, level: level, scope: scope,
+            replacesTasks: replacesTasks,
             validate: { text throws(SwarmError) in _ = try type.parse(text) },
             areEquivalent: { type.value(of: $0, default: defaultValue) == type.value(of: $1, default: defaultValue) })
     }
 
     func value(in labels: [String: String]) -> Value { type.value(of: labels[row.label], default: defaultValue) }
+}
+
+/// What an option belongs to while a service changes its version.
+package enum OptionScope: Sendable, Equatable {
+    /// It describes one version's containers. It stays with that version's tasks, and is rolled back with them.
+    case version
+    /// It applies to the service whatever runs. If a separate update has set it, a rollback of the version keeps it.
+    case policy
+    /// A policy whose removal gives a warning with this consequence.
+    case protection(String)
 }
 
 protocol OptionDeclaration: Sendable {
@@ -37,6 +48,7 @@ package struct OptionRow: Sendable {
     package let help: String
     /// The level that every node must have before the option can be set.
     package let level: FeatureLevel
+    package let scope: OptionScope
     /// Whether a change starts a rolling update. Other changes reach the running tasks.
     package let replacesTasks: Bool
     fileprivate let validate: @Sendable (String) throws(SwarmError) -> Void

@@ -7,229 +7,254 @@ package import SwarmCore
 package struct ServiceOptionTable: Sendable {
     package let drainTimeout = ServiceOption<Duration?>(
         "drain.timeout", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil, since: .balancing,
+        scope: .policy,
         help: "Longest wait for open connections before the stop signal (default: the stop grace period)")
 
     package let drainMin = ServiceOption<Duration?>(
-        "drain.min", .optional(.duration(.zero ... .seconds(3600))), default: nil, since: .balancing,
+        "drain.min", .optional(.duration(.zero ... .seconds(3600))), default: nil, since: .balancing, scope: .policy,
         help: "Shortest wait before the stop signal, for proxies that address tasks (default 0s; 5s with dnsrr)")
 
     package let drainPreStop = ServiceOption<String?>(
-        "drain.pre-stop", .optional(.command), default: nil, since: .balancing,
+        "drain.pre-stop", .optional(.command), default: nil, since: .balancing, scope: .version,
         help: "Command to run in a task before its stop signal")
 
     package let readyHTTP = ServiceOption<HTTPProbeTarget?>(
         "ready.http", .optional(.text("port/path", "PORT/PATH, such as 8080/ready")), default: nil, since: .balancing,
+        scope: .version,
         help: "Send traffic to a task only while a GET of PORT/PATH returns 2xx or 3xx")
 
     package let readyTCP = ServiceOption<UInt16?>(
-        "ready.tcp", .optional(.number(1...65_535, name: "port")), default: nil, since: .balancing,
+        "ready.tcp", .optional(.number(1...65_535, name: "port")), default: nil, since: .balancing, scope: .version,
         help: "Send traffic to a task only while this port accepts connections")
 
     package let readyCommand = ServiceOption<String?>(
-        "ready.cmd", .optional(.command), default: nil, since: .balancing,
+        "ready.cmd", .optional(.command), default: nil, since: .balancing, scope: .version,
         help: "Send traffic to a task only while this command succeeds in it")
 
     package let readyInterval = ServiceOption<Duration>(
         "ready.interval", .duration(.milliseconds(100) ... .seconds(3600)), default: .seconds(1), since: .balancing,
+        scope: .version,
         help: "Time between readiness probes")
 
     package let readyTimeout = ServiceOption<Duration>(
         "ready.timeout", .duration(.milliseconds(100) ... .seconds(600)), default: .seconds(2), since: .balancing,
+        scope: .version,
         help: "Longest time that one readiness probe may take")
 
     package let readyFailures = ServiceOption<Int>(
-        "ready.failures", .number(1...100), default: 2, since: .balancing,
+        "ready.failures", .number(1...100), default: 2, since: .balancing, scope: .version,
         help: "Failed probes in a row that take a task out of traffic")
 
     package let updateDeadline = ServiceOption<Duration?>(
         "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
+        scope: .policy,
         help: "An update without progress for this long takes its failure action")
 
     package let canarySteps = ServiceOption<[CanaryStep]>(
-        "canary.steps", .canarySteps, default: [], since: .balancing,
+        "canary.steps", .canarySteps, default: [], since: .balancing, scope: .policy,
         help: "Give a new version rising shares of new connections, such as 5%:10m,25%:manual")
 
     package let action = ServiceOption<ServiceAction?>(
-        "do", .optional(.choice()), default: nil, since: .balancing,
+        "do", .optional(.choice()), default: nil, since: .balancing, scope: .policy,
         help: "Advance a canary by one step or all steps, or retry a job's failed run. This label is not stored")
 
     package let lbPolicy = ServiceOption<BalancingAlgorithm>(
-        "lb.policy", .choice(), default: .roundRobin, since: .balancing,
+        "lb.policy", .choice(), default: .roundRobin, since: .balancing, scope: .policy,
         help: "How a task is chosen: round-robin, source-hash or prefer-local")
 
     package let lbRateLimit = ServiceOption<ConnectionRate?>(
         "lb.rate-limit", .optional(.text("rate", "a rate such as 100/s, 100/m or 100/h, of 1 to 1000000")),
-        default: nil, since: .balancing,
+        default: nil, since: .balancing, scope: .protection("clients can open connections at any rate"),
         help: "New connections allowed for each client address on each node, such as 100/s")
 
     package let publishAddress = ServiceOption<[IPSubnet]>(
         "publish.address", .list("addresses or subnets", maximum: 64), default: [], since: .balancing,
+        scope: .protection("its ports are published on all addresses of the nodes"),
         help: "Publish ports only on the nodes' addresses that are, or lie in, one of these")
 
     package let publishFrom = ServiceOption<[IPSubnet]>(
         "publish.from", .list("addresses or subnets", maximum: 1024), default: [], since: .balancing,
+        scope: .protection("its published ports accept every client"),
         help: "Accept connections to published ports only from these addresses or subnets")
 
     package let allowFrom = ServiceOption<[AllowRule]?>(
         "allow.from", .optional(.allowRules), default: nil, since: .security,
+        scope: .protection("every task on its networks can reach it"),
         help: "Accept connections only from these services, such as web:5432,monitoring/*:9187, or from none")
 
     package let faultReset = ServiceOption<Share>(
-        "fault.reset", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing,
+        "fault.reset", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing, scope: .policy,
         help: "Reset this share of new connections")
 
     package let faultDrop = ServiceOption<Share>(
-        "fault.drop", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing,
+        "fault.drop", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing, scope: .policy,
         help: "Leave this share of new connections without an answer")
 
     package let faultFor = ServiceOption<Duration>(
         "fault.for", .duration(.seconds(1) ... .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
+        scope: .policy,
         help: "How long injected resets and drops last")
 
     package let autoscaleMin = ServiceOption<UInt64>(
-        "autoscale.min", .number(1...30_000), default: 1, since: .automation, help: "Fewest replicas when autoscaling")
+        "autoscale.min", .number(1...30_000), default: 1, since: .automation, scope: .policy,
+        help: "Fewest replicas when autoscaling")
 
     package let autoscaleMax = ServiceOption<UInt64?>(
-        "autoscale.max", .optional(.number(1...30_000)), default: nil, since: .automation,
+        "autoscale.max", .optional(.number(1...30_000)), default: nil, since: .automation, scope: .policy,
         help: "Scale the service automatically, up to this many replicas")
 
     package let autoscaleCPU = ServiceOption<ResourceTarget?>(
-        "autoscale.cpu", .optional(.cpuTarget), default: nil, since: .automation,
+        "autoscale.cpu", .optional(.cpuTarget), default: nil, since: .automation, scope: .policy,
         help: "Mean CPU usage of a task to aim for, such as 70% of its reservation")
 
     package let autoscaleMemory = ServiceOption<ResourceTarget?>(
-        "autoscale.memory", .optional(.memoryTarget), default: nil, since: .automation,
+        "autoscale.memory", .optional(.memoryTarget), default: nil, since: .automation, scope: .policy,
         help: "Mean memory usage of a task to aim for, such as 80% of its reservation")
 
     package let autoscaleConnections = ServiceOption<Double?>(
-        "autoscale.connections", .optional(.positiveNumber), default: nil, since: .automation,
+        "autoscale.connections", .optional(.positiveNumber), default: nil, since: .automation, scope: .policy,
         help: "Mean number of open inbound TCP connections of a task to aim for")
 
     package let autoscaleQuery = ServiceOption<String?>(
-        "autoscale.query", .optional(.prometheusQuery), default: nil, since: .automation,
+        "autoscale.query", .optional(.prometheusQuery), default: nil, since: .automation, scope: .policy,
         help: "Prometheus query for the load of the whole service, such as the length of its queue")
 
     package let autoscaleQueryTarget = ServiceOption<Double?>(
-        "autoscale.query-target", .optional(.positiveNumber), default: nil, since: .automation,
+        "autoscale.query-target", .optional(.positiveNumber), default: nil, since: .automation, scope: .policy,
         help: "How much of the query's result one task should handle")
 
     package let autoscaleInterval = ServiceOption<Duration>(
         "autoscale.interval", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(15), since: .automation,
+        scope: .policy,
         help: "Time between the autoscaler's evaluations")
 
     package let autoscaleTolerance = ServiceOption<Share>(
         "autoscale.tolerance", .text("percent", "a share from 0% to 100%"), default: Share(hundredths: 1000),
-        since: .automation, help: "Do not scale while a metric is this close to its target")
+        since: .automation, scope: .policy, help: "Do not scale while a metric is this close to its target")
 
     package let autoscaleUpWindow = ServiceOption<Duration>(
         "autoscale.up-window", .duration(.zero ... .seconds(24 * 3600)), default: .zero, since: .automation,
+        scope: .policy,
         help: "Scale up only after the load has been high for this long")
 
     package let autoscaleDownWindow = ServiceOption<Duration>(
         "autoscale.down-window", .duration(.zero ... .seconds(24 * 3600)), default: .seconds(300), since: .automation,
+        scope: .policy,
         help: "Scale down only after the load has been low for this long")
 
     package let autoscaleUpStep = ServiceOption<UInt64?>(
-        "autoscale.up-step", .optional(.number(1...30_000)), default: nil, since: .automation,
+        "autoscale.up-step", .optional(.number(1...30_000)), default: nil, since: .automation, scope: .policy,
         help: "Most replicas to add in one interval (default: 4 or the present count, whichever is more)")
 
     package let autoscaleDownStep = ServiceOption<UInt64?>(
-        "autoscale.down-step", .optional(.number(1...30_000)), default: nil, since: .automation,
+        "autoscale.down-step", .optional(.number(1...30_000)), default: nil, since: .automation, scope: .policy,
         help: "Most replicas to remove in one interval (default: no limit)")
 
     package let externalAddresses = ServiceOption<[IPv4Address]>(
-        "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing,
+        "external.addresses", .list("IPv4 addresses", maximum: 64), default: [], since: .balancing, scope: .policy,
         help: "Run no tasks, and use these addresses outside the swarm as the endpoints")
 
     package let export = ServiceOption<[String]>(
-        "export", .peerNames(maximum: 64, allowsAll: true), default: [], since: .automation,
+        "export", .peerNames(maximum: 64, allowsAll: true), default: [], since: .automation, scope: .policy,
         help: "Peered swarms that may reach the service, or * for all of them")
 
     package let failover = ServiceOption<[String]>(
-        "failover", .peerNames(maximum: 4, allowsAll: false), default: [], since: .automation,
+        "failover", .peerNames(maximum: 4, allowsAll: false), default: [], since: .automation, scope: .policy,
         help: "Without a ready task, send connections to the service of the same name in these peers, in order")
 
     package let apiRole = ServiceOption<Role?>(
-        "api.role", .optional(.choice()), default: nil, since: .security, replacesTasks: true,
+        "api.role", .optional(.choice()), default: nil, since: .security,
+        scope: .protection("its API socket now has the role admin"), replacesTasks: true,
         help: "Role of the tasks on a mounted API socket: viewer, deployer, operator or admin (default admin)")
 
     package let apiStacks = ServiceOption<[String]>(
-        "api.stacks", .stackNames, default: [], since: .security, replacesTasks: true,
+        "api.stacks", .stackNames, default: [], since: .security,
+        scope: .protection("its API socket now reaches every stack"), replacesTasks: true,
         help: "Limit the role on a mounted API socket to these stacks")
 
     package let placementStrategy = ServiceOption<PlacementStrategy>(
-        "placement.strategy", .choice(), default: .spread, since: .automation,
+        "placement.strategy", .choice(), default: .spread, since: .automation, scope: .policy,
         help: "Spread the tasks over the nodes, or fill one node after another: spread or binpack")
 
     package let placementWith = ServiceOption<[PlacementTarget]>(
-        "placement.with", .placementTargets, default: [], since: .automation,
+        "placement.with", .placementTargets, default: [], since: .automation, scope: .policy,
         help: "Place tasks only on nodes that have a task of each of these services")
 
     package let placementAvoid = ServiceOption<[PlacementTarget]>(
         "placement.avoid", .placementTargets, default: [], since: .automation,
+        scope: .protection("its tasks can share a node with those that it avoided"),
         help: "Never place tasks on one node with tasks of these services")
 
     package let placementSticky = ServiceOption(
         "placement.sticky", .bool, default: false, since: .automation,
+        scope: .protection("its tasks can start on nodes that do not have their volumes"),
         help: "Keep each slot on the node that holds its local volumes, and wait if that node is unavailable")
 
     package let rebalance = ServiceOption(
-        "rebalance", .bool, default: false, since: .automation,
+        "rebalance", .bool, default: false, since: .automation, scope: .policy,
         help: "Move running tasks to nodes that join or return")
 
     package let cronSchedule = ServiceOption<String?>(
         "cron.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 5m", maximumBytes: 512)),
-        default: nil, since: .automation, help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
+        default: nil, since: .automation, scope: .policy,
+        help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
 
     package let cronTimezone = ServiceOption<String>(
         "cron.timezone", .line("zone", "a time zone such as Europe/Berlin", maximumBytes: 64), default: "UTC",
-        since: .automation, help: "Time zone of the schedule, such as Europe/Berlin")
+        since: .automation, scope: .policy, help: "Time zone of the schedule, such as Europe/Berlin")
 
     package let cronAfter = ServiceOption<[JobParent]>(
         "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], since: .automation,
+        scope: .policy,
         help: "Run the job when all of these jobs have succeeded for the same scheduled time")
 
     package let cronOverlap = ServiceOption<OverlapPolicy>(
-        "cron.overlap", .choice(), default: .forbid, since: .automation,
+        "cron.overlap", .choice(), default: .forbid, since: .automation, scope: .policy,
         help: "If an earlier run is still active: forbid, allow or replace")
 
     package let cronDeadline = ServiceOption(
         "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, since: .automation,
+        scope: .policy,
         help: "Do not start a run later than this after its scheduled time")
 
     package let cronTimeout = ServiceOption(
         "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, since: .automation,
+        scope: .policy,
         help: "Stop and fail a run that takes longer than this")
 
     package let cronHistory = ServiceOption<Int>(
-        "cron.history", .number(1...100), default: 10, since: .automation,
+        "cron.history", .number(1...100), default: 10, since: .automation, scope: .policy,
         help: "Number of finished runs to keep, with their logs")
 
     package let cronSuspend = ServiceOption(
-        "cron.suspend", .bool, default: false, since: .automation, help: "Start runs only on request")
+        "cron.suspend", .bool, default: false, since: .automation, scope: .policy, help: "Start runs only on request")
 
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
+        scope: .policy,
         help: "Double the restart delay after each short run, up to this limit")
 
     package let rescheduleAfter = ServiceOption<Duration?>(
         "reschedule.after", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil, since: .resilience,
+        scope: .protection("the tasks of a silent node are replaced after the default time"),
         help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
 
     package let persistFile = ServiceOption<String?>(
-        "persist.file", .optional(.filePath), default: nil, since: .automation, replacesTasks: true,
+        "persist.file", .optional(.filePath), default: nil, since: .automation,
+        scope: .protection("new tasks start without the file; roll back before the next update to keep it"),
+        replacesTasks: true,
         help: "Keep this small file of the task in the swarm, and restore it for the next task on any node")
 
     package let containerPrivileged = ServiceOption(
-        "container.privileged", .bool, default: false, since: .extensions, replacesTasks: true,
+        "container.privileged", .bool, default: false, since: .extensions, scope: .version, replacesTasks: true,
         help: "Give the containers all capabilities and all devices of their node")
 
     package let containerDevices = ServiceOption(
-        "container.devices", .devices, default: [], since: .extensions, replacesTasks: true,
+        "container.devices", .devices, default: [], since: .extensions, scope: .version, replacesTasks: true,
         help: "Add devices of the node to the containers")
 
     package let containerShmSize = ServiceOption(
-        "container.shm-size", .bytes, default: 64 << 20, since: .extensions, replacesTasks: true,
+        "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,
         help: "Size of /dev/shm")
 }
 

@@ -30,6 +30,16 @@ package struct ServiceOptions: Sendable {
         }
     }
 
+    /// The protections that these options have, and the other ones lack.
+    package func protections(missingIn other: ServiceOptions) -> [(key: String, consequence: String)] {
+        differingRows(from: other).compactMap { row in
+            guard case .protection(let text) = row.scope, row.areEquivalent(other.source[row.label], nil) else {
+                return nil
+            }
+            return (row.key, text)
+        }
+    }
+
     package var hasReadinessProbe: Bool { self.readyHTTP != nil || self.readyTCP != nil || self.readyCommand != nil }
 
     private static func isOption(_ label: String) -> Bool { ServiceOptionTable.row(label: label) != nil }
@@ -40,6 +50,6 @@ extension ServiceSpec {
 }
 
 extension SwarmTask {
-    /// Options that replace tasks are as they were when this task was created. The leader keeps all others current.
+    /// Policy is kept current by the leader, unless it replaces tasks. Other options are those of the task's version.
     package var options: ServiceOptions { ServiceOptions(labels: serviceLabels) }
 }

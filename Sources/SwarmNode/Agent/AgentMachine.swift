@@ -105,6 +105,7 @@ package struct AgentMachine: Sendable {
     private var touched: Set<ObjectID> = []
     /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
     private var hasUncheckedAddresses = false
+    private var storage = StorageGate()
     private var probes = TaskProbes()
     private(set) var external: ExternalEndpoints
     package private(set) var counts = TaskCounts()
@@ -174,6 +175,9 @@ package struct AgentMachine: Sendable {
                 effects.append(.removeContainer(task: id, containerID: info.id))
             }
         }
+        storage.observe(event)
+        for id in touched { storage.follow(id, machines[id], tasks[id], hostname: facts.hostname) }
+        for (id, wait) in storage.decide() { effects += step(id, at: time) { $0.setStorageWait(wait, at: time) } }
         return effects + settle()
     }
 
@@ -226,6 +230,7 @@ package struct AgentMachine: Sendable {
         }
         // Containers of tasks that are no longer ours: left over from before a restart.
         for (id, info) in (found ?? [:]).sorted(by: { $0.key < $1.key }) where machines[id] == nil {
+            storage.addLeftover(info, of: id)
             effects.append(.removeContainer(task: id, containerID: info.id))
         }
         isNetworkStale = isNetworkStale || found?.isEmpty == false

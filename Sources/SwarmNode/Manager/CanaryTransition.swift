@@ -22,8 +22,15 @@ struct CanaryTransition {
                     "cannot promote service \(spec.name) and change its task template at once: send two updates")
             }
         }
+        let previous: ServiceSpec? = try StandingPolicy(store: store).rollbackTarget(of: old, updatedTo: spec)
+        service.previousSpec = previous ?? old.previousSpec
         if old.canary != nil, keepsVersion {
             try continueCanary(&service, action)
+            return service
+        }
+        if previous != nil, old.stableSpec == nil {
+            // The rollout goes on, and can still return to the version before it.
+            if old.updateStatus?.isPaused == true || !keepsVersion { service.updateStatus = nil }
             return service
         }
         (service.canary, service.updateStatus) = (nil, nil)
@@ -35,7 +42,7 @@ struct CanaryTransition {
         }
         guard isNewVersion, canStartCanary(of: spec) else { return service }
         try checkConnections(of: spec, beside: stable)
-        try Self.checkStorage(of: spec)
+        try checkStorage(of: spec)
         service.canary = CanaryProgress(at: time)
         service.describeCanary(at: time)
         return service
@@ -50,6 +57,7 @@ struct CanaryTransition {
             return
         }
         try checkConnections(of: spec, beside: stable)
+        if Self.contestedStorage(of: old.spec) == nil { try checkStorage(of: spec) }
         let steps: [CanaryStep] = spec.options.canarySteps
         if steps != old.spec.options.canarySteps { canary.enter(step: 0, at: time) }
         if let action {
@@ -89,19 +97,28 @@ struct CanaryTransition {
     }
 
     /// A canary runs beside the stable task of its slot. Storage that had one writer would get two.
-    private static func checkStorage(of spec: ServiceSpec) throws(SwarmError) {
-        let isSingle: Bool = !spec.isGlobal && spec.replicas == 1
-        let exclusive: Mount? = spec.taskTemplate.containerSpec?.mounts?.first { mount in
-            guard mount.readOnly != true, let source = mount.source, !source.isEmpty else { return false }
-            return !source.hasSuffix(".sock") && !source.contains(".Task.ID")
-                && (isSingle || source.contains(".Task.Slot"))
-        }
-        guard let exclusive, !spec.update.isStartFirst else { return }
+    private func checkStorage(of spec: ServiceSpec) throws(SwarmError) {
+        guard let storage = Self.contestedStorage(of: spec) else { return }
+        let prefix: String = ServiceOptionTable.prefix
+        let cause: String =
+            switch storage.access {
+            case _ where storage.kind == .persistedFile: "\(prefix)persist.file"
+            case .perNode where spec.options.placementSticky: "\(prefix)placement.sticky"
+            case .perNode: "one task on each node"
+            case .perSlot: "a name for each slot"
+            case .single, .shared: "one replica"
+            }
+        let isRunning: Bool = old.stableSpec != nil
         throw SwarmError(
             .invalidArgument,
-            "cannot start a canary of service \(spec.name): both versions would write to \(exclusive.source ?? ""). "
-                + "Remove \(ServiceOptionTable.prefix)canary.steps, or set the update order to start-first if "
-                + "two tasks may share it")
+            "cannot \(isRunning ? "continue the" : "start a") canary of service \(spec.name): both versions would write "
+                + "to \(storage.source), which has one writer with \(cause). "
+                + (isRunning ? "Finish or roll back" : "Remove") + " \(prefix)canary.steps, or set the update order to "
+                + "start-first if two tasks may share it")
+    }
+
+    private static func contestedStorage(of spec: ServiceSpec) -> WritableStorage? {
+        spec.isGlobal || spec.replicas > 0 ? spec.exclusiveStorage.first : nil
     }
 
     /// Whether the specifications differ at most in where tasks run and how they are connected.

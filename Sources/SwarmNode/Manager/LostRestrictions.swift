@@ -13,14 +13,9 @@ enum LostRestrictions {
     }
 
     static func warnings(from old: ServiceSpec, to new: ServiceSpec) -> [String] {
-        var warnings: [String] = []
-        if old.labels?[AllowRule.label] != nil, new.labels?[AllowRule.label] == nil {
-            warnings.append("service \(new.name) no longer has allow.from: every task on its networks can reach it")
-        }
-        let sources = new.taskTemplate.containerSpec?.mounts?.compactMap(\.source) ?? []
-        if old.options.apiRole != nil, new.options.apiRole == nil, sources.contains(where: APIGrant.isDockerSocket) {
-            warnings.append("service \(new.name) no longer has api.role: its API socket now has the role admin")
-        }
-        return warnings
+        let sources: [String] = new.taskTemplate.containerSpec?.mounts?.compactMap(\.source) ?? []
+        let hasSocket: Bool = sources.contains(where: APIGrant.isDockerSocket)
+        return old.options.protections(missingIn: new.options).filter { hasSocket || !$0.key.hasPrefix("api.") }
+            .map { "service \(new.name) no longer has \($0.key): \($0.consequence)" }
     }
 }

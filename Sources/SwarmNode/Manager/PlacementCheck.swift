@@ -29,7 +29,7 @@ struct PlacementCheck {
         }
         var warnings: [String] = []
         if spec.options.rebalance, old?.options.rebalance != true {
-            if let obstacle = RebalanceObstacle(of: service), obstacle == .sticky || obstacle == .binpack {
+            if let obstacle = RebalanceObstacle(of: service), [.sticky, .binpack, .storage].contains(obstacle) {
                 warnings.append("\(ServiceOptionTable.prefix)rebalance moves no task: \(obstacle.reason)")
             } else if let warning = RebalanceReport.volumeWarning(for: spec) {
                 warnings.append(warning)

@@ -46,9 +46,21 @@ struct RequestAdmission {
     }
 
     /// Judges services as they will be stored, so that creations, updates and all rollbacks get the same check.
-    func admit(_ outcome: inout RequestHandler.Outcome) throws(SwarmError) {
+    func admit(_ outcome: inout RequestHandler.Outcome, returning: ReturnToRunningTasks?) throws(SwarmError) {
         for (index, action) in outcome.actions.enumerated() {
             switch action {
+            case .update(.service(var service)) where returning != nil:
+                let old: Service? = store.services[service.id]
+                if returning?.needsRoom == true { _ = try enforce(check.quotaVerdict(on: service, replacing: old)) }
+                var verdict: Verdict = check.verdict(on: service, replacing: old)
+                verdict.warnings += verdict.refusals
+                outcome.warn(verdict.warningLines)
+                // New tasks of this version must be able to start as the running ones did.
+                if let task = returning?.task {
+                    (service.volumeRule, service.isRestricted) = (task.volumeRule, task.isRestricted)
+                }
+                if verdict.refusals.isEmpty { check.confine(&service, replacing: old) }
+                outcome.actions[index] = .update(.service(service))
             case .create(let object):
                 let admitted = try admitted(object, &outcome)
                 outcome.actions[index] = .create(admitted)

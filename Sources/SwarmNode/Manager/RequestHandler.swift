@@ -55,15 +55,25 @@ package struct RequestHandler {
         var outcome = try self.outcome(of: counted.request, using: &generator)
         outcome.warn(warnings + counted.warnings)
         try jobs.complete(&outcome, of: request)
-        try admission.admit(&outcome)
-        for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        let returning = ReturnToRunningTasks(request, outcome.actions, in: store)
+        try admission.admit(&outcome, returning: returning)
+        for action in outcome.actions where returning?.needsRoom != false {
+            try LimitCheck(store: store).check(action)
+        }
         try NetworkPolicyCheck(store: store).check(outcome.actions)
         outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
-        outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
+        do throws(SwarmError) {
+            outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
+        } catch {
+            guard returning != nil else { throw error }
+            outcome.warn([error.message])
+        }
         try SlotRetention(store: store).apply(to: &outcome)
         outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
-        try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+        if returning == nil {
+            try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+        }
         if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {
             outcome.actions.insert(record, at: 0)
         }

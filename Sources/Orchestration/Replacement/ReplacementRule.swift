@@ -1,0 +1,85 @@
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Decides the next step of one replacement, whatever its reason.
+struct ReplacementRule {
+    enum Step {
+        case wait(until: Timestamp? = nil)
+        /// The predecessor stops.
+        case complete
+        /// The new task stops, and the predecessor stays.
+        case cancel
+        case fail(String)
+    }
+
+    let replacement: TaskReplacement
+    let new: SwarmTask
+    /// Nil if the predecessor has ended, or has been told to.
+    let old: SwarmTask?
+    let service: Service
+    let nodes: Table<Node>
+    let now: Timestamp
+    /// The new task's node is lost or drained, or no longer suits it.
+    let isMisplaced: Bool
+    let isOutdated: Bool
+    /// A stop-first replacement must wait, although its new task may be prepared.
+    let isHandoverHeld: Bool
+
+    var step: Step {
+        if new.isStopped, new.hasFailed || new.isCurrent && !isMisplaced {
+            return .fail(new.status.err ?? "the task exited")
+        }
+        guard new.isLive else { return .cancel }
+        guard let old else { return .complete }
+        if !new.isHeld, isMisplaced || isOutdated || !isWanted(replacing: old) {
+            // A task that serves is not given up for one that does not. It is replaced in its turn.
+            return surelyServes(new) && !surelyServes(old) && !old.isHeld ? .complete : .cancel
+        }
+        guard !old.isHeld else { return .wait() }
+        // Without a node or an address for the new task, waiting would only delay the drain.
+        if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable { return .complete }
+        guard !new.isHeld else { return .wait() }
+        if replacement.reason == .rebalance, new.isUnplaceable { return .fail(new.status.err ?? "") }
+        if let time = replacement.order == .startFirst ? takeoverTime(from: old) : handoverTime(from: old) {
+            return time > now ? .wait(until: time) : .complete
+        }
+        guard let deadline = replacement.deadline, deadline <= now else { return .wait(until: replacement.deadline) }
+        return replacement.reason == .drain ? .complete : .fail("the task did not become ready before update.deadline")
+    }
+
+    private func isWanted(replacing old: SwarmTask) -> Bool {
+        // Scaling down, or a new placement option, can make shared storage exclusive.
+        let mustNotOverlap: Bool = replacement.order == .startFirst && !service.spec.exclusiveStorage.isEmpty
+        switch replacement.reason {
+        case .rebalance: return !old.isHeld && RebalanceObstacle(of: service) == nil
+        case .drain: return !old.isHeld && !mustNotOverlap
+        case .update:
+            let isUpdating: Bool = service.updateStatus?.isPaused != true && service.stableSpec == nil
+            return replacement.order == .startFirst || isUpdating && !old.isHeld
+        }
+    }
+
+    /// Start-first: when the predecessor may stop; nil while the new task does not serve.
+    private func takeoverTime(from old: SwarmTask) -> Timestamp? {
+        guard old.status.state >= .starting else { return now }
+        guard new.isRoutedEverywhere, surelyServes(new) else { return nil }
+        // Nothing is lost if a move takes longer, so its task has to prove itself first.
+        guard replacement.reason == .rebalance, old.evictionDeadline == nil else { return now }
+        return (new.runningSince ?? new.status.timestamp) + service.spec.update.effectiveMonitor
+    }
+
+    /// Stop-first: when the predecessor may stop; nil while the new task is not prepared.
+    private func handoverTime(from old: SwarmTask) -> Timestamp? {
+        // On a full network, only the old task's address is left for the new one.
+        let needsAddress: Bool = new.status.state == .new && new.status.err != nil
+        let areNodesReady: Bool = [old, new].compactMap(\.nodeID).allSatisfy { nodes[$0]?.status.state == "ready" }
+        guard areNodesReady, new.status.state == .ready || needsAddress, !isHandoverHeld else { return nil }
+        return new.startAfter ?? now
+    }
+
+    private func surelyServes(_ task: SwarmTask) -> Bool {
+        task.isServing && nodes[task.nodeID ?? ""]?.status.state == "ready"
+    }
+}

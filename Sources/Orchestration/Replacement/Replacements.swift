@@ -1,0 +1,91 @@
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Starts and ends replacements. Updates, drains and rebalancing only choose what to replace, and in which order.
+///
+/// A slot has one replacement at a time.
+extension Workspace {
+    mutating func startReplacement(
+        _ replacement: TaskReplacement, in key: SlotKey, of service: Service, startAfter: Timestamp? = nil,
+        move: TaskMove? = nil
+    ) {
+        let startsFirst: Bool = replacement.order == .startFirst
+        let desired: TaskState = startsFirst && startAfter == nil ? .running : .ready
+        var task: SwarmTask = createTask(of: service, in: key, desired: desired, startAfter: startAfter)
+        (task.replacement, task.move) = (replacement, move)
+        // The tasks of an update are marked when they start to serve.
+        let isRouted: Bool = store.tasks[replacement.predecessor]?.sharedNetworks.isEmpty == false
+        if startsFirst, isRouted, replacement.reason != .update { task.awaitsRouting = true }
+        draft.put(.task(task))
+    }
+
+    /// Takes the next step of each replacement.
+    ///
+    /// Handovers are allowed only after the update has counted its failures, so that an update that is about to pause
+    /// stops no other task.
+    mutating func advanceReplacements(of service: Service, allowsHandover: Bool) {
+        let all: [SlotKey: Slot] = slots(of: service)
+        let busy: [Slot] = all.values.filter(\.isBeingReplaced).sorted { $0.key < $1.key }
+        guard !busy.isEmpty else { return }
+        var last = LastServingTask(of: service, slots: all.values, nodes: store.nodes)
+        for slot in busy {
+            guard !draft.isFull else { return revisit(at: now) }
+            guard let new = slot.tasks.first(where: \.isReplacing) ?? adoptReplacement(in: slot, of: service),
+                let replacement = new.replacement
+            else { continue }
+            let rule = ReplacementRule(
+                replacement: replacement, new: new, old: slot.live.first { $0.id == replacement.predecessor },
+                service: service, nodes: store.nodes, now: now,
+                isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service),
+                isOutdated: !isCurrentVersion(new, of: service),
+                isHandoverHeld: !allowsHandover || last.holdsBack(replacement))
+            switch rule.step {
+            case .wait(let time): if let time { revisit(at: time) }
+            case .cancel: endReplacement(by: new, as: .cancelled)
+            case .fail(let cause):
+                endReplacement(by: new, as: .failed)
+                if replacement.reason == .rebalance { recordFailedMove(of: new, cause) }
+            case .complete:
+                endReplacement(by: new, as: .completed)
+                last.noteHandover(from: replacement.predecessor, in: slot.key)
+            }
+        }
+    }
+
+    /// Records the outcome, and stops the one of the two tasks that has to go.
+    mutating func endReplacement(by successor: SwarmTask, as outcome: TaskReplacement.Outcome) {
+        var task: SwarmTask = store.tasks[successor.id] ?? successor
+        task.replacement?.outcome = outcome
+        task.replacement?.endedAt = now
+        if task.move?.state == .started {
+            // A task without a node takes the slot, but need not go to the move's target.
+            let hasMoved: Bool = outcome == .completed && task.nodeID != nil
+            task.move?.state = hasMoved ? .completed : outcome == .failed ? .failed : .cancelled
+        }
+        draft.put(.task(task))
+        let leaving: SwarmTask? = outcome == .completed ? store.tasks[task.replacement?.predecessor ?? ""] : task
+        // A task that has ended by itself is the restart policy's.
+        if let leaving, leaving.isLive { want(.shutdown, of: leaving) }
+    }
+
+    /// Makes a replacement of two tasks that share a slot without one: after a canary's promotion, or after a leader
+    /// of an earlier release. Returns the new task.
+    private mutating func adoptReplacement(in slot: Slot, of service: Service) -> SwarmTask? {
+        let staying: [SwarmTask] = slot.live.filter { $0.evictionDeadline == nil }
+        guard
+            var new = slot.tasks.first(where: { $0.move?.state == .started })
+                ?? staying.last(where: { isCurrentVersion($0, of: service) }) ?? staying.last ?? slot.live.last
+        else { return nil }
+        if let move = new.move, move.state == .started {
+            let deadline: Timestamp = new.createdAt + RebalanceRules.timeout(of: service.spec)
+            new.replacement = TaskReplacement(.rebalance, .startFirst, of: move.original, deadline: deadline)
+        } else if let old = slot.live.first(where: { $0.id != new.id }) {
+            let reason: TaskReplacement.Reason = old.evictionDeadline == nil ? .update : .drain
+            new.replacement = TaskReplacement(reason, .startFirst, of: old.id, deadline: old.evictionDeadline)
+        }
+        draft.put(.task(new))
+        return new
+    }
+}

@@ -1,0 +1,48 @@
+import Store
+import SwarmModel
+
+/// Chooses the slots that a scale-down removes.
+struct ScaleDown {
+    let service: Service
+    let nodes: Table<Node>
+
+    func victims(among filled: [Slot]) -> [Slot] {
+        let wanted: Int = Int(clamping: service.spec.replicas)
+        let (held, free): ([Slot], [Slot]) = (filled.filter(\.isHeld), filled.filter { !$0.isHeld })
+        // Sticky slots go from the highest number down, also while a lower one waits for its node.
+        let ordered: [Slot] = service.spec.options.placementSticky ? free.sorted { $0.key < $1.key } : ranked(free)
+        let kept: Int = max(0, wanted - held.count)
+        var leaving: [Slot] = Array(ordered.dropFirst(kept))
+        // The last slot that serves stays until one of the remaining slots does.
+        if wanted > 0, !(held + ordered.prefix(kept)).contains(where: serves),
+            let index = leaving.firstIndex(where: serves)
+        {
+            leaving.remove(at: index)
+        }
+        return leaving
+    }
+
+    private func serves(_ slot: Slot) -> Bool { slot.tasks.contains { $0.isServing(on: nodes[$0.nodeID ?? ""]) } }
+
+    /// Lower is better: serving, serving on a silent node, running, not running.
+    private func condition(of slot: Slot) -> Int {
+        if slot.tasks.contains(where: { $0.isServing && nodes[$0.nodeID ?? ""]?.status.state == "ready" }) { return 0 }
+        return serves(slot) ? 1 : slot.isRunning ? 2 : 3
+    }
+
+    /// Those to keep come first. Slots in the same condition follow Docker's order: each is numbered as the n-th copy
+    /// on its node, low slot numbers first, and slots without a node come last.
+    private func ranked(_ slots: [Slot]) -> [Slot] {
+        var entries: [(condition: Int, copy: Int, slot: Slot)] = slots.map { (condition(of: $0), .max, $0) }
+        entries.sort { ($0.condition, $0.slot.key) < ($1.condition, $1.slot.key) }
+        var copies: [ObjectID: Int] = [:]
+        for index in entries.indices {
+            let own: Set<ObjectID> = Set(entries[index].slot.current.map { $0.nodeID ?? "" })
+            guard let node = own.first, own.count == 1, !node.isEmpty else { continue }
+            copies[node, default: 0] += 1
+            entries[index].copy = copies[node, default: 0]
+        }
+        return entries.sorted { ($0.condition, $0.copy, $0.slot.key) < ($1.condition, $1.copy, $1.slot.key) }.map(
+            \.slot)
+    }
+}

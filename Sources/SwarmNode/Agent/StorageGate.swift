@@ -1,0 +1,80 @@
+import Dispatching
+import Execution
+import Ports
+import SwarmCore
+import SwarmModel
+
+/// The last defence against two writers: a task does not start while a container of its node that is being stopped, or
+/// is no longer assigned, writes to the same storage.
+struct StorageGate: Sendable {
+    private struct Writer: Sendable {
+        var containerID: String
+        var storage: [WritableStorage]
+        var service: ObjectID?
+        var slot: Int?
+        /// The container's paths whose storage the service's other slots may write to.
+        var sharedPaths: [String] = []
+        /// Whether the task is meant to run beside the previous task of its slot.
+        var overlapsInSlot: Bool = false
+
+        func conflict(with other: Writer) -> WritableStorage? {
+            let isSameService: Bool = service == other.service
+            let mayShare: Bool = isSameService && (slot != other.slot || overlapsInSlot)
+            return storage.first { own in
+                !(mayShare && sharedPaths.contains(own.target))
+                    && other.storage.contains { own.overlaps($0, ofSameService: isSameService) }
+            }
+        }
+    }
+
+    /// All by task.
+    private var stopping: [ObjectID: Writer] = [:]
+    private var starting: [ObjectID: Writer] = [:]
+    /// Those that were stopping when the task was first due. Later ones could keep it waiting for ever.
+    private var blockers: [ObjectID: [ObjectID]] = [:]
+
+    /// Takes note of a task whose machine has run.
+    mutating func follow(_ id: ObjectID, _ machine: TaskMachine?, _ task: SwarmTask?, hostname: String) {
+        guard let machine, let task else { return }
+        if !machine.isStopping { stopping[id] = nil }
+        if !machine.awaitsStorage { (starting[id], blockers[id]) = (nil, nil) }
+        guard machine.isStopping || machine.awaitsStorage, stopping[id] == nil, starting[id] == nil,
+            !task.writableStorage.isEmpty, let spec = task.spec.containerSpec
+        else { return }
+        let expanded: ContainerSpec = (try? TaskTemplate(task, hostname: hostname).expand(spec)) ?? spec
+        let writer = Writer(
+            containerID: machine.containerID, storage: WritableStorage.all(in: expanded, options: task.options),
+            service: task.serviceID, slot: task.slot, sharedPaths: task.sharedPaths ?? [],
+            overlapsInSlot: task.isCanary == true || task.replacement?.order == .startFirst)
+        if machine.isStopping { stopping[id] = writer } else { starting[id] = writer }
+    }
+
+    /// A container from before the daemon's start, which no assignment lists and which is being removed.
+    mutating func addLeftover(_ info: ContainerInfo, of task: ObjectID) {
+        guard info.state == .running || info.state == .paused else { return }
+        let storage: [WritableStorage] = info.request?.spec.mounts?.compactMap(WritableStorage.init) ?? []
+        if !storage.isEmpty { stopping[task] = Writer(containerID: info.id, storage: storage) }
+    }
+
+    /// A leftover has no machine that would show its end.
+    mutating func observe(_ event: AgentEvent) {
+        if case .task(let id, .removed) = event { stopping[id] = nil }
+        if case .container(.exited(let id, _, _, _)) = event { stopping = stopping.filter { $1.containerID != id } }
+    }
+
+    /// The tasks whose wait has changed, with what they wait for. Nil lets a task start.
+    mutating func decide() -> [(task: ObjectID, wait: String?)] {
+        starting.sorted { $0.key < $1.key }.compactMap { id, writer in
+            let remaining: [ObjectID] = (blockers[id] ?? stopping.keys.sorted()).filter {
+                stopping[$0].flatMap(writer.conflict) != nil
+            }
+            guard let other = remaining.first.flatMap({ stopping[$0] }), let storage = writer.conflict(with: other)
+            else {
+                (starting[id], blockers[id]) = (nil, nil)
+                return (id, nil)
+            }
+            guard blockers.updateValue(remaining, forKey: id)?.first != remaining.first else { return nil }
+            return (id, "\(storage): container \(other.containerID.prefix(12)) writes to it, and is stopping")
+        }
+    }
+}
