@@ -55,10 +55,17 @@ package struct DeploymentReview: Sendable, Decodable {
             let old = store.services.named(asked.name)
             var new = old ?? Service(id: "new " + asked.name)
             (new.spec, new.previousSpec, new.updateStatus) = (Self.resolved(asked, in: store), old?.spec, nil)
-            return (old: old, new: new)
+            let isOwn: Bool = principal.covers(stack: stackName(in: asked.labels))
+            let returning = old.flatMap { ReturnToRunningTasks(from: $0, to: new, isRollback: false, in: store) }
+            return (old: old, new: new, returning: isOwn ? returning : nil)
         }
-        var verdicts = changes.map { check.verdictWithoutUsage(on: $0.new.spec, replacing: $0.old?.spec) }
-        let byStack = Dictionary(grouping: changes) { stackName(in: $0.new.spec.labels) }
+        var verdicts = changes.map { change in
+            let verdict: Verdict = check.verdictWithoutUsage(on: change.new.spec, replacing: change.old?.spec)
+            return change.returning == nil ? verdict : verdict.asWarnings
+        }
+        let byStack = Dictionary(grouping: changes.filter { $0.returning?.needsRoom != false }) {
+            stackName(in: $0.new.spec.labels)
+        }
         for (stack, changes) in byStack.sorted(by: { $0.key ?? "" < $1.key ?? "" }) where principal.covers(stack: stack)
         {
             let policy = PolicySet(store).policy(of: stack)
@@ -85,6 +92,7 @@ package struct DeploymentReview: Sendable, Decodable {
             }
         }
         var spec = asked
+        spec.writeOutTaskDefaults()
         let container = asked.taskTemplate.containerSpec
         (spec.networks, spec.taskTemplate.networks) = (resolved(asked.networks), resolved(asked.taskTemplate.networks))
         spec.taskTemplate.containerSpec?.secrets = container?.secrets?.map { reference in

@@ -21,6 +21,13 @@ package struct Verdict: Sendable {
 
     package var warningLines: [String] { Self.listed(warnings).map { "admission warning: \(subject) \($0)" } }
 
+    /// The verdict for a ``ReturnToRunningTasks``.
+    package var asWarnings: Verdict {
+        var verdict = Verdict(subject: subject)
+        verdict.warnings = warnings + refusals
+        return verdict
+    }
+
     /// Files a violation under refusals or warnings. Without a mode, its rule does not apply.
     mutating func add(_ violation: Violation, _ mode: AdmissionMode?) {
         switch mode {

@@ -20,6 +20,18 @@ extension ServiceSpec {
     package var isVirtualIP: Bool { (endpointSpec?.mode ?? "vip") != "dnsrr" }
     package var update: UpdateConfig { updateConfig ?? UpdateConfig() }
     package var rollback: UpdateConfig { rollbackConfig ?? UpdateConfig() }
+
+    /// Fills in the defaults that Docker stores, and that are compared to tell whether tasks must be replaced.
+    package mutating func writeOutTaskDefaults() {
+        if taskTemplate.containerSpec != nil {
+            if taskTemplate.runtime == nil { taskTemplate.runtime = "container" }
+            if taskTemplate.containerSpec?.isolation == nil {
+                taskTemplate.containerSpec?.isolation = "default"
+            }
+        }
+        if taskTemplate.forceUpdate == nil { taskTemplate.forceUpdate = 0 }
+        if endpointSpec != nil && endpointSpec?.mode == nil { endpointSpec?.mode = "vip" }
+    }
 }
 
 extension UpdateConfig {

@@ -297,8 +297,8 @@ private struct AffectedNodes {
                 if case .task(let task)? = object { tasks?.insert(task) } else if object != nil { tasks = nil }
             }
             switch (change.before, change.after) {
-            case (.task(let before), .task(let after)): add(before, after)
-            case (.task(let task), nil), (nil, .task(let task)): add(task, nil)
+            case (.task(let before), .task(let after)): add(before, after, store)
+            case (.task(let task), nil), (nil, .task(let task)): add(task, nil, store)
             case (.node(let before), .node(let after)): add(before, after, store)
             case (.service(let service), nil), (nil, .service(let service)): add([service], store)
             case (.service(let before), .service(let after)): add([before, after], store)
@@ -347,13 +347,14 @@ private struct AffectedNodes {
         }
     }
 
-    private mutating func add(_ task: SwarmTask, _ later: SwarmTask?) {
+    private mutating func add(_ task: SwarmTask, _ later: SwarmTask?, _ store: ObjectStore) {
         nodes.formUnion([task.nodeID, later?.nodeID].compactMap(\.self))
         // A standalone container is to be found by everybody on its network.
         if task.isAttachment { all = true }
         guard let service = task.serviceID else { return }
-        let endpoints = [task, later].map { task in task.flatMap { TaskEndpoint(seenFromAfar: $0, on: nil) } }
-        if endpoints[0] != endpoints[1] { services.insert(service) }
+        let node = store.nodes[task.nodeID ?? ""]
+        let endpoints = [task, later].map { task in task.flatMap { TaskEndpoint(seenFromAfar: $0, on: node) } }
+        if endpoints[0] != endpoints[1] || task.isCanary == true && later?.isCanary == nil { services.insert(service) }
     }
 
     private mutating func add(_ before: Node, _ after: Node, _ store: ObjectStore) {

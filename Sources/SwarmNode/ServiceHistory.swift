@@ -9,10 +9,9 @@ package struct ServiceHistory {
     package private(set) var revisions: [ServiceRevision]
     private let service: Service
     private let log: RevisionLog
-    private let policy: StandingPolicy
 
     package init(of service: Service, in store: ObjectStore) throws(SwarmError) {
-        (self.service, policy) = (service, StandingPolicy(store: store))
+        self.service = service
         do {
             log = try RevisionLog(of: service)
             revisions = try log.revisions(of: service)
@@ -38,7 +37,7 @@ package struct ServiceHistory {
         }
         var options: ServiceUpdateOptions = ServiceUpdateOptions()
         (options.revision, options.registryAuth) = (number, log.registryAuth(ofRevision: number, of: service))
-        let spec: ServiceSpec = policy.restoring(
+        let spec: ServiceSpec = StandingPolicy.restoring(
             revision.spec, before: revisions.filter { $0.number > number }.map(\.spec))
         return .updateService(id: service.id, version: service.version.index, spec, options)
     }

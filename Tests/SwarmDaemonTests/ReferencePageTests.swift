@@ -36,10 +36,13 @@ import Testing
             let cells = [
                 "`\(row.key)`", "`--\(row.flag)`", row.help, row.syntax.expectation,
                 row.defaultText.isEmpty ? "none" : "`\(row.defaultText)`", row.replacesTasks ? "yes" : "no",
+                row.scope == .version ? "version" : row.scope == .policy ? "policy" : "protection",
             ]
             return "| \(cells.joined(separator: " | ")) |"
         }
-        let head = ["| Key | Flag | Meaning | Value | Default | Replaces tasks |", "|---|---|---|---|---|---|"]
+        let head = [
+            "| Key | Flag | Meaning | Value | Default | Replaces tasks | Scope |", "|---|---|---|---|---|---|---|",
+        ]
         try check("extensions.md", hasTable: (head + rows).joined(separator: "\n"))
     }
 

@@ -24,7 +24,7 @@ struct ReplacementRule {
     /// The new task's node is lost or drained, or no longer suits it.
     let isMisplaced: Bool
     let isOutdated: Bool
-    /// A stop-first replacement must wait, although its new task may be prepared.
+    /// The predecessor must not stop now unless the new task serves.
     let isHandoverHeld: Bool
 
     var step: Step {
@@ -39,7 +39,9 @@ struct ReplacementRule {
         }
         guard !old.isHeld else { return .wait() }
         // Without a node or an address for the new task, waiting would only delay the drain.
-        if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable { return .complete }
+        if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable && !isHandoverHeld {
+            return .complete
+        }
         guard !new.isHeld else { return .wait() }
         if replacement.reason == .rebalance, new.isUnplaceable { return .fail(new.status.err ?? "") }
         if let time = replacement.order == .startFirst ? takeoverTime(from: old) : handoverTime(from: old) {

@@ -22,7 +22,7 @@ struct CanaryTransition {
                     "cannot promote service \(spec.name) and change its task template at once: send two updates")
             }
         }
-        let previous: ServiceSpec? = try StandingPolicy(store: store).rollbackTarget(of: old, updatedTo: spec)
+        let previous: ServiceSpec? = try RollbackTarget(store: store).previousSpec(of: old, updatedTo: spec)
         service.previousSpec = previous ?? old.previousSpec
         if old.canary != nil, keepsVersion {
             try continueCanary(&service, action)

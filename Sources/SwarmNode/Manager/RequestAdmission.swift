@@ -45,6 +45,14 @@ struct RequestAdmission {
         return []
     }
 
+    func returnToRunningTasks(_ request: ControlRequest, _ actions: [StoreAction]) -> ReturnToRunningTasks? {
+        guard case .updateService(let id, _, _, let options) = request, let old = store.services[id],
+            case .update(.service(let new)) = actions.first
+        else { return nil }
+        return ReturnToRunningTasks(
+            from: old, to: new, isRollback: options.rollback || options.revision != nil, in: store)
+    }
+
     /// Judges services as they will be stored, so that creations, updates and all rollbacks get the same check.
     func admit(_ outcome: inout RequestHandler.Outcome, returning: ReturnToRunningTasks?) throws(SwarmError) {
         for (index, action) in outcome.actions.enumerated() {
@@ -52,9 +60,8 @@ struct RequestAdmission {
             case .update(.service(var service)) where returning != nil:
                 let old: Service? = store.services[service.id]
                 if returning?.needsRoom == true { _ = try enforce(check.quotaVerdict(on: service, replacing: old)) }
-                var verdict: Verdict = check.verdict(on: service, replacing: old)
-                verdict.warnings += verdict.refusals
-                outcome.warn(verdict.warningLines)
+                let verdict: Verdict = check.verdict(on: service, replacing: old)
+                outcome.warn(verdict.asWarnings.warningLines)
                 // New tasks of this version must be able to start as the running ones did.
                 if let task = returning?.task {
                     (service.volumeRule, service.isRestricted) = (task.volumeRule, task.isRestricted)

@@ -120,14 +120,7 @@ extension RequestHandler {
             spec.mode.replicatedJob = ReplicatedJobMode(
                 maxConcurrent: spec.maxConcurrent, totalCompletions: spec.totalCompletions)
         }
-        if spec.taskTemplate.containerSpec != nil {
-            if spec.taskTemplate.runtime == nil { spec.taskTemplate.runtime = "container" }
-            if spec.taskTemplate.containerSpec?.isolation == nil {
-                spec.taskTemplate.containerSpec?.isolation = "default"
-            }
-        }
-        if spec.taskTemplate.forceUpdate == nil { spec.taskTemplate.forceUpdate = 0 }
-        if spec.endpointSpec != nil && spec.endpointSpec?.mode == nil { spec.endpointSpec?.mode = "vip" }
+        spec.writeOutTaskDefaults()
         spec.taskTemplate.networks = try resolved(spec.taskTemplate.networks)
         spec.networks = try resolved(spec.networks)
         return spec

@@ -1,3 +1,4 @@
+import Admission
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -55,7 +56,7 @@ package struct RequestHandler {
         var outcome = try self.outcome(of: counted.request, using: &generator)
         outcome.warn(warnings + counted.warnings)
         try jobs.complete(&outcome, of: request)
-        let returning = ReturnToRunningTasks(request, outcome.actions, in: store)
+        let returning = admission.returnToRunningTasks(request, outcome.actions)
         try admission.admit(&outcome, returning: returning)
         for action in outcome.actions where returning?.needsRoom != false {
             try LimitCheck(store: store).check(action)

@@ -84,8 +84,9 @@ extension StackVerbs {
                 "revision \(wanted) of stack \(stack) cannot be deployed: it needs \(missing.joined(separator: ", ")), "
                     + "which \(missing.count == 1 ? "has" : "have") been removed")
         }
-        var intent = try StackIntent.make(
-            revision.specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
+        let later: [StackSpecs] = records.filter { $0.revision.number > wanted }.map(\.revision.specs)
+        let specs = StackRollback.specs(of: revision.specs, later: later, running: snapshot.state.services.map(\.spec))
+        var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         intent.skipsCanaries = true
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         try await StackPreflight.run(intent, invocation)
