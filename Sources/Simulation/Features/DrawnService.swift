@@ -21,7 +21,8 @@ struct DrawnService {
     init(_ shortName: String, _ world: inout World) {
         var spec = ServiceSpec(name: "\(Self.stack)_\(shortName)", labels: [StackLabel.namespace: Self.stack])
         var storage: Storage = world.chance(300) ? .none : world.pick(Storage.allCases)
-        switch world.below(10) {
+        // The rare kinds take turns, so that a few seeds cover them.
+        switch shortName == Self.names.last ? Int(world.seed % 5) : world.below(20) {
         case 0: (spec.mode.global, storage) = (GlobalMode(), world.pick([.none, .perNode]))
         case 1: (spec.mode.replicatedJob, storage) = (ReplicatedJobMode(), world.pick([.none, .shared]))
         case 2: (spec[option: "external.addresses"], storage) = ("192.0.2.1", .none)
@@ -47,18 +48,14 @@ struct DrawnService {
         base = spec
     }
 
-    /// A spec with a third of the features that the leader accepts together, and more often a probe and a canary.
+    /// A spec with random features that the leader accepts together.
     func first(_ world: inout World) -> ServiceSpec {
         var spec: ServiceSpec = newVersion(of: base, behaving: .good, &world)
         if !spec.isJob, !spec.isGlobal {
             spec.mode.replicated = ReplicatedMode(replicas: UInt64(min(1 + world.below(3), maximumReplicas)))
         }
         for feature in OptionGenerator.features.keys.sorted() {
-            // Most tasks would wait for a partner or a rival.
-            let isRare: Bool = ["placement.with", "placement.avoid"].contains(feature) && maximumReplicas > 0
-            guard world.chance(["ready", "canary", "cron"].contains(feature) ? 600 : isRare ? 150 : 330) else {
-                continue
-            }
+            guard world.chance(chance(of: feature)) else { continue }
             let next: ServiceSpec = adding(feature, to: spec, &world)
             if case .success = world.dryRun(.createService(next, registryAuth: nil)) { spec = next }
         }
@@ -101,6 +98,14 @@ struct DrawnService {
         // More replicas would be a request to share the volume.
         let value: String = key == "autoscale.max" && maximumReplicas == 1 ? "1" : world.pick(generator.values)
         spec[option: key] = value.replacing("VERSION", with: version).replacing("OTHER", with: other)
+    }
+
+    /// Of a thousand.
+    private func chance(of feature: String) -> Int {
+        if base.isJob || base.isExternal { return feature == "cron" ? 850 : 500 }
+        // Most tasks would otherwise wait for a partner or a rival.
+        if ["placement.with", "placement.avoid"].contains(feature) { return 200 }
+        return ["ready", "canary"].contains(feature) ? 600 : 350
     }
 
     private static func mount(_ storage: Storage, _ name: String) -> Mount? {

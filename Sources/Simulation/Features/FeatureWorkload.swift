@@ -95,7 +95,8 @@ struct FeatureWorkload: Workload {
         }
         for task in after.tasks(ofService: service.id) where before.tasks[task.id]?.version != task.version {
             lines.append(
-                "\(task.displayName).\(task.id.prefix(5))@\(task.nodeID ?? "-") \(task.spec.containerSpec?.image ?? "") "
+                "\(task.displayName).\(task.id.prefix(5))@\(task.nodeID ?? "-") "
+                    + "\(task.spec.containerSpec?.image ?? "") "
                     + "\(task.status.state.name)->\(task.desiredState.name) \(task.status.err ?? "")"
                     + (task.isCanary == true ? " canary" : "") + (task.quarantine == nil ? "" : " quarantined")
                     + (task.evictionDeadline == nil ? "" : " evicted"))

@@ -35,7 +35,13 @@ struct ServingCheck {
             // An abort must take all traffic from its version.
             return isRemoved && live.contains { $0.isCanary == true && isNew($0) } ? "another canary task" : nil
         }
-        if isRemoved { return "one that does not serve" }
+        if isRemoved {
+            // If the scale-down keeps a serving slot, what stops that slot's task is judged by itself.
+            let keepsOne: Bool = before.tasks(ofService: service.id).contains {
+                serves($0) && $0.isCanary != true && after.tasks[$0.id]?.desiredState != .remove
+            }
+            return keepsOne ? nil : "one that does not serve"
+        }
         let isDrained: Bool = node.spec.availability == "drain" || task.evictionDeadline != nil
         if isDrained, service.spec.isGlobal || task.evictionDeadline.map({ $0 <= time }) == true { return nil }
         let coming: [SwarmTask] = live.filter {
