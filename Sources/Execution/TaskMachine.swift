@@ -64,6 +64,8 @@ package struct TaskMachine: Sendable, Equatable {
     private var hasNamespace = false
     /// runc applies a task's sysctls when it creates the container, and they may name an interface.
     private let needsInterfacesFirst: Bool
+    /// Creating the container mounts its volumes. That must not take a disk from the node of the task's predecessor.
+    private let mayAttachDisk: Bool
     /// Why the network failed while the container was being created.
     private var networkFailure: String?
     private var hasContainer = false
@@ -96,6 +98,9 @@ package struct TaskMachine: Sendable, Equatable {
         status = task.status
         desired = task.desiredState
         needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
+        mayAttachDisk = (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig).contains {
+            !["", "local"].contains($0.name ?? "") || $0.options?["device"]?.hasPrefix("/dev/") == true
+        }
         isQuarantined = task.quarantine != nil
         isStorageFree = task.writableStorage.isEmpty
         hasReadinessProbe = task.options.hasReadinessProbe
@@ -340,7 +345,7 @@ package struct TaskMachine: Sendable, Equatable {
                 step = .ended
                 return proceed(at: time)
             }
-            guard status.state > .preparing else { return begin(at: time) }
+            guard status.state > (mayAttachDisk ? .ready : .preparing) else { return begin(at: time) }
             status.isInterrupted = true
             return end(.failed, "started", error: "the container was lost while the node was down", at: time)
         }
@@ -353,6 +358,10 @@ package struct TaskMachine: Sendable, Equatable {
         case .preparing:
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
             guard hasImage, hasNetwork || hasNamespace && !needsInterfacesFirst else { return [] }
+            guard !mayAttachDisk || desired >= .running else {
+                if hasNetwork { report(.ready, "prepared", at: time) }
+                return []
+            }
             step = .creating
             return [.createContainer]
         case .created:

@@ -159,8 +159,8 @@ extension Service {
             message = "update in progress"
         } else if let quarantined {
             message =
-                UpdateStatus.canaryPrefix + "task \(quarantined.displayName) is quarantined, which holds the steps; "
-                + "release it, or run swarmctl service rollback \(spec.name)"
+                UpdateStatus.canaryPrefix + "task \(quarantined.displayName) is quarantined: holding until it is "
+                + "released; to abort, run swarmctl service rollback \(spec.name)"
         } else if steps.indices.contains(canary.step) {
             let step: CanaryStep = steps[canary.step]
             message = UpdateStatus.canaryPrefix + "step \(canary.step + 1) of \(steps.count) (\(step.share)): "

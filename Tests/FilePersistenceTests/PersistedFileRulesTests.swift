@@ -86,7 +86,11 @@ struct PersistedFileRulesTests {
         }
         swarm.apply(.remove(.service, "removed"))
         var service = try #require(swarm.store.services["unlabelled"])
-        service.spec.labels = [:]
+        (service.previousSpec, service.spec.labels) = (service.spec, [:])
+        swarm.apply(.update(.service(service)))
+        #expect(swarm.rules.unusedFiles == ["file-removed"], "a rollback would need the file")
+        service = try #require(swarm.store.services["unlabelled"])
+        service.previousSpec = service.spec
         swarm.apply(.update(.service(service)))
         #expect(swarm.rules.unusedFiles == ["file-removed", "file-unlabelled"])
         #expect(try !swarm.save("late", "task-unlabelled", on: "a"))

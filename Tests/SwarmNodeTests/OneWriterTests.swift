@@ -121,4 +121,16 @@ import Testing
         gate.observe(.task("old", .removed))
         #expect(gate.decide().map(\.wait) == [nil])
     }
+
+    @Test(arguments: [TaskState.assigned, .ready])
+    func `a plugin's disk is mounted only when its task may start, also after a restart`(state: TaskState) {
+        var task = SwarmTask(id: "new", status: TaskStatus(state: state), desiredState: .ready)
+        task.spec.containerSpec = ContainerSpec(image: "db")
+        let options = VolumeOptions(driverConfig: Driver(name: "disks"))
+        task.spec.containerSpec?.mounts = [Mount(source: "data", target: "/data", volumeOptions: options)]
+        var machine = TaskMachine(task: task, containerID: "c1", hasHealthCheck: false)
+        let events: [TaskEvent] = [state == .ready ? .adopted(.missing) : .begin, .imageReady, .networkAttached]
+        #expect(events.flatMap { machine.receive($0, at: .zero) } == [.ensureImage, .attachNetwork])
+        #expect(machine.status.state == .ready && machine.receive(.desired(.running), at: .zero) == [.createContainer])
+    }
 }

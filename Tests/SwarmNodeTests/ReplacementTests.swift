@@ -89,4 +89,15 @@ import Testing
         swarm.advance(30)
         #expect(swarm.wanted("web").map(\.image) == ["v2", "v2"])
     }
+
+    @Test mutating func `a drain that is taken back leaves a database with its volume`() throws {
+        try swarm.create("web", 1) { $0.taskTemplate.containerSpec?.mounts = [Mount(source: "data", target: "/data")] }
+        let before = swarm.wanted("web").map(\.id)
+        swarm.addNode()
+        swarm.images = ["v1": .assigned]
+        try swarm.changeNode("n1") { $0.spec.availability = "drain" }
+        try swarm.changeNode("n1") { $0.spec.availability = "active" }
+        swarm.advance(300)
+        #expect(swarm.wanted("web").map(\.id) == before)
+    }
 }

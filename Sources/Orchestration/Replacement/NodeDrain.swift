@@ -30,8 +30,14 @@ enum NodeDrain {
 extension Workspace {
     /// Makes sure that a task that has to leave its node has a successor. Returns false if the task must stop now.
     ///
-    /// A move that has begun is finished even if the node becomes active again, so that the slot ends with one task.
+    /// If the node becomes active again, a start-first replacement is finished, and no other one begins.
     mutating func replaceBeforeEvicting(_ task: SwarmTask, in slot: Slot, of service: Service) -> Bool {
+        if !mustLeaveNode(task), !slot.tasks.contains(where: { $0.isReplacing && $0.replacement?.reason == .drain }) {
+            var staying: SwarmTask = task
+            staying.evictionDeadline = nil
+            draft.put(.task(staying))
+            return true
+        }
         let limit: Timestamp = now + NodeDrain.replacementTimeout
         let deadline: Timestamp = min(task.evictionDeadline ?? limit, limit)
         guard !service.spec.isGlobal, store.nodes[task.nodeID ?? ""]?.cannotStop(task) == false, task.isServing,

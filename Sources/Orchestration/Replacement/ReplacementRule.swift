@@ -56,7 +56,9 @@ struct ReplacementRule {
         let mustNotOverlap: Bool = replacement.order == .startFirst && !service.spec.exclusiveStorage.isEmpty
         switch replacement.reason {
         case .rebalance: return !old.isHeld && RebalanceObstacle(of: service) == nil
-        case .drain: return !old.isHeld && !mustNotOverlap
+        case .drain:
+            let isDrained: Bool = nodes[old.nodeID ?? ""]?.spec.availability == "drain"
+            return !old.isHeld && !mustNotOverlap && (isDrained || replacement.order == .startFirst)
         case .update:
             let isUpdating: Bool = service.updateStatus?.isPaused != true && service.stableSpec == nil
             return replacement.order == .startFirst || isUpdating && !old.isHeld

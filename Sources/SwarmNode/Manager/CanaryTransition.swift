@@ -111,8 +111,8 @@ struct CanaryTransition {
         let isRunning: Bool = old.stableSpec != nil
         throw SwarmError(
             .invalidArgument,
-            "cannot \(isRunning ? "continue the" : "start a") canary of service \(spec.name): both versions would write "
-                + "to \(storage.source), which has one writer with \(cause). "
+            "cannot \(isRunning ? "continue the" : "start a") canary of service \(spec.name): both versions would "
+                + "write to \(storage.source), which has one writer with \(cause). "
                 + (isRunning ? "Finish or roll back" : "Remove") + " \(prefix)canary.steps, or set the update order to "
                 + "start-first if two tasks may share it")
     }
