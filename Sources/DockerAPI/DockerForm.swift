@@ -27,10 +27,17 @@ enum DockerForm {
         return spec
     }
 
+    /// Docker has no field for a quarantine, so the error says why the running task does not serve.
+    static func status(of task: SwarmTask) -> TaskStatus {
+        var status: TaskStatus = task.status
+        if task.quarantine != nil, status.state == .running, status.err == nil { status.err = "quarantined" }
+        return status
+    }
+
     /// The task as ``TaskWriter`` writes it.
     static func of(_ task: SwarmTask) -> SwarmTask {
         var task = task
-        task.spec = of(task.spec)
+        (task.spec, task.status) = (of(task.spec), status(of: task))
         if let container = task.status.containerStatus {
             task.status.containerStatus?.pid = container.pid ?? 0
             task.status.containerStatus?.exitCode = container.exitCode ?? 0

@@ -29,7 +29,7 @@ struct TaskWriter: Sendable {
         if let service = task.serviceID { text.member("ServiceID", service) }
         if let slot = task.slot { text.member("Slot", slot) }
         if let node = task.nodeID { text.member("NodeID", node) }
-        try write(task.status, to: &text)
+        try write(DockerForm.status(of: task), to: &text)
         text.member("DesiredState", task.desiredState.name)
         if let attachments = task.networksAttachments { try write(attachments, to: &text) }
         if let resources = task.genericResources {

@@ -23,7 +23,7 @@ struct ServiceExplanation {
         let runs = RunFindings(service, context)
         findings += runs?.findings ?? []
         let others = [
-            PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks,
+            PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks, surplus,
             PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
         ]
         findings += others.compactMap(\.self) + PolicyFindings(service: service, context: context).findings
@@ -42,8 +42,19 @@ struct ServiceExplanation {
         }
         let filled = survey.slots.count { $0.isFinished || $0.tasks.contains(where: \.isWanted) }
         let canaries = survey.canaries.isEmpty ? "" : ", and \(Wording.count(survey.canaries.count, "canary task"))"
-        return
-            "\(running) of \(Wording.count(spec.isGlobal ? UInt64(filled) : spec.replicas, "task")) running\(canaries)"
+        let serving = survey.slots.count {
+            $0.tasks.contains { $0.isServing(on: context.store.nodes[$0.nodeID ?? ""]) }
+        }
+        return "\(running) of \(Wording.count(spec.isGlobal ? UInt64(filled) : spec.replicas, "task")) running"
+            + (serving < running ? ", \(serving) serving" : "") + canaries
+    }
+
+    private var surplus: Finding? {
+        let tasks: [SwarmTask] = survey.slots.compactMap { $0.tasks.first(where: \.isWanted) }
+        let serving: [SwarmTask] = tasks.filter(\.isServing)
+        guard service.spec.replicas > 0, tasks.count > service.spec.replicas, serving.count == 1 else { return nil }
+        let message: String = "the scale-down keeps \(context.label(serving[0])) until another task serves"
+        return context.finding(.info, .scheduling, "last-serving-task", message, tasks: serving)
     }
 
     private var withoutTasks: Finding? {

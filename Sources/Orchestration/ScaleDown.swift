@@ -11,11 +11,12 @@ struct ScaleDown {
         let (held, free): ([Slot], [Slot]) = (filled.filter(\.isHeld), filled.filter { !$0.isHeld })
         // Sticky slots go from the highest number down, also while a lower one waits for its node.
         let ordered: [Slot] = service.spec.options.placementSticky ? free.sorted { $0.key < $1.key } : ranked(free)
-        let kept: Int = max(0, wanted - held.count)
+        // Quarantined slots serve nobody, so one other slot stays beside them.
+        let kept: Int = max(min(wanted, 1), wanted - held.count)
         var leaving: [Slot] = Array(ordered.dropFirst(kept))
-        // The last slot that serves stays until one of the remaining slots does.
+        // The last slot that serves stays until one of the remaining slots does, also while its task is replaced.
         if wanted > 0, !(held + ordered.prefix(kept)).contains(where: serves),
-            let index = leaving.firstIndex(where: serves)
+            let index = leaving.firstIndex(where: serves) ?? leaving.firstIndex(where: isTakingOver)
         {
             leaving.remove(at: index)
         }
@@ -23,6 +24,10 @@ struct ScaleDown {
     }
 
     private func serves(_ slot: Slot) -> Bool { slot.tasks.contains { $0.isServing(on: nodes[$0.nodeID ?? ""]) } }
+
+    private func isTakingOver(_ slot: Slot) -> Bool {
+        service.spec.options.placementSticky && slot.live.contains { $0.handoverAt != nil && $0.runningSince == nil }
+    }
 
     /// Lower is better: serving, serving on a silent node, running, not running.
     private func condition(of slot: Slot) -> Int {

@@ -133,4 +133,15 @@ import Testing
         #expect(events.flatMap { machine.receive($0, at: .zero) } == [.ensureImage, .attachNetwork])
         #expect(machine.status.state == .ready && machine.receive(.desired(.running), at: .zero) == [.createContainer])
     }
+
+    @Test func `a canary does not multiply a stable version that has one writer`() throws {
+        var swarm = PlacementSwarm(nodes: 1)
+        try swarm.create("db", 1, ["canary.steps": "25%:manual"], Self.mount)
+        let refusal = swarm.refusal {
+            try $0.update("db") {
+                ($0.taskTemplate.containerSpec?.mounts, $0.mode.replicated) = (nil, .init(replicas: 3))
+            }
+        }
+        #expect(refusal.contains("which has one writer"))
+    }
 }

@@ -100,4 +100,16 @@ import Testing
         swarm.advance(300)
         #expect(swarm.wanted("web").map(\.id) == before)
     }
+
+    @Test(arguments: [false, true])
+    mutating func `a slot that a scale-down has kept for serving outlasts its own replacement`(isSticky: Bool) throws {
+        try swarm.create("web", 2, ["placement.sticky": "\(isSticky)"])
+        try swarm.change(swarm.wanted("web")[0]) {
+            if isSticky { $0.status.isNotReady = true } else { $0.quarantine = Quarantine(since: .zero) }
+        }
+        try swarm.update("web") { $0.scale(to: 1) }
+        swarm.outcomes = ["n1": .starting]
+        try swarm.update("web") { ($0.taskTemplate.forceUpdate, $0.updateConfig) = (1, UpdateConfig(parallelism: 0)) }
+        #expect(swarm.wanted("web").map(\.slot) == [1, 2] && swarm.wanted("web").last?.spec.forceUpdate == 1)
+    }
 }

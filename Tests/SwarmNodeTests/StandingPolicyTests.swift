@@ -36,16 +36,17 @@ import Testing
         #expect(web.images == ["v1", "v1"] && options.allowFrom == [] && options.drainPreStop == nil)
     }
 
-    @Test func `a rolling update still returns to the version before it after a change of policy`() throws {
+    @Test func `a rolling update still returns to the version before it after other changes`() throws {
         var web = try RolloutHarness(replicas: 2) {
             $0.updateConfig = UpdateConfig(delay: 60_000_000_000, failureAction: "rollback")
         }
         try web.deploy("v2")
         web.pass(5)
         try web.update { $0.set("allow.from", "none") }
+        try web.update { $0.scale(to: 3) }
         try web.crash("v2")
         web.pass(60)
-        #expect(web.images == ["v1", "v1"] && web.service.spec.options.allowFrom == [])
+        #expect(web.images == ["v1", "v1", "v1"] && web.service.spec.options.allowFrom == [])
     }
 
     @Test func `policy that came with a version goes back with it, and the status says so`() throws {

@@ -56,7 +56,7 @@ package struct ServiceProgress: Sendable, Equatable {
             return
         }
         let live = own.filter { $0.desiredState <= .running && !lost.contains($0.nodeID ?? "") }
-        let alive = live.filter { $0.status.state == .running }
+        let alive = Self.running(among: live)
         (running, youngest) = (alive.count, alive.map(\.status.timestamp).max())
         completed = own.filter { $0.status.state == .complete }.count
         // A global service wants as many as the planner made, which is one for each node that fits.
@@ -94,6 +94,12 @@ package struct ServiceProgress: Sendable, Equatable {
             isRunning = isHeld
         }
         isSettled = failure == nil && undoing == nil && (isSettled || isRunning)
+    }
+
+    /// The running tasks, or none if none of them serves. A running task has an error only if it does not serve.
+    package static func running(among tasks: [SwarmTask]) -> [SwarmTask] {
+        let running: [SwarmTask] = tasks.filter { $0.status.state == .running }
+        return running.contains { ($0.status.err ?? "").isEmpty } ? running : []
     }
 
     private mutating func job(_ service: Service, _ tasks: [SwarmTask], _ lost: Set<String>) {

@@ -1,25 +1,30 @@
 package import SwarmModel
 
-/// The specs for a return to a stack's revision, with the ``StandingPolicy`` that has been set since.
-package enum StackRollback {
-    /// `later` are the revisions after the target, oldest first. `running` are the stack's services now.
-    package static func specs(of target: StackSpecs, later: [StackSpecs], running: [ServiceSpec]) -> StackSpecs {
-        var result: StackSpecs = target
-        for (index, service) in target.services.enumerated() {
-            let name: String = service.spec.name
-            let deployed: [ServiceSpec] = later.compactMap { $0.services.first { $0.spec.name == name }?.spec }
-            let restored: ServiceSpec = StandingPolicy.restoring(service.spec, before: deployed)
-            guard let last = deployed.last, let live = running.first(where: { $0.name == name }) else { continue }
-            var current: ServiceSpec = live
-            // What `service update` has set stays. What is missing comes back: Docker's client drops `x-swarmd`.
-            current.labels = (current.labels ?? [:]).merging(last.labels ?? [:]) { own, _ in own }
-            var kept: ServiceSpec = StandingPolicy.carry(from: last, to: current, into: restored)
-            // A revision may never have been deployed. Only a value that the service has is known to be admitted.
-            for row in kept.options.differingRows(from: live.options) {
-                kept.labels?[row.label] = service.spec.labels?[row.label]
-            }
-            if OptionValidation.problem(of: kept, replacing: service.spec) == nil { result.services[index].spec = kept }
+/// Gives the specs of an earlier stack revision the ``StandingPolicy`` that their services have now.
+package struct StackRollback {
+    private let latest: StackSpecs
+    private let deployed: [StackSpecs]
+
+    /// `deployed` are the revisions that came from stack files, and not from rollbacks.
+    package init(latest: StackSpecs, deployed: [StackSpecs]) { (self.latest, self.deployed) = (latest, deployed) }
+
+    /// `history` has the service's own revisions, and ends with its present spec.
+    package func spec(restoring target: ServiceSpec, history: [ServiceSpec]) -> ServiceSpec {
+        guard let live = history.last else { return target }
+        func own(_ specs: StackSpecs) -> ServiceSpec? { specs.services.first { $0.spec.name == target.name }?.spec }
+        let changesVersion: Bool = own(latest).map { !StandingPolicy.isSameVersion(target, $0) } ?? true
+        var without: ServiceSpec = live
+        for row in target.options.differingRows(from: live.options) {
+            // What is missing comes back, because Docker's client drops `x-swarmd`.
+            guard let value = live.labels?[row.label] else { continue }
+            let isFromFile: Bool = deployed.contains { own($0)?.labels?[row.label] == value }
+            let before: Int? = history.lastIndex { !row.areEquivalent($0.labels?[row.label], value) }
+            let isSeparate: Bool =
+                before.map { StandingPolicy.isSameVersion(history[$0], history[$0 + 1]) } ?? !isFromFile
+            // With the same version, a file's change of policy is what the user takes back.
+            if isSeparate, changesVersion || !isFromFile { without.labels?[row.label] = target.labels?[row.label] }
         }
-        return result
+        let kept: ServiceSpec = StandingPolicy.carry(from: without, to: live, into: target)
+        return OptionValidation.problem(of: kept, replacing: target) == nil ? kept : target
     }
 }

@@ -37,7 +37,7 @@ enum RolloutCheck {
         }
         let wanted: Int = service.spec.isGlobal ? nodes : Int(service.spec.replicas)
         // A scale-down keeps the only serving task while the others wait for a node.
-        let isKept: Bool = wanted > 0 && placed.count == 1 && tasks.count == wanted + 1
+        let isKept: Bool = wanted > 0 && placed.count <= 1 && tasks.count == wanted + 1
         return tasks.count == wanted || isKept ? nil : "has \(tasks.count) of \(wanted) tasks"
     }
 }

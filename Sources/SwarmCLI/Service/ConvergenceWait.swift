@@ -53,7 +53,7 @@ enum ConvergenceWait {
                     let warning: String = "Warning: the update of \(name) was rolled back"
                     console.complain(await watch.failure(warning, about: subjects).message)
                 }
-                if service.spec.options.hasReadinessProbe { try checkReadiness(of: tasks, name: name, console) }
+                if !service.spec.isJob { try checkReadiness(of: tasks, name: name, console) }
                 return
             case .held(let message):
                 return console.print("The update of \(name) is not finished: \(message)")
@@ -85,12 +85,14 @@ enum ConvergenceWait {
     }
 
     /// A changed probe replaces no task, so the service converges even if its tasks now fail the probe.
+    /// It also does with quarantined tasks.
     private static func checkReadiness(of tasks: [SwarmTask], name: String, _ console: Console) throws {
         let running = tasks.filter { $0.desiredState == .running && $0.status.state == .running }
-        let reasons = running.compactMap(\.status.err)
+        let reasons = running.compactMap(\.status.err).filter { $0.hasPrefix("not ready") || $0 == "quarantined" }
         guard let reason = reasons.first else { return }
         let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason.printable)"
         guard reasons.count == running.count else { return console.complain("Warning: " + text) }
+        guard reason != "quarantined" else { throw CommandFailure(text + "\nRelease them, or scale the service up.") }
         throw CommandFailure(text + "\nCorrect the probe, or undo the update with `swarmctl service rollback \(name)`.")
     }
 }

@@ -1,3 +1,4 @@
+import Compose
 import Explanations
 import SwarmClient
 import SwarmCore
@@ -63,7 +64,7 @@ struct WaitWatch {
         evidence.spec = service.spec
         if subject.kind == .service {
             let tasks: [SwarmTask] = try await client.tasks(filters: [(key: "service", value: service.id)])
-            evidence.running = Set(tasks.filter { $0.status.state == .running }.map(\.id))
+            evidence.running = Set(ServiceProgress.running(among: tasks).map(\.id))
         }
         return evidence
     }

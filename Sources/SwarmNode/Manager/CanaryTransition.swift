@@ -30,7 +30,7 @@ struct CanaryTransition {
         }
         if previous != nil, old.stableSpec == nil {
             // The rollout goes on, and can still return to the version before it.
-            if old.updateStatus?.isPaused == true || !keepsVersion { service.updateStatus = nil }
+            if old.updateStatus?.isPaused == true || !old.spec.hasSameTasks(as: spec) { service.updateStatus = nil }
             return service
         }
         (service.canary, service.updateStatus) = (nil, nil)
@@ -57,7 +57,7 @@ struct CanaryTransition {
             return
         }
         try checkConnections(of: spec, beside: stable)
-        if Self.contestedStorage(of: old.spec) == nil { try checkStorage(of: spec) }
+        if contestedStorage(of: old.spec) == nil { try checkStorage(of: spec) }
         let steps: [CanaryStep] = spec.options.canarySteps
         if steps != old.spec.options.canarySteps { canary.enter(step: 0, at: time) }
         if let action {
@@ -98,7 +98,7 @@ struct CanaryTransition {
 
     /// A canary runs beside the stable task of its slot. Storage that had one writer would get two.
     private func checkStorage(of spec: ServiceSpec) throws(SwarmError) {
-        guard let storage = Self.contestedStorage(of: spec) else { return }
+        guard let storage = contestedStorage(of: spec) else { return }
         let prefix: String = ServiceOptionTable.prefix
         let cause: String =
             switch storage.access {
@@ -117,8 +117,14 @@ struct CanaryTransition {
                 + "start-first if two tasks may share it")
     }
 
-    private static func contestedStorage(of spec: ServiceSpec) -> WritableStorage? {
-        spec.isGlobal || spec.replicas > 0 ? spec.exclusiveStorage.first : nil
+    private func contestedStorage(of spec: ServiceSpec) -> WritableStorage? {
+        guard spec.isGlobal || spec.replicas > 0 else { return nil }
+        if let own = spec.exclusiveStorage.first { return own }
+        // The stable version follows the new count, also if only the new version can do without its storage.
+        guard max(spec.replicas, spec.options.autoscaleMax ?? 1) > 1 else { return nil }
+        return (old.stableSpec ?? old.spec).exclusiveStorage.first { held in
+            held.access == .single && !spec.writableStorage.contains { held.overlaps($0, ofSameService: true) }
+        }
     }
 
     /// Whether the specifications differ at most in where tasks run and how they are connected.

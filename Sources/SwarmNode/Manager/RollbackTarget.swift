@@ -8,21 +8,19 @@ import SwarmModel
 struct RollbackTarget {
     let store: ObjectStore
 
-    /// The previous spec that a service keeps if a separate update changes its options during a rollout.
+    /// The previous spec that a service keeps if an update during a rollout leaves the version alone.
     ///
     /// Returns nil for any other update. Throws if a canary's stable version cannot have the policy.
     func previousSpec(of old: Service, updatedTo spec: ServiceSpec) throws(SwarmError) -> ServiceSpec? {
-        guard var previous = old.previousSpec, !old.spec.options.differingRows(from: spec.options).isEmpty,
-            StandingPolicy.isSameVersion(old.spec, spec), isRollingOut(old)
+        guard var previous = old.previousSpec, StandingPolicy.isSameVersion(old.spec, spec), isRollingOut(old)
         else { return nil }
-        // Then the rollout itself is a change of policy, and this update takes its place.
-        if StandingPolicy.isSameVersion(previous, spec), old.spec.options.needsNewTasks(for: spec.options) {
+        // Then the rollout itself is a change of policy, placement or ports, and this update takes its place.
+        if StandingPolicy.isSameVersion(previous, spec), !old.spec.hasSameTasks(as: spec) {
             return nil
         }
-        guard old.canary != nil || old.spec.taskTemplate == spec.taskTemplate else { return nil }
         if spec.mode != old.spec.mode { previous.takeScale(of: spec) }
         let target: ServiceSpec = StandingPolicy.carry(from: old.spec, to: spec, into: previous)
-        guard let problem = problem(of: target, replacing: previous) else { return target }
+        guard let problem = problem(of: target, replacing: old.previousSpec) else { return target }
         guard old.canary != nil else { return nil }
         throw SwarmError(
             .invalidArgument,
@@ -40,12 +38,11 @@ struct RollbackTarget {
             }
     }
 
-    private func problem(of spec: ServiceSpec, replacing old: ServiceSpec) -> String? {
+    private func problem(of spec: ServiceSpec, replacing old: ServiceSpec?) -> String? {
         let unfiltered: String? =
             spec.options.allowFrom == nil ? nil : NetworkPolicyCheck(store: store).obstacle(in: spec)
-        return OptionValidation.problem(of: spec, replacing: old) ?? PlacementValidation.problem(
-            of: spec, replacing: old)
+        return OptionValidation.problem(of: spec, replacing: old)
+            ?? PlacementValidation.problem(of: spec, replacing: old)
             ?? unfiltered.map { "\(AllowRule.label) cannot be used: \($0)" }
     }
-
 }

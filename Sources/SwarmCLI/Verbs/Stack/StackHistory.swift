@@ -84,8 +84,7 @@ extension StackVerbs {
                 "revision \(wanted) of stack \(stack) cannot be deployed: it needs \(missing.joined(separator: ", ")), "
                     + "which \(missing.count == 1 ? "has" : "have") been removed")
         }
-        let later: [StackSpecs] = records.filter { $0.revision.number > wanted }.map(\.revision.specs)
-        let specs = StackRollback.specs(of: revision.specs, later: later, running: snapshot.state.services.map(\.spec))
+        let specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
         var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         intent.skipsCanaries = true
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
@@ -93,6 +92,28 @@ extension StackVerbs {
         guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
         try await deployment.run()
+    }
+
+    private static func withStandingPolicy(
+        _ target: StackSpecs, _ snapshot: StackSnapshot, _ client: EngineClient
+    ) async throws -> StackSpecs {
+        let deployed: [StackSpecs] = snapshot.revisions.filter { $0.origin == "deploy" }.map(\.revision.specs)
+        let rollback = StackRollback(latest: snapshot.revisions.last?.revision.specs ?? target, deployed: deployed)
+        var specs: StackSpecs = target
+        for (index, spec) in target.services.map(\.spec).enumerated() {
+            guard let live = snapshot.state.services.first(where: { $0.spec.name == spec.name }),
+                !live.spec.options.differingRows(from: spec.options).isEmpty
+            else { continue }
+            var history: [ServiceRevision] = []
+            do throws(SwarmError) {
+                history = try await client.get("/swarmd/services/\(live.id)/history")
+            } catch {
+                // Docker Engine and older releases lack the route.
+                guard error.code == .notFound || error.code == .unimplemented else { throw error }
+            }
+            specs.services[index].spec = rollback.spec(restoring: spec, history: history.map(\.spec))
+        }
+        return specs
     }
 
     private static func revisions(_ stack: String, _ invocation: Invocation) async throws -> [RevisionRecord]
