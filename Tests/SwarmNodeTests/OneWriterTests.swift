@@ -139,7 +139,8 @@ import Testing
         try swarm.create("db", 1, ["canary.steps": "25%:manual"], Self.mount)
         let refusal = swarm.refusal {
             try $0.update("db") {
-                ($0.taskTemplate.containerSpec?.mounts, $0.mode.replicated) = (nil, .init(replicas: 3))
+                $0.taskTemplate.containerSpec?.mounts = nil
+                $0.mode.replicated = .init(replicas: 3)
             }
         }
         #expect(refusal.contains("which has one writer"))
