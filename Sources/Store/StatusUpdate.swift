@@ -25,7 +25,10 @@ package enum StatusUpdate {
             if status.state == current.state {
                 var repeated = current
                 repeated.timestamp = status.timestamp
-                if status == repeated || status.timestamp < current.timestamp { continue }
+                if status == repeated || status.timestamp < current.timestamp && current.state.isTerminal { continue }
+                // Reports come in order, but their dates need not: a restarted agent takes its date from an older
+                // assignment. Dropping its report would keep the task's readiness wrong until it changes again.
+                status.timestamp = max(status.timestamp, current.timestamp)
             }
             guard status.state >= current.state else { continue }
             if status.state == .running && task.runningSince == nil { task.runningSince = status.timestamp }

@@ -32,6 +32,22 @@ import Testing
     }
 
     @Test(arguments: [false, true])
+    func `a restarted agent's readiness counts although its date is older`(isReady: Bool) {
+        let start = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
+        var (store, task) = (ObjectStore(), SwarmTask(id: "t"))
+        task.status = TaskStatus(timestamp: start + .seconds(5), state: .running)
+        task.status.isNotReady = isReady ? true : nil
+        _ = store.apply(Transaction(actions: [.create(.task(task))], time: start), at: 1)
+        var status = TaskStatus(timestamp: start + .seconds(1), state: .running)
+        status.isNotReady = isReady ? nil : true
+        let now = start + .seconds(9)
+        let actions = StatusUpdate.statusActions(store, updates: [(taskID: "t", status: status)], at: now)
+        _ = store.apply(Transaction(actions: actions, time: now), at: 2)
+        #expect(store.tasks["t"]?.status.isReady == isReady)
+        #expect(store.tasks["t"]?.status.timestamp == start + .seconds(5))
+    }
+
+    @Test(arguments: [false, true])
     func `dates by a leader's clock that was two hours ahead keep nothing waiting`(isReplaced: Bool) throws {
         var node = NodeHarness()
         node.start()
