@@ -183,7 +183,7 @@ struct Checker {
 
     private func checkSlots(_ store: ObjectStore) throws(Violation) {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
-            // `WriterCheck` and `RolloutCheck` judge the slots of these.
+            // `SlotCheck` judges the slots of these.
             guard !DrawnService.isDrawn(service.spec.name) else { continue }
             // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty

@@ -3,7 +3,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// The pairs of features that one stored service has had at the same time. A quota and a drain count for all.
+/// The pairs of features that one stored service has had at the same time.
 package struct FeatureCoverage: Sendable {
     package static let features: [String] =
         (Array(OptionGenerator.features.keys) + ["mount", "start-first", "quarantine", "quota", "node-drain"]).sorted()
@@ -24,8 +24,8 @@ package struct FeatureCoverage: Sendable {
         store.forEachTask(ofService: service.id) { task in
             guard !task.status.state.isTerminal else { return }
             if task.quarantine != nil { found.insert("quarantine") }
+            if store.nodes[task.nodeID ?? ""]?.spec.availability == "drain" { found.insert("node-drain") }
         }
-        if store.nodes.count(where: { $0.spec.availability == "drain" }) > 0 { found.insert("node-drain") }
         combinations.insert(found)
     }
 }

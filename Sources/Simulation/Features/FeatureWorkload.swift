@@ -16,7 +16,7 @@ struct FeatureWorkload: Workload {
         for drawn in services where world.nodes[manager].isUp {
             if let service = world.checker.truth.services.named(drawn.name) {
                 guard world.chance(500) else { continue }
-                let verb: FeatureVerb = world.pick(FeatureVerb.allCases + [.scale, .release])
+                let verb: FeatureVerb = Self.nextVerb(for: service, &world)
                 try apply(verb, to: service, drawn, in: &world, through: manager)
             } else {
                 let spec: ServiceSpec = drawn.first(&world)
@@ -38,6 +38,7 @@ struct FeatureWorkload: Workload {
     {
         for service in after.services.sorted where owns(service) {
             try ProtectionCheck.checkKept(from: before.services[service.id]?.spec ?? service.spec, to: service.spec)
+            try SlotCheck.check(service, in: after)
             try ServingCheck(service: service, before: before, after: after, time: time).check(world.nodes)
         }
     }
@@ -58,6 +59,15 @@ struct FeatureWorkload: Workload {
 
     func unsettled(_ store: ObjectStore) -> String? {
         store.services.sorted.filter(owns).compactMap { RolloutCheck.unsettled($0, in: store) }.first
+    }
+
+    private static func nextVerb(for service: Service, _ world: inout World) -> FeatureVerb {
+        // A job's tasks are short, so an even draw would seldom disturb one.
+        let isRunningJob: Bool =
+            service.spec.isJob
+            && world.checker.truth.tasks(ofService: service.id).contains { $0.status.state == .running }
+        if isRunningJob, world.chance(500) { return world.pick([.drain, .drain, .quarantine]) }
+        return world.pick(FeatureVerb.allCases + [.scale, .release])
     }
 
     private func apply(

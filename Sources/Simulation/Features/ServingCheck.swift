@@ -14,7 +14,7 @@ struct ServingCheck {
     func check(_ nodes: [SimulatedNode]) throws(Violation) {
         let tasks: [SwarmTask] = before.tasks(ofService: service.id)
         if before.services[service.id]?.stableSpec != nil, service.canary?.isPromoted == true,
-            tasks.contains(where: { $0.isCanary == true && $0.quarantine != nil && isLive($0) && isNew($0) })
+            tasks.contains(where: { $0.isCanary == true && isQuarantined($0) && isLive($0) && isNew($0) })
         {
             throw Violation(text: "a quarantined canary of \(service.spec.name) is promoted")
         }
@@ -66,8 +66,12 @@ struct ServingCheck {
 
     private func serves(_ task: SwarmTask) -> Bool {
         task.desiredState == .running && task.status.state == .running && task.status.err == nil
-            && task.quarantine == nil && service.quarantine == nil
-            && before.nodes[task.nodeID ?? ""]?.status.state != "down"
+            && !isQuarantined(task) && before.nodes[task.nodeID ?? ""]?.status.state != "down"
+    }
+
+    /// A service's quarantine reaches and leaves its tasks in the same plan that acts on it.
+    private func isQuarantined(_ task: SwarmTask) -> Bool {
+        service.quarantine != nil || task.quarantine != nil && task.quarantine?.isInherited != true
     }
 
     private func isLive(_ task: SwarmTask) -> Bool {
