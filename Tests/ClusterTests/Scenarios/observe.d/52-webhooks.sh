@@ -46,9 +46,10 @@ table inet webhooks-test { chain in { type filter hook input priority -10; ip sa
 END
 config hook-c
 cluster stop "$first" >/dev/null
-cluster run $other nft delete table inet webhooks-test
 rm "$hooks/refuse"
 eventually 60 "the next leader delivers the queue" has_delivered "config.create hook-c"
+# Not before the election: the dead leader's kernel still retransmits the commit.
+cluster run $other nft delete table inet webhooks-test
 is "the delivered events" "config.create hook-a,config.create hook-b,config.create hook-c" "$(delivered)"
 is "their sender" "198.18.0.1$via" "$(requests '.[-1].from')"
 is "the IDs of the first event" 1 "$(requests 'map(select(.data.attributes.name == "hook-a") | .id) | unique | length')"
