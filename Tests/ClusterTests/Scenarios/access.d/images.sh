@@ -103,6 +103,9 @@ if command -v micromamba >/dev/null; then
   refused "has no cosign signature" create img_other "$app:unsigned"
   service update --image "$app:bundle" img_web
   is "the pinned image" "$app:bundle@$bundle" "$(image_of img_web)"
+  # A return to a task that still runs is never refused.
+  runs_build() { cluster ctl 4 exec "$(cluster ctl 4 ps -q --filter name=img_web)" env | finds -x "BUILD=$1"; }
+  eventually 60 "the pinned image" runs_build bundle
   refused "has no cosign signature" in_sequence docker service rollback -d img_web
   printf 'services:\n  a: {image: "%s"}\n  b: {image: "%s"}\n' "$app:classic" "$app:unsigned" >"$work/stack.yml"
   refused "service img_b: .* has no cosign signature" \
@@ -119,8 +122,7 @@ if command -v micromamba >/dev/null; then
   tar -C "$work" -rf "$work/forged.tar" manifest.json
   cluster ctl 4 image load -i "$work/forged.tar" >/dev/null
   service update --image "$app:classic" img_web
-  runs_signed() { cluster ctl 4 exec "$(cluster ctl 4 ps -q --filter name=img_web)" env | finds -x BUILD=classic; }
-  eventually 60 "the signed image" runs_signed
+  eventually 60 "the signed image" runs_build classic
   cluster docker 4 pull -q "$app:classic" >/dev/null
   is "a signed standalone container" classic "$(run_on_worker "$app:classic")"
 else
