@@ -1,29 +1,54 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
-/// Every target is one row: its name, what it may import, and which tier it belongs to.
+/// A folder of `Sources`, mirrored in `Tests`.
+enum Area: String {
+    case base = "Base", system = "System", network = "Network", containers = "Containers"
+    case cluster = "Cluster", server = "Server", client = "Client"
+
+    /// The other areas whose modules this one may import.
+    var below: [Area] {
+        switch self {
+        case .base: []
+        case .system: [.base]
+        case .network, .containers, .client: [.base, .system]
+        case .cluster: [.base, .system, .network, .containers]
+        case .server: [.base, .system, .network, .containers, .cluster]
+        }
+    }
+}
+
+/// Every target is one row: its name, its tier, and what it imports. It may also import whatever those import.
 ///
 /// `CORE_ONLY=1` drops the adapters and their packages, so that the pure modules build and test in seconds;
 /// `SWARM_ONLY=NameService,Store` keeps only the named modules, what they need, and their tests.
-/// `SWARM_UNOPTIMIZED=1` optimizes nothing in a debug build. The tests read each row's name and tier from this file.
+/// `SWARM_UNOPTIMIZED=1` optimizes nothing in a debug build. The tests read the rows from this file.
 struct Module {
-    /// A tool is an executable of pure modules alone.
-    enum Tier { case pure, adapter, executable, tool }
+    /// A tool is an executable of pure modules alone. `c` is our own C code, and `library` a library of the system.
+    enum Tier { case pure, adapter, executable, tool, c, library }
     var name: String
     var tier: Tier
     var targets: [String]
     var products: [Target.Dependency]
+    /// A folder inside the area, for modules that belong together.
+    var group: String?
+    var area = Area.base
 
-    init(_ name: String, _ tier: Tier, _ targets: [String] = [], _ products: [Target.Dependency] = []) {
-        (self.name, self.tier, self.targets, self.products) = (name, tier, targets, products)
+    init(
+        _ name: String, _ tier: Tier, _ targets: [String] = [], _ products: [Target.Dependency] = [],
+        in group: String? = nil
+    ) {
+        (self.name, self.tier, self.targets, self.products, self.group) = (name, tier, targets, products, group)
     }
+
+    var path: String { [area.rawValue, group, name].compactMap { $0 }.joined(separator: "/") }
+    var isPure: Bool { tier == .pure || tier == .tool }
 }
 
 func product(_ name: String, _ package: String) -> Target.Dependency { .product(name: name, package: package) }
 
-let collections: [Target.Dependency] = [
-    product("HashTreeCollections", "swift-collections"), product("DequeModule", "swift-collections"),
-]
+let hashTrees = product("HashTreeCollections", "swift-collections")
+let deque = product("DequeModule", "swift-collections")
 let logging = product("Logging", "swift-log")
 let grpc: [Target.Dependency] = [
     product("GRPCCore", "grpc-swift-2"), product("GRPCProtobuf", "grpc-swift-protobuf"),
@@ -42,321 +67,137 @@ let lifecycle = [
     product("ServiceLifecycle", "swift-service-lifecycle"), product("UnixSignals", "swift-service-lifecycle"),
 ]
 
-let modules: [Module] = [
-    // Words
-    Module("SwarmCore", .pure),
-    Module("SwarmModel", .pure, ["SwarmCore"]),
-    // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
-    Module("Ports", .pure, ["SwarmCore", "SwarmModel"]),
-    // Pure
-    Module("GoTemplate", .pure),
-    Module("LogGathering", .pure, ["SwarmCore", "SwarmModel", "Ports"]),
-    Module("NameMatching", .pure),
-    Module("Tar", .pure, ["SwarmCore"]),
-    Module("BuildPlanning", .pure, ["SwarmCore", "SwarmModel"]),
-    Module("LogDrivers", .pure, ["SwarmCore", "SwarmModel", "Ports", "GoTemplate", "NameMatching"]),
-    // Stack files; the CLI's alone, never swarmd's
-    Module("Compose", .pure, ["SwarmCore", "SwarmModel", "Affinity", "BuildPlanning"]),
-    Module("Cron", .pure, ["SwarmCore"]),
-    Module("JobRuns", .pure, ["SwarmCore", "SwarmModel", "Cron"]),
-    Module("Membership", .pure, ["SwarmCore"], collections),
-    Module("Consensus", .pure, ["SwarmCore"], collections),
-    Module("Store", .pure, ["SwarmCore", "SwarmModel"], collections),
-    Module("Admission", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("Allocation", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("Affinity", .pure, ["SwarmCore", "SwarmModel"]),
-    Module("Scheduling", .pure, ["SwarmCore", "SwarmModel", "Store", "Affinity"]),
-    Module("Orchestration", .pure, ["JobRuns", "SwarmCore", "SwarmModel", "Store", "Scheduling", "Allocation"]),
-    Module("Dispatching", .pure, ["SwarmCore", "SwarmModel", "Store", "GoTemplate"]),
-    Module("Execution", .pure, ["SwarmCore", "SwarmModel"]),
-    Module("Overlay", .pure, ["SwarmCore"]),
-    Module("NetworkPolicy", .pure, ["SwarmCore", "Overlay"]),
-    Module("OverlayEncryption", .pure, ["SwarmCore"]),
-    Module("NameService", .pure, ["SwarmCore"]),
-    Module("Peering", .pure, ["SwarmCore", "SwarmModel", "NameService"]),
-    Module("Diagnosis", .pure, ["SwarmCore"]),
-    Module(
-        "ClusterDiagnosis", .pure,
-        ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "Diagnosis", "NetworkPolicy", "SwarmNode"]),
-    Module("Explanations", .pure, ["SwarmCore"]),
-    Module(
-        "Explaining", .pure,
-        [
-            "JobRuns", "SwarmCore", "SwarmModel", "Store", "Allocation", "Scheduling", "Orchestration", "Explanations",
-            "Autoscaling",
-        ]),
-    Module("ImageSharing", .pure, ["SwarmCore", "SwarmModel"]),
-    Module("EventWebhook", .pure, ["SwarmCore"]),
-    Module("ImageRules", .pure, ["SwarmCore", "SwarmModel"]),
-    Module("Autoscaling", .pure, ["SwarmCore", "SwarmModel", "Store"]),
-    Module("CISBenchmark", .pure, ["SwarmCore", "SwarmModel", "Diagnosis"]),
-    Module("FilePersistence", .pure, ["SwarmCore", "SwarmModel", "Store", "Tar"]),
-    Module("NodeLifecycle", .pure, ["SwarmCore"]),
-    Module(
-        "SwarmNode", .pure,
-        [
-            "JobRuns",
-            "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Scheduling", "Orchestration",
-            "Affinity",
-            "Dispatching", "Execution", "Overlay", "NameService", "Ports", "LogGathering", "ImageRules",
-            "Admission",
-        ]),
-    Module("AuditLog", .pure, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "Admission", "ImageRules"]),
-    Module("DaemonLog", .pure, ["Autoscaling", "SwarmCore", "SwarmModel", "Store", "AuditLog"]),
-    // The world in which seeds find what nobody thought of
-    Module(
-        "Simulation", .pure,
-        [
-            "JobRuns",
-            "Scheduling",
-            "Autoscaling", "Admission",
-            "SwarmCore", "SwarmModel", "Membership", "Consensus", "Store", "Allocation", "Dispatching", "Execution",
-            "Overlay", "NameService", "Ports", "SwarmNode", "NodeLifecycle",
-        ]),
-    // Adapters
-    Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
-    Module("Threading", .adapter, ["SwarmCore", "CLinux"]),
-    Module("LogOutput", .adapter, ["SwarmCore", "DaemonLog", "Threading"], [logging]),
-    Module("Listening", .adapter, [], nio),
-    Module("PeerRelay", .adapter, ["SwarmCore", "Listening"], nio + [nioTLS, nioSSL]),
-    Module("ClusterSecurity", .adapter, ["SwarmCore", "LibCrypto"]),
-    Module("Backup", .adapter, ["SwarmCore", "LibCrypto", "ClusterSecurity"]),
-    Module("RegistryLogins", .adapter, ["SwarmCore", "CLinux"]),
-    Module(
-        "RegistryClient", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "RegistryLogins"],
-        nio + [nioHTTP, nioSSL, httpClient, logging]),
-    Module("ImageVerification", .adapter, ["SwarmCore", "SwarmModel", "ImageRules", "LibCrypto", "RegistryClient"]),
-    Module(
-        "Persistence", .adapter,
-        ["SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "CLinux", "CSQLite", "Threading"]),
-    Module("VolumePlugins", .adapter, ["SwarmCore"], nio + [nioHTTP, nioSSL, httpClient]),
-    Module("ContainerdAPI", .adapter, [], grpc),
-    Module(
-        "ContainerdRuntime", .adapter,
-        [
-            "SwarmCore", "SwarmModel", "Ports", "Execution", "ContainerdAPI", "CLinux", "LibCrypto", "RegistryClient",
-            "ImageSharing", "LogDrivers", "CZlib", "VolumePlugins", "Tar", "Telemetry",
-        ],
-        grpc + nio + [
-            nioTLS, nioSSL, logging, metrics,
-            // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
-            product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
-        ]),
-    Module(
-        "LinuxNetwork", .adapter,
-        [
-            "SwarmCore", "Overlay", "OverlayEncryption", "NetworkPolicy", "CNetlink", "CNFTables", "CLinux", "Threading",
-            "Listening",
-        ],
-        [logging]),
-    Module(
-        "WireGuard", .adapter,
-        ["SwarmCore", "OverlayEncryption", "LinuxNetwork", "LibCrypto", "ClusterSecurity", "CLinux", "Threading"],
-        [logging]),
-    Module("DNSServer", .adapter, ["SwarmCore", "NameService", "LinuxNetwork", "CLinux", "Listening"], nio + [logging]),
-    Module(
-        "ImageBuilding", .adapter,
-        [
-            "SwarmCore", "SwarmModel", "BuildPlanning", "Tar", "ContainerdRuntime", "RegistryClient", "LibCrypto",
-            "Threading", "CLinux",
-        ]),
-    Module("HostInspection", .adapter, ["SwarmCore", "Diagnosis", "CLinux"]),
-    Module("Telemetry", .adapter, [], [metrics]),
-    Module("NodeUsage", .adapter, ["SwarmCore", "Ports", "Telemetry", "Threading"]),
-    Module("EngineHTTP", .adapter, ["SwarmCore", "SwarmModel", "LibCrypto", "Listening"], nio + [nioHTTP, nioSSL, logging]),
-    Module(
-        "AccessControl", .adapter, ["SwarmCore", "SwarmModel", "Store", "SwarmNode", "LibCrypto", "EngineHTTP"],
-        [product("NIOCore", "swift-nio"), nioHTTP]),
-    Module(
-        "NodeStreams", .adapter, ["SwarmCore", "SwarmModel", "EngineHTTP"], [product("NIOCore", "swift-nio"), nioHTTP]),
-    Module(
-        "DockerAPI", .adapter,
-        [
-            "JobRuns", "LibCrypto",
-            "SwarmCore", "SwarmModel", "Store", "Ports", "SwarmNode", "LogGathering", "LogDrivers", "NameMatching",
-            "Dispatching", "EngineHTTP", "Telemetry", "Admission", "Explanations",
-        ],
-        nio + [nioHTTP, logging, metrics]),
-    Module(
-        "Dashboard", .adapter,
-        [
-            "SwarmCore", "SwarmModel", "Store", "SwarmNode", "Overlay", "LibCrypto", "EngineHTTP", "DockerAPI",
-            "Explanations",
-        ],
-        [product("NIOCore", "swift-nio"), nioHTTP]),
-    Module("PrometheusQuery", .adapter, ["SwarmCore"], nio + [nioHTTP, nioSSL, httpClient]),
-    Module("OTLPMessages", .adapter, [], [protobuf]),
-    Module(
-        "TraceExport", .adapter, ["SwarmCore", "OTLPMessages", "Telemetry"],
-        nio + [nioHTTP, nioSSL, httpClient, logging, metrics, tracing, protobuf]),
-    Module(
-        "DeploymentTracing", .adapter,
-        ["SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay", "SwarmNode", "AuditLog", "TraceExport"],
-        [tracing]),
-    Module(
-        "SwarmWire", .adapter,
-        [
-            "SwarmCore", "SwarmModel", "Ports", "Store", "Consensus", "Membership", "Dispatching", "SwarmNode",
-            "LogGathering",
-        ]),
-    Module(
-        "Transport", .adapter,
-        [
-            "SwarmCore", "SwarmModel", "Membership", "Consensus", "SwarmNode", "LibCrypto", "ClusterSecurity",
-            "SwarmWire", "Listening",
-        ],
-        nio + [nioTLS, nioSSL, logging]),
-    Module(
-        "SwarmDaemon", .adapter,
-        [
-            "Cron", "JobRuns",
-            "AccessControl", "FilePersistence",
-            "Admission", "BuildPlanning", "ImageBuilding",
-            "Autoscaling", "PrometheusQuery",
-            "Membership", "Dispatching", "ClusterSecurity", "LibCrypto", "Transport", "SwarmCore", "SwarmModel",
-            "Store", "Consensus", "Ports", "SwarmNode", "Overlay", "NameService", "RegistryClient", "NetworkPolicy",
-            "OverlayEncryption", "WireGuard", "Dashboard", "DaemonLog", "LogOutput",
-            "ImageSharing", "EventWebhook",
-            "Peering", "PeerRelay",
-            "ImageRules", "ImageVerification", "CISBenchmark", "NodeStreams", "Explaining", "Explanations",
-            "Execution", "Allocation", "Persistence", "ContainerdRuntime", "LinuxNetwork", "DNSServer",
-            "EngineHTTP", "DockerAPI", "CLinux", "LogGathering", "SwarmWire", "Diagnosis", "HostInspection",
-            "NodeUsage", "Scheduling",
-            "LogDrivers", "Threading", "Telemetry", "NodeLifecycle", "Backup", "ClusterDiagnosis", "AuditLog",
-            "TraceExport", "DeploymentTracing",
-        ],
-        nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
-    Module("SwarmClient", .adapter, ["SwarmCore", "SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
-    Module(
-        "SwarmCLI", .adapter,
-        [
-            "JobRuns",
-            "BuildPlanning",
-            "OverlayEncryption",
-            "SwarmCore", "SwarmModel", "SwarmClient", "GoTemplate", "Compose", "Diagnosis", "HostInspection",
-            "RegistryLogins", "LogDrivers", "Tar", "ImageRules", "Explanations",
-        ],
-        nio + [nioHTTP]),
-    Module("simulate", .tool, ["Simulation", "SwarmCore"]),
-    Module("swarmctl", .executable, ["SwarmCLI"]),
-    Module(
-        "swarmd", .executable, ["CBuildInfo", "CDashboard", "CLinux", "SwarmCore", "SwarmDaemon", "Telemetry"],
-        [logging]),
+let areas: KeyValuePairs<Area, [Module]> = [
+    .base: [
+        Module("SwarmCore", .pure),
+        Module("SwarmModel", .pure, ["SwarmCore"]),
+        Module("Jobs", .pure, ["SwarmModel"]),
+        Module("Reports", .pure, ["SwarmCore"]),
+        // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
+        Module("Ports", .pure, ["SwarmModel"]),
+        Module("GoTemplate", .pure),
+        Module("BuildPlanning", .pure, ["SwarmModel"]),
+        Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
+    ],
+    .system: [
+        Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
+        Module("HostSystem", .adapter, ["Reports", "CLinux"], nio),
+        Module("ClusterSecurity", .adapter, ["LibCrypto"]),
+        Module("EngineHTTP", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"], nio + [nioHTTP, nioSSL, logging]),
+        Module("Telemetry", .adapter, [], [metrics]),
+        Module("CLinux", .c), Module("CBuildInfo", .c),
+        Module("CNetlink", .library), Module("CNFTables", .library), Module("COpenSSL", .library),
+        Module("CSQLite", .library), Module("CZlib", .library),
+    ],
+    .network: [
+        Module("LoadBalancer", .pure, ["SwarmCore"]),
+        Module("Overlay", .pure, ["Reports", "LoadBalancer"]),
+        Module(
+            "LinuxNetwork", .adapter, ["Overlay", "HostSystem", "ClusterSecurity", "CNFTables", "CNetlink"], [logging]),
+        Module("NameService", .pure, ["SwarmCore"], in: "ServiceDiscovery"),
+        Module("DNSServer", .adapter, ["NameService", "LinuxNetwork"], nio, in: "ServiceDiscovery"),
+        Module("Peering", .pure, ["SwarmModel", "NameService"]),
+        Module("PeerRelay", .adapter, ["HostSystem"], nio + [nioTLS, nioSSL]),
+    ],
+    .containers: [
+        Module("Execution", .pure, ["SwarmModel"]),
+        Module("LogGathering", .pure, ["Ports"]),
+        Module(
+            "RegistryClient", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"],
+            nio + [nioHTTP, nioSSL, httpClient, logging]),
+        Module("ContainerdAPI", .adapter, [], grpc),
+        Module(
+            "ContainerdRuntime", .adapter,
+            ["Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib"],
+            grpc + nio + [
+                nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics,
+                // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
+                product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
+            ]),
+        Module("ImageBuilding", .adapter, ["BuildPlanning", "ContainerdRuntime"]),
+    ],
+    .cluster: [
+        Module("Membership", .pure, ["SwarmCore"]),
+        Module("Consensus", .pure, ["SwarmCore"], [deque]),
+        Module("Store", .pure, ["SwarmModel"], [hashTrees]),
+        Module("Admission", .pure, ["Store"]),
+        Module("Allocation", .pure, ["Store"]),
+        Module("Scheduling", .pure, ["Store"]),
+        Module("Orchestration", .pure, ["Jobs", "Allocation", "Scheduling"]),
+        Module("Dispatching", .pure, ["GoTemplate", "Store"]),
+        Module(
+            "SwarmNode", .pure,
+            [
+                "Membership", "Consensus", "Admission", "Orchestration", "Dispatching", "Overlay", "NameService",
+                "Execution", "LogGathering",
+            ]),
+        // The world in which seeds find what nobody thought of
+        Module("Simulation", .pure, ["SwarmNode"]),
+        Module("simulate", .tool, ["Simulation"]),
+        Module("SwarmWire", .adapter, ["SwarmNode"]),
+        Module("Transport", .adapter, ["SwarmWire", "HostSystem", "ClusterSecurity"], nio + [nioTLS, nioSSL, logging]),
+        Module("Persistence", .adapter, ["Consensus", "Dispatching", "HostSystem", "ClusterSecurity", "CSQLite"]),
+    ],
+    .server: [
+        Module("Diagnostics", .pure, ["SwarmNode"]),
+        Module("Events", .pure, ["SwarmNode"]),
+        Module("OTLPMessages", .adapter, [], [protobuf]),
+        Module(
+            "Monitoring", .adapter, ["Events", "HostSystem", "Telemetry", "OTLPMessages"],
+            nio + [nioHTTP, nioSSL, httpClient, logging, metrics, tracing, protobuf]),
+        Module("DockerAPI", .adapter, ["SwarmNode", "EngineHTTP", "LogDrivers", "Telemetry"], nio + [nioHTTP, metrics]),
+        Module("Dashboard", .adapter, ["DockerAPI"], nio + [nioHTTP]),
+        Module("CDashboard", .c),
+        Module(
+            "SwarmDaemon", .adapter,
+            [
+                "DNSServer", "Peering", "PeerRelay", "ImageBuilding", "Transport", "Persistence", "Diagnostics",
+                "Monitoring", "Dashboard",
+            ],
+            nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
+        Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CDashboard"], [logging]),
+    ],
+    .client: [
+        Module("Compose", .pure, ["BuildPlanning"]),
+        Module("SwarmClient", .adapter, ["SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
+        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "HostSystem"], nio + [nioHTTP]),
+        Module("swarmctl", .executable, ["SwarmCLI"]),
+    ],
 ]
 
-/// Seams without logic of their own, and planner steps that the node machine's scenarios exercise.
-let untested: Set<String> = ["Ports", "Explanations", "Allocation", "Orchestration"]
+let modules: [Module] = areas.flatMap { area, rows in
+    rows.map { row in
+        var module = row
+        module.area = area
+        return module
+    }
+}
 
-/// Test targets and the modules that each exercises; a test target may import only these.
-let tests: [(name: String, targets: [String], products: [Target.Dependency])] =
-    modules.filter { $0.tier == .pure && !untested.contains($0.name) }
-    .map { ("\($0.name)Tests", [$0.name] + $0.targets, $0.products) } + [
-        ("TidyTests", ["SwarmCore"], []),
-        ("ClusterTests", ["SwarmCore"], []),
-        ("EngineHTTPTests", ["EngineHTTP", "SwarmModel"], [nioHTTP, nioSSL, logging]),
-        ("ImageBuildingTests", ["ImageBuilding", "BuildPlanning", "SwarmCore", "Tar"], []),
-        ("TelemetryTests", ["Telemetry"], [metrics]),
-        ("NodeUsageTests", ["NodeUsage", "Ports", "SwarmCore", "SwarmModel", "Telemetry"], []),
-        (
-            "DockerAPITests",
-            [
-                "DockerAPI", "EngineHTTP", "Telemetry", "SwarmCore", "SwarmModel", "SwarmNode", "Store", "Ports",
-                "LogGathering", "Admission",
-            ],
-            nio + [nioHTTP]
-        ),
-        (
-            "AccessControlTests", ["AccessControl", "EngineHTTP", "SwarmCore", "SwarmModel"],
-            [product("NIOCore", "swift-nio"), nioHTTP]
-        ),
-        (
-            "NodeStreamsTests", ["NodeStreams", "EngineHTTP", "SwarmCore", "SwarmModel"],
-            [product("NIOCore", "swift-nio"), nioHTTP]
-        ),
-        (
-            "DashboardTests",
-            ["Dashboard", "CDashboard", "EngineHTTP", "SwarmCore", "SwarmModel", "Store", "Overlay", "LibCrypto"],
-            [product("NIOCore", "swift-nio"), nioHTTP]
-        ),
-        (
-            "TraceExportTests", ["TraceExport", "OTLPMessages", "Telemetry", "SwarmCore"],
-            [logging, tracing, protobuf]
-        ),
-        (
-            "DeploymentTracingTests",
-            [
-                "DeploymentTracing", "TraceExport", "SwarmCore", "SwarmModel", "Store", "Dispatching", "Overlay",
-                "SwarmNode",
-            ],
-            [tracing]
-        ),
-        ("PrometheusQueryTests", ["PrometheusQuery", "SwarmCore"], nio),
-        ("PeerRelayTests", ["PeerRelay", "ClusterSecurity", "LibCrypto", "SwarmCore"], []),
-        ("BackupTests", ["Backup", "SwarmCore", "LibCrypto"], []),
-        (
-            "ImageVerificationTests",
-            ["ImageVerification", "ImageRules", "RegistryClient", "LibCrypto", "SwarmCore", "SwarmModel"],
-            nio + [nioHTTP]
-        ),
-        ("LibCryptoTests", ["LibCrypto", "SwarmCore"], []),
-        ("LogOutputTests", ["LogOutput", "DaemonLog", "SwarmCore"], [logging]),
-        ("ThreadingTests", ["Threading"], []),
-        ("ClusterSecurityTests", ["ClusterSecurity", "SwarmCore", "LibCrypto"], []),
-        (
-            "RegistryClientTests", ["RegistryClient", "RegistryLogins", "SwarmCore", "SwarmModel", "LibCrypto"],
-            nio + [nioHTTP, httpClient, logging]
-        ),
-        ("SwarmCLITests", ["SwarmCLI", "SwarmClient", "SwarmCore", "SwarmModel", "Compose", "Explanations", "Tar"], []),
-        (
-            "PersistenceTests",
-            ["Persistence", "SwarmCore", "SwarmModel", "Consensus", "Dispatching", "ClusterSecurity", "Threading"], []
-        ),
-        (
-            "ContainerdRuntimeTests",
-            [
-                "ContainerdRuntime", "ContainerdAPI", "SwarmCore", "SwarmModel", "Ports", "LogDrivers", "RegistryClient",
-                "VolumePlugins", "Tar", "ImageSharing",
-            ],
-            grpc + [logging]
-        ),
-        (
-            "LinuxNetworkTests",
-            ["LinuxNetwork", "SwarmCore", "Overlay", "CNetlink", "CNFTables", "CLinux"],
-            [logging]
-        ),
-        (
-            "DNSServerTests", ["DNSServer", "NameService", "LinuxNetwork", "SwarmCore"],
-            nio + [logging]
-        ),
-        (
-            "SwarmWireTests",
-            [
-                "SwarmWire", "SwarmCore", "SwarmModel", "Store", "Consensus", "Membership", "Dispatching", "SwarmNode",
-                "Ports", "LogGathering",
-            ],
-            []
-        ),
-        (
-            "TransportTests",
-            [
-                "Transport", "SwarmWire", "SwarmCore", "SwarmModel", "Consensus", "Membership", "Dispatching",
-                "SwarmNode", "ClusterSecurity", "LibCrypto", "LogGathering", "Ports", "Listening",
-            ],
-            nio + [nioTLS, nioSSL, logging]
-        ),
-        (
-            "SwarmDaemonTests",
-            [
-                "AccessControl",
-                "SwarmDaemon", "DockerAPI", "SwarmCore", "SwarmModel", "SwarmNode", "SwarmWire", "Transport", "ClusterSecurity",
-                "LibCrypto", "LogGathering", "Ports", "NameService", "RegistryClient", "ContainerdRuntime",
-                "Consensus", "Membership", "NodeLifecycle", "Overlay", "Persistence", "Store", "Backup", "NodeStreams",
-                "AuditLog", "Execution", "EngineHTTP", "ImageRules", "Dashboard", "Telemetry",
-                "ImageSharing", "EventWebhook",
-            ],
-            nio + [nioHTTP, logging]
-        ),
-    ]
+for module in modules {
+    for name in module.targets {
+        guard let other = modules.first(where: { $0.name == name }) else {
+            fatalError("\(module.name) imports \(name), which has no row. Add one, or correct the name.")
+        }
+        let refusal = "\(module.path) must not import \(other.path)"
+        if other.area != module.area, !module.area.below.contains(other.area) {
+            fatalError("\(refusal), whose area is not below its own. Move what both need into a lower area.")
+        }
+        if module.isPure, !other.isPure {
+            fatalError("\(refusal): a pure module imports only pure ones. Pass the result in as a value.")
+        }
+    }
+}
+
+/// Every other module has a test target of its name. These have no logic of their own, or are tested through their users.
+let untested: Set<String> = ["Ports", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient"]
+/// What a module's tests import beyond what the module does.
+let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]
+
+let tests: [(name: String, path: String, targets: [String], products: [Target.Dependency])] =
+    modules.filter { ($0.tier == .pure || $0.tier == .adapter) && !untested.contains($0.name) }
+    .map { ($0.name + "Tests", $0.path + "Tests", [$0.name] + testImports[$0.name, default: []], $0.products) }
+    // These test the whole tree and the whole product.
+    + ["TidyTests", "ClusterTests"].map { ($0, $0, ["SwarmCore"], []) }
 
 let lenient: [SwiftSetting] = [
     .swiftLanguageMode(.v6), .treatAllWarnings(as: .error),
@@ -374,16 +215,17 @@ let quick = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 /// Generated code: Swift 6 mode, but its generator's habits are not ours to police.
 let generated: [SwiftSetting] = [.swiftLanguageMode(.v6)]
 
-let systemLibraries: [Target] = [
-    .systemLibrary(
-        name: "CNetlink", pkgConfig: "libnl-route-3.0", providers: [.apt(["libnl-3-dev", "libnl-route-3-dev"])]),
-    .systemLibrary(name: "CNFTables", pkgConfig: "libnftables", providers: [.apt(["libnftables-dev"])]),
-    .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-    .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
-    .target(name: "CLinux"),
-    .target(name: "CBuildInfo"),
-    .target(name: "CDashboard", exclude: ["Page"]),
+/// The name by which pkg-config knows each library of the system, and Debian's packages for it.
+let systemLibraries: [String: (pkgConfig: String, packages: [String])] = [
+    "CNetlink": ("libnl-route-3.0", ["libnl-3-dev", "libnl-route-3-dev"]),
+    "CNFTables": ("libnftables", ["libnftables-dev"]),
+    "COpenSSL": ("libcrypto", ["libssl-dev"]),
+    "CSQLite": ("sqlite3", ["libsqlite3-dev"]),
+    "CZlib": ("zlib", ["zlib1g-dev"]),
+]
+/// Folders of targets that hold no sources.
+let excluded: [String: [String]] = [
+    "CDashboard": ["Page"], "ClusterTests": ["Corpus", "Scenarios"], "ComposeTests": ["Corpus", "Deployed"],
 ]
 
 let coreOnly = Context.environment["CORE_ONLY"] == "1"
@@ -391,9 +233,9 @@ let only = Context.environment["SWARM_ONLY"].map { Set($0.split(separator: ",").
 
 /// The named modules and everything under them; all modules when none is named.
 func selection() -> [Module] {
-    let candidates = coreOnly ? modules.filter { $0.tier == .pure || $0.tier == .tool } : modules
+    let candidates = coreOnly ? modules.filter(\.isPure) : modules
     guard let only else { return candidates }
-    let wanted = withImports(only.union(["SwarmCore"]))
+    let wanted = withImports(only.union(["SwarmCore"] + only.flatMap { testImports[$0] ?? [] }))
     return candidates.filter { wanted.contains($0.name) }
 }
 
@@ -405,9 +247,7 @@ func withImports(_ names: Set<String>) -> Set<String> {
 
 let optimized: Set<String> = Context.environment["SWARM_UNOPTIMIZED"] == "1" ? [] : withImports(["Simulation"])
 let selected = selection()
-let selectedNames = Set(selected.map(\.name))
-let usedLibraries = systemLibraries.filter { library in selected.contains { $0.targets.contains(library.name) } }
-let known = selectedNames.union(usedLibraries.map(\.name))
+let known = Set(selected.map(\.name))
 
 /// SwiftPM compiles a module again only when a direct dependency changes, but its code also depends on the layout of
 /// types in indirect ones. So all of them are declared.
@@ -416,6 +256,7 @@ func allDependencies(_ names: [String]) -> [Target.Dependency] {
 }
 
 let sourceTargets: [Target] = selected.map { module in
+    let (path, library) = ("Sources/" + module.path, systemLibraries[module.name])
     let dependencies = allDependencies(module.targets) + module.products
     let settings =
         switch module.name {
@@ -426,18 +267,20 @@ let sourceTargets: [Target] = selected.map { module in
         default: checked + strict
         }
     return switch module.tier {
+    case .c: .target(name: module.name, path: path, exclude: excluded[module.name] ?? [])
+    case .library:
+        .systemLibrary(
+            name: module.name, path: path, pkgConfig: library?.pkgConfig, providers: [.apt(library?.packages ?? [])])
     case .executable, .tool:
         .executableTarget(
-            name: module.name, dependencies: dependencies, swiftSettings: settings + [selfContained],
+            name: module.name, dependencies: dependencies, path: path, swiftSettings: settings + [selfContained],
             linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))])
     case .pure, .adapter:
         .target(
-            name: module.name, dependencies: dependencies,
+            name: module.name, dependencies: dependencies, path: path,
             swiftSettings: settings + (optimized.contains(module.name) ? [quick] : []))
     }
 }
-/// Folders of test targets that hold no sources.
-let fixtures: [String: [String]] = ["ClusterTests": ["Corpus", "Scenarios"], "ComposeTests": ["Corpus", "Deployed"]]
 /// The scripts build without an index, but SwiftPM needs one of the tests.
 let testIndex: [SwiftSetting] =
     Context.environment["SWARM_TEST_INDEX"].map {
@@ -449,8 +292,8 @@ let testTargets: [Target] = tests.filter { test in
     return chosen && test.targets.allSatisfy(known.contains)
 }.map { test in
     .testTarget(
-        name: test.name, dependencies: allDependencies(test.targets) + test.products,
-        exclude: fixtures[test.name] ?? [], swiftSettings: checked + testIndex)
+        name: test.name, dependencies: allDependencies(test.targets) + test.products, path: "Tests/" + test.path,
+        exclude: excluded[test.name] ?? [], swiftSettings: checked + testIndex)
 }
 
 let corePackages: [Package.Dependency] = [
@@ -473,5 +316,5 @@ let adapterPackages: [Package.Dependency] = [
 let package = Package(
     name: "swarm",
     dependencies: coreOnly ? corePackages : corePackages + adapterPackages,
-    targets: usedLibraries + sourceTargets + testTargets
+    targets: sourceTargets + testTargets
 )

@@ -19,6 +19,21 @@ import Testing
         #expect(result.output == "one\ntwo\n")
     }
 
+    @Test(arguments: [
+        ("Membership", "Events", "Cluster/Membership must not import Server/Events, whose area is not below"),
+        ("LoadBalancer", "LibCrypto", "Network/LoadBalancer must not import System/LibCrypto: a pure module"),
+    ])
+    func `the manifest rejects an import in the wrong direction`(module: String, other: String, error: String) throws {
+        let result = try run(
+            """
+            cd "$(mktemp -d)" && trap 'rm -rf "$PWD"' EXIT
+            sed '/Module("\(module)"/s/"SwarmCore"/"\(other)"/' '\(root)/Package.swift' >Package.swift
+            swift package --manifest-cache none dump-package
+            """, timeLimitSeconds: 300)
+        #expect(!result.passed)
+        #expect(result.output.contains(error))
+    }
+
     @Test func `a failed check is shown although a long log follows it`() throws {
         let result = try run("echo 'FAILED: the check'; seq 100000; exit 1")
         #expect(result.excerpt.hasPrefix("FAILED: the check\n"))

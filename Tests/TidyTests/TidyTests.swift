@@ -24,21 +24,28 @@ import Testing
         return names.filter { $0.hasSuffix(".swift") && !$0.contains("Generated") }.sorted().compactMap { name in
             guard let data = FileManager.default.contents(atPath: top + "/" + name) else { return nil }
             let lines = String(decoding: data, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false)
-            return SourceFile(
-                path: folder + "/" + name, lines: lines, module: String(name.prefix { $0 != "/" }))
+            let module = name.split(separator: "/").dropFirst().first { tiers[String($0)] != nil }
+            return SourceFile(path: folder + "/" + name, lines: lines, module: String(module ?? ""))
         }
     }
 
     /// The tier of each module, from its row in the manifest.
-    static let tiers: [String: String] = {
-        let manifest = String(decoding: FileManager.default.contents(atPath: root + "/Package.swift") ?? Data(), as: UTF8.self)
-        let rows = manifest.matches(of: /Module\(\s*"(\w+)", \.(\w+)/).map { (String($0.1), String($0.2)) }
-        return Dictionary(uniqueKeysWithValues: rows)
-    }()
+    static let tiers: [String: String] = Manifest.rows.mapValues(\.tier)
 
     @Test func `the manifest gives every module a tier`() {
         #expect(Set(Self.files(under: "Sources").map(\.module)).subtracting(Self.tiers.keys) == [])
         #expect(Self.tiers["SwarmCore"] == "pure")
+    }
+
+    /// The compiler finds every module that has been built, so only this makes the manifest's rules hold for the code.
+    @Test func `a module imports only what its row allows`() {
+        for file in Self.files(under: "Sources") {
+            let allowed = Manifest.imports(of: file.module)
+            for line in file.lines where line.containsBytes(of: "import ") {
+                guard let name = line.wholeMatch(of: /\s*(?:@?\w+ )*import (\w+).*/).map({ String($0.1) }) else { continue }
+                #expect(Self.tiers[name] == nil || allowed.contains(name), "\(file.path) imports \(name)")
+            }
+        }
     }
 
     @Test func `there are sources to check`() { #expect(Self.files(under: "Sources").count > 50) }

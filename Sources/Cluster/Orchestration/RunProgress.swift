@@ -1,4 +1,4 @@
-import JobRuns
+import Jobs
 import Store
 import SwarmModel
 

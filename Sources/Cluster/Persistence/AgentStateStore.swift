@@ -1,10 +1,10 @@
 package import ClusterSecurity
 package import Dispatching
 import FoundationEssentials
+import HostSystem
 package import SwarmCore
 import SwarmModel
 import Synchronization
-import Threading
 
 /// What a node's agent holds, kept over restarts: tasks, networks, secrets, configs and endpoints.
 ///

@@ -1,8 +1,8 @@
 package import ClusterSecurity
 package import Consensus
+package import HostSystem
 package import SwarmCore
 import Synchronization
-package import Threading
 
 /// Raft's storage on a thread of its own; whoever appends never waits for the disk.
 ///

@@ -1,4 +1,3 @@
-import Affinity
 package import Store
 package import SwarmCore
 package import SwarmModel

@@ -1,4 +1,3 @@
-package import Affinity
 package import Store
 import SwarmCore
 package import SwarmModel

@@ -1,5 +1,5 @@
-import Autoscaling
 import Consensus
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel

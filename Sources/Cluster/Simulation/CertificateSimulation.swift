@@ -1,5 +1,5 @@
-import NodeLifecycle
 import SwarmCore
+import SwarmNode
 
 /// Runs one node's `CertificateMachine` and `AutolockPolicy` against a model of its swarm: managers go away, roles,
 /// roots and unlock keys change, answers come late, and the node's own store lags.

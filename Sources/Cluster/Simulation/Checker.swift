@@ -1,5 +1,6 @@
 import Consensus
 import Dispatching
+import LoadBalancer
 import Membership
 import Overlay
 import Ports

@@ -1,4 +1,4 @@
-import JobRuns
+import Jobs
 import Ports
 import Store
 import SwarmCore

@@ -1,5 +1,5 @@
-import NodeLifecycle
 import SwarmCore
+import SwarmNode
 
 /// Runs one node's `LifecycleMachine` through random commands, failing steps and crashes, on a model of its disk.
 package struct LifecycleSimulation {

@@ -1,3 +1,4 @@
+import LoadBalancer
 import Membership
 import Overlay
 import Store

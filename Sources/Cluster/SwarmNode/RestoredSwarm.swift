@@ -1,5 +1,5 @@
 package import Consensus
-import JobRuns
+import Jobs
 package import Store
 package import SwarmCore
 package import SwarmModel

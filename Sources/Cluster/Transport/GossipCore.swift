@@ -1,5 +1,5 @@
 import ClusterSecurity
-import Listening
+import HostSystem
 import Logging
 import Membership
 import NIOCore

@@ -1,6 +1,6 @@
 import ClusterSecurity
 import Consensus
-import Listening
+import HostSystem
 import Logging
 import NIOCore
 import NIOPosix

@@ -7,7 +7,6 @@ package import Ports
 package import SwarmCore
 import SwarmModel
 import SwiftProtobuf
-import Tar
 
 /// Copying into containers and out of them, whether they run or not.
 extension ContainerdRuntimeService {

@@ -1,7 +1,6 @@
 package import Ports
 package import SwarmCore
 package import SwarmModel
-import VolumePlugins
 
 /// `docker volume …`: this node's volumes as objects.
 extension ContainerdRuntimeService: VolumeStore {

@@ -2,7 +2,6 @@ import BuildPlanning
 import Glibc
 import SwarmCore
 import Synchronization
-import Tar
 
 /// Unpacks an untrusted tar archive into an empty folder that nothing else writes to.
 ///

@@ -1,9 +1,9 @@
 import CLinux
 import ContainerdRuntime
 import Glibc
+import HostSystem
 import SwarmCore
 import Synchronization
-import Threading
 
 /// Runs a program in mount and PID namespaces of its own, so that no process or mount outlives it or the daemon.
 struct Subprocess: Sendable {

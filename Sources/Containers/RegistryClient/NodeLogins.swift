@@ -1,6 +1,6 @@
 import Dispatch
+import HostSystem
 package import Logging
-import RegistryLogins
 import SwarmCore
 
 /// The node's own registry logins: a file in the format of Docker's `config.json`, and the helpers that it names.

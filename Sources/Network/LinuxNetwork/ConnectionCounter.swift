@@ -1,7 +1,7 @@
 import CNetlink
 import Glibc
+import HostSystem
 package import SwarmCore
-import Threading
 
 /// Counts a task's inbound TCP connections through `sock_diag`.
 ///

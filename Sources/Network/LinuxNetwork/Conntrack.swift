@@ -1,9 +1,10 @@
 import CNetlink
 import Glibc
+import HostSystem
+import LoadBalancer
 import Logging
 import Overlay
 import SwarmCore
-import Threading
 
 extension KernelNetwork {
     /// Makes UDP flows of one network choose again: those of tasks that left, and those that found nobody. A datagram

@@ -1,7 +1,7 @@
 import CNetlink
 import Glibc
+import HostSystem
 import SwarmCore
-import Threading
 
 /// One netlink message: the fields of its header that matter here, and what follows the header.
 struct NetlinkMessage {

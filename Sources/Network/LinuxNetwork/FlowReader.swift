@@ -1,8 +1,9 @@
 import CNetlink
 import Glibc
+import HostSystem
+package import LoadBalancer
 package import Overlay
 package import SwarmCore
-import Threading
 
 /// Lists the connections that conntrack has in a network's namespace.
 ///

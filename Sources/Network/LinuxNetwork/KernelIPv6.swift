@@ -1,3 +1,4 @@
+import LoadBalancer
 import Logging
 import Overlay
 import SwarmCore

@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import LoadBalancer
 import Logging
 import Overlay
 import SwarmCore

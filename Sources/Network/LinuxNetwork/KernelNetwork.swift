@@ -1,7 +1,8 @@
+import HostSystem
+package import LoadBalancer
 package import Logging
 package import Overlay
 package import SwarmCore
-import Threading
 
 /// What of the desired state could not be had, in words for a person.
 package struct NetworkReport: Sendable, Equatable {

@@ -1,6 +1,5 @@
 import Logging
-package import NetworkPolicy
-import Overlay
+package import Overlay
 import SwarmCore
 
 /// Loads the rules of network policy into the networks' namespaces, and reads their counters.

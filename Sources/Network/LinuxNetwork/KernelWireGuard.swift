@@ -1,6 +1,7 @@
 import CNetlink
 import Glibc
-package import OverlayEncryption
+package import Overlay
+import Reports
 package import SwarmCore
 
 /// Reads and changes one of the kernel's WireGuard devices through generic netlink. The numbers are those of

@@ -2,9 +2,9 @@ import CLinux
 import CNFTables
 import CNetlink
 import Glibc
+import HostSystem
 package import SwarmCore
 import Synchronization
-import Threading
 
 /// One libnftables context, on a thread that stays in one network namespace.
 ///

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import LoadBalancer
 import Overlay
 import SwarmCore
 import Synchronization

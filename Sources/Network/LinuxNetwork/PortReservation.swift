@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import LoadBalancer
 import Overlay
 import SwarmCore
 

@@ -1,7 +1,8 @@
 import CLinux
 import CNetlink
 import Glibc
-import Listening
+import HostSystem
+import LoadBalancer
 import Overlay
 import SwarmCore
 

@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// A network in the desired state that the kernel matches. Comparing with it reads only the endpoints that changed,

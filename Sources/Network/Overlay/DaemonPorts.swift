@@ -1,3 +1,5 @@
+package import LoadBalancer
+
 /// The ports that the daemon itself uses on one node. None of them is ever published there.
 ///
 /// A bound socket is not enough to protect them: published ports are restored before some listeners start, and others

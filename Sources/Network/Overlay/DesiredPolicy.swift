@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// The allow lists and quarantines that a node enforces.

@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// Plans the path between the host and its networks: published ports, NAT and forwarding.

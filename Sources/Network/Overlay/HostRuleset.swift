@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// The content of the host's table: published ports, egress, and isolation between networks.

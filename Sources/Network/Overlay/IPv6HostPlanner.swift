@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// Plans how IPv6 clients reach published ports, and the host's forwarding.

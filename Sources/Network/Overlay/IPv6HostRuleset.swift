@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// The content of the host's IPv6 table: published ports, egress, and the limits of forwarding.

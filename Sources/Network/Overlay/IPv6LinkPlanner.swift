@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// Plans the IPv6 side of networks, uplinks and containers.

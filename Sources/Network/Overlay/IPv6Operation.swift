@@ -1,3 +1,5 @@
+package import LoadBalancer
+
 /// One step towards the desired IPv6 state. Each can be repeated.
 package enum IPv6Operation: Sendable, Equatable {
     case setNetwork(id: String, IPv6Network)

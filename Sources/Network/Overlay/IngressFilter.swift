@@ -1,3 +1,4 @@
+package import LoadBalancer
 import SwarmCore
 
 /// The rules that let only load balancers open connections to tasks on the ingress network.

@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// One step towards the desired state. Each is idempotent enough to be planned again after it failed.

@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// Compares what should be with what is, and orders the steps between them.

@@ -1,3 +1,4 @@
+import LoadBalancer
 package import SwarmCore
 
 /// The parts of the host's network that belong to the administrator and to other programs.

@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// The kernel's IPv6 state. Networks, uplinks and containers without any have no entry.

@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import SwarmCore
 
 /// What the kernel holds now, as far as the planner needs to know.

@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// Decides how each network is connected to the host.

@@ -1,4 +1,4 @@
-import Listening
+import HostSystem
 import NIOCore
 import NIOPosix
 package import SwarmCore

@@ -2,7 +2,6 @@ import EngineHTTP
 import LogDrivers
 import NIOCore
 import NIOHTTP1
-import NameMatching
 import Ports
 import Store
 import SwarmCore

@@ -1,5 +1,5 @@
 import EngineHTTP
-import JobRuns
+import Jobs
 import NIOHTTP1
 import Store
 import SwarmCore

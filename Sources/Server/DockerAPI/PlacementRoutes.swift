@@ -1,6 +1,6 @@
 import EngineHTTP
-import Explanations
 import NIOHTTP1
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

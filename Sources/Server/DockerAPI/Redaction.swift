@@ -1,6 +1,6 @@
 import EngineHTTP
-import Explanations
 import Ports
+import Reports
 import SwarmModel
 import SwarmNode
 

@@ -1,6 +1,5 @@
 import EngineHTTP
 import NIOHTTP1
-import NameMatching
 import Ports
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,4 @@
-import AccessControl
+import DockerAPI
 import EngineHTTP
 import Glibc
 import Logging

@@ -14,7 +14,6 @@ import ServiceLifecycle
 import SwarmCore
 import SwarmNode
 import UnixSignals
-import WireGuard
 
 /// The whole daemon: brings its parts up in order and, on SIGTERM, down again without touching containers.
 package enum Daemon {

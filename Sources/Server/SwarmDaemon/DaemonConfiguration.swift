@@ -1,11 +1,10 @@
-import Backup
-import DaemonLog
+import ClusterSecurity
+import Events
 import FoundationEssentials
 package import Logging
-import PrometheusQuery
+import Monitoring
 package import SwarmCore
 package import SwarmModel
-import TraceExport
 
 /// Everything that an operator decides about one daemon.
 ///

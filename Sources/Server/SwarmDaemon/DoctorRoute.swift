@@ -1,12 +1,11 @@
-import Diagnosis
 import Dispatching
 import EngineHTTP
 import FoundationEssentials
-import HostInspection
+import HostSystem
 import NIOHTTP1
 import NIOPosix
-import NodeLifecycle
 import Ports
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,4 @@
-import Autoscaling
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel

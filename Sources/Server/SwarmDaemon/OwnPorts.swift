@@ -1,4 +1,5 @@
 import Dashboard
+import LoadBalancer
 import Overlay
 import Store
 import SwarmCore

@@ -1,8 +1,8 @@
-import DaemonLog
+import Events
 import FoundationEssentials
 import Glibc
-import LogOutput
 package import Logging
+import Monitoring
 import Synchronization
 
 /// The process's log on standard error.

@@ -1,6 +1,6 @@
+import HostSystem
 import Persistence
 import Synchronization
-import Threading
 
 /// Writes small files on a thread of its own, and of each the newest content alone.
 ///

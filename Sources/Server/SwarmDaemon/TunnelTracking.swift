@@ -1,8 +1,8 @@
-import Diagnosis
-import HostInspection
+import HostSystem
 import LinuxNetwork
 import Logging
 import NIOPosix
+import Reports
 
 /// Keeps VXLAN packets out of the host's connection table, unless the host's firewall might then drop them.
 enum TunnelTracking {

@@ -1,4 +1,4 @@
-import Listening
+import HostSystem
 
 /// How many clients one listener serves at a time.
 package enum ClientLimit {

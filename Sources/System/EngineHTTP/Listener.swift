@@ -1,5 +1,5 @@
 import Glibc
-import Listening
+import HostSystem
 package import Logging
 import NIOCore
 import NIOHTTP1

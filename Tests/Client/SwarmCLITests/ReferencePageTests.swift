@@ -43,7 +43,7 @@ import Testing
     }
 
     private func check(_ name: String, _ paragraphs: [String]) throws {
-        let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         let path = "/\(root)/Sources/Documentation/reference/\(name)"
         let text = paragraphs.joined(separator: "\n\n") + "\n"
         if ProcessInfo.processInfo.environment["UPDATE_MANUAL"] == "1" {

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Tar
+import SwarmCore
 import Testing
 
 @testable import SwarmCLI

@@ -1,9 +1,9 @@
 import ClusterSecurity
 import Consensus
 import Glibc
+import HostSystem
 import SwarmCore
 import Testing
-import Threading
 
 @testable import Persistence
 

@@ -1,6 +1,7 @@
 import Allocation
 import Consensus
 import Dispatching
+import LoadBalancer
 import Membership
 import NameService
 import Overlay

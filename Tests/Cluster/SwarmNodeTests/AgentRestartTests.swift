@@ -1,4 +1,5 @@
 import Dispatching
+import LoadBalancer
 import Overlay
 import Ports
 import SwarmCore

@@ -1,5 +1,5 @@
 import Allocation
-import JobRuns
+import Jobs
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,5 @@
 import Allocation
+import LoadBalancer
 import Overlay
 import Ports
 import Store

@@ -2,6 +2,7 @@ import Allocation
 import Consensus
 import Dispatching
 import Execution
+import LoadBalancer
 import Overlay
 import Ports
 import Store

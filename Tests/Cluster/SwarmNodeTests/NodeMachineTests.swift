@@ -1,8 +1,9 @@
 import Allocation
 import Consensus
+import LoadBalancer
 import Overlay
-import Store
 import Ports
+import Store
 import SwarmCore
 import SwarmModel
 import Testing

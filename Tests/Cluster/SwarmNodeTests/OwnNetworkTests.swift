@@ -1,3 +1,4 @@
+import LoadBalancer
 import NameService
 import Overlay
 import Ports

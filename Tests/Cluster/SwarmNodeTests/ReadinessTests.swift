@@ -1,4 +1,5 @@
 import Execution
+import LoadBalancer
 import NameService
 import Overlay
 import Store

@@ -1,5 +1,6 @@
 import Dispatching
 import Execution
+import LoadBalancer
 import NameService
 import Overlay
 import Ports

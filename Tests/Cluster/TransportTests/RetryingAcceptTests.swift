@@ -1,5 +1,5 @@
 import Glibc
-import Listening
+import HostSystem
 import NIOCore
 import NIOPosix
 import Testing

@@ -50,7 +50,7 @@ struct ContainerRecordFormatTests {
 
     @Test func `the records that the last release wrote are read and saved without loss`() throws {
         let scratch = try ScratchDirectory()
-        let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().path
+        let tests = URL(filePath: #filePath).appending(path: "../../..").standardized.path
         let archive = tests + "/ClusterTests/Scenarios/released-state/data.tar.gz"
         try Shell.run("tar -C '\(scratch.path)' -xf '\(archive)' --wildcards '*/record.json'")
         let files = ContainerRecordFiles(

@@ -1,6 +1,5 @@
 import LogDrivers
 import SwarmCore
-import Tar
 import Testing
 
 @testable import ContainerdRuntime

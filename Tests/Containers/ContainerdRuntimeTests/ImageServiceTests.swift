@@ -1,12 +1,11 @@
 import ContainerdAPI
-import GRPCCore
-import Ports
-import SwiftProtobuf
 import FoundationEssentials
+import GRPCCore
 import Glibc
 import Logging
 import Ports
 import SwarmCore
+import SwiftProtobuf
 import Testing
 
 @testable import ContainerdRuntime

@@ -1,5 +1,5 @@
+import Execution
 import Glibc
-import ImageSharing
 import Logging
 import Ports
 import RegistryClient

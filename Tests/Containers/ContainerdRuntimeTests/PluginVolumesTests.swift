@@ -3,7 +3,6 @@ import Logging
 import Ports
 import SwarmCore
 import Testing
-import VolumePlugins
 
 @testable import ContainerdRuntime
 

@@ -5,7 +5,6 @@ import Logging
 import Ports
 import SwarmCore
 import SwarmModel
-import Tar
 import Testing
 
 @testable import ContainerdRuntime

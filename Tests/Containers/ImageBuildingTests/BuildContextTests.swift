@@ -1,7 +1,6 @@
 import BuildPlanning
 import Foundation
 import SwarmCore
-import Tar
 import Testing
 
 @testable import ImageBuilding

@@ -1,4 +1,4 @@
-import RegistryLogins
+import HostSystem
 import SwarmCore
 import Testing
 

@@ -1,4 +1,5 @@
 import Foundation
+import LoadBalancer
 import Overlay
 import SwarmCore
 import Testing

@@ -1,4 +1,5 @@
 import Foundation
+import LoadBalancer
 import Logging
 import Overlay
 import SwarmCore

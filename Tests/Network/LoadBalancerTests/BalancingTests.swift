@@ -1,7 +1,7 @@
 import SwarmCore
 import Testing
 
-@testable import Overlay
+@testable import LoadBalancer
 
 @Suite struct BalancingTests {
     private func addresses(_ range: Range<UInt32>) -> [IPv4Address] { range.map { IPv4Address(0x0a00_0000 + $0) } }

@@ -1,6 +1,7 @@
 import SwarmCore
 import Testing
 
+@testable import LoadBalancer
 @testable import Overlay
 
 private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Address(0) }

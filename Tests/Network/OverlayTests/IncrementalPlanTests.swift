@@ -1,6 +1,7 @@
 import SwarmCore
 import Testing
 
+@testable import LoadBalancer
 @testable import Overlay
 
 /// A plan that starts from the applied state must equal one that compares everything with the kernel.

@@ -1,6 +1,7 @@
 import SwarmCore
 import Testing
 
+@testable import LoadBalancer
 @testable import Overlay
 
 @Suite struct PlanScopeTests {

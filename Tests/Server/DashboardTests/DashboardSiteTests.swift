@@ -30,8 +30,8 @@ import Testing
             embedded[String(cString: name)] = Array(String(cString: text).utf8)
             index += 1
         }
-        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(separator: "/")
-        let folder = root + "/Sources/CDashboard/Page/"
+        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4).joined(separator: "/")
+        let folder = root + "/Sources/Server/CDashboard/Page/"
         let names = try FileManager.default.contentsOfDirectory(atPath: folder).sorted()
         #expect(embedded.keys.sorted() == names && names.contains("index.html"), "list them in CDashboard/files.c")
         let differing = names.filter {

@@ -1,6 +1,6 @@
-import AuditLog
 import ClusterSecurity
 import EngineHTTP
+import Events
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1

@@ -1,8 +1,6 @@
-import Backup
 import ClusterSecurity
 import FoundationEssentials
 import LibCrypto
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

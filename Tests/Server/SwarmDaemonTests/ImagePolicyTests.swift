@@ -1,4 +1,3 @@
-import ImageRules
 import Store
 import SwarmCore
 import SwarmModel

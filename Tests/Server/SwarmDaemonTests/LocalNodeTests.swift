@@ -1,5 +1,4 @@
 import ClusterSecurity
-import NodeLifecycle
 import Overlay
 import Store
 import SwarmCore

@@ -20,7 +20,7 @@ import Testing
     }
 
     private let binary = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().path + "/.build/debug/swarmd"
+        .deletingLastPathComponent().deletingLastPathComponent().path + "/.build/debug/swarmd"
 
     @Test func `a service runs, answers by name, is balanced and published, and outlives its daemon`() throws {
         let output = bash(

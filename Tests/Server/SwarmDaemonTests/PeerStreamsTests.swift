@@ -1,5 +1,4 @@
-import NodeLifecycle
-import NodeStreams
+import EngineHTTP
 import Store
 import SwarmCore
 import SwarmModel

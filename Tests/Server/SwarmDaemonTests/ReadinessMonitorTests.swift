@@ -1,4 +1,5 @@
 import Execution
+import LoadBalancer
 import Overlay
 import SwarmCore
 import SwarmModel

@@ -7,7 +7,7 @@ import Testing
 
 /// Keeps the reference pages equal to the tables in the source. `UPDATE_MANUAL=1` rewrites the generated parts.
 @Suite struct ReferencePageTests {
-    private let sources = URL(filePath: #filePath).appending(path: "../../../Sources").standardized
+    private let sources = URL(filePath: #filePath).appending(path: "../../../../Sources").standardized
 
     private func check(_ page: String, hasTable table: String) throws {
         let file = sources.appending(path: "Documentation/reference/\(page)")
@@ -57,7 +57,7 @@ import Testing
         let files = try FileManager.default.subpathsOfDirectory(atPath: sources.path).filter { file in
             guard file.hasSuffix(".swift") else { return false }
             let text = try String(contentsOf: sources.appending(path: file), encoding: .utf8)
-            return text.prefix(2000).contains("import Telemetry") || file == "Telemetry/PrometheusRegistry.swift"
+            return text.prefix(2000).contains("import Telemetry") || file.hasSuffix("/PrometheusRegistry.swift")
         }
         let declared = Set(try files.flatMap { try names(in: $0, quote: "\"") })
         #expect(!declared.isEmpty)

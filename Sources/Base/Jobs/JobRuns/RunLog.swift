@@ -1,4 +1,3 @@
-import Cron
 package import SwarmCore
 
 /// The state of a scheduled job. It is part of the service, so one write both records a run and advances the schedule.

@@ -1,4 +1,3 @@
-import Cron
 package import SwarmCore
 package import SwarmModel
 

@@ -1,4 +1,3 @@
-import Cron
 import SwarmCore
 
 /// How far a schedule has come. It hands out each instant at most once, whatever the leaders' clocks do.

@@ -1,5 +1,4 @@
 import GoTemplate
-import NameMatching
 package import Ports
 package import SwarmCore
 

@@ -14,6 +14,10 @@ package struct EncryptionStatus: Sendable, Equatable, Codable {
         package var port: UInt16?
         package var error: String?
 
+        package init(id: String, hostname: String, state: State, address: IPv4Address) {
+            (self.id, self.hostname, self.state, self.address) = (id, hostname, state, address)
+        }
+
         enum CodingKeys: String, CodingKey {
             case id = "ID"
             case hostname = "Hostname"
@@ -36,18 +40,8 @@ package struct EncryptionStatus: Sendable, Equatable, Codable {
     /// The nodes that have encrypted networks.
     package var nodes: [Node]
 
-    package init(_ directory: KeyDirectory, isUp: (String) -> Bool, hostname: (String) -> String) {
-        (generation, startedAt) = (directory.generation.number, directory.generation.startedAt)
-        let unfinished = Set(directory.unfinishedNodes(isUp: isUp))
-        nodes = directory.reports.sorted { $0.key < $1.key }.compactMap { id, report in
-            let key = report.node.keys.last
-            guard key != nil || report.error != nil else { return nil }
-            let working: State = unfinished.contains(id) ? .rotating : .ready
-            return Node(
-                id: id, hostname: hostname(id), state: !isUp(id) ? .down : report.error == nil ? working : .failed,
-                implementation: report.implementation, address: report.node.address, generation: key?.generation,
-                publicKey: key?.publicKey, port: key?.port, error: report.error)
-        }
+    package init(generation: UInt64, startedAt: Timestamp, nodes: [Node]) {
+        (self.generation, self.startedAt, self.nodes) = (generation, startedAt, nodes)
     }
 
     /// The nodes that are up and have not finished the latest rotation.

@@ -1,5 +1,3 @@
-import SwarmCore
-
 /// A header block in the ustar layout (IEEE 1003.1-2017, pax).
 struct TarBlock {
     static let size = 512

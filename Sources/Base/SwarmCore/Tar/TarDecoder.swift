@@ -1,5 +1,3 @@
-package import SwarmCore
-
 /// Reads a tar archive (pax, ustar or GNU) as it arrives. Names are returned unchecked: see `TarEntry.confined`.
 ///
 /// Extended attributes are skipped.

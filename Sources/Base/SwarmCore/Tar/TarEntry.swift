@@ -1,5 +1,3 @@
-package import SwarmCore
-
 /// One file of a tar archive, without its content.
 package struct TarEntry: Sendable, Equatable {
     package enum Kind: UInt8, Sendable {

@@ -1,5 +1,3 @@
-package import SwarmModel
-
 /// The `placement.with` and `placement.avoid` rules of a set of services, by full name in lower case.
 ///
 /// A name need not belong to a service, because a stack's services are created in any order.

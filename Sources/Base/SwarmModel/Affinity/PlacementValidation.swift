@@ -1,5 +1,3 @@
-package import SwarmModel
-
 /// Why the rules of several services cannot hold together.
 package enum AffinityConflict: Sendable, Equatable {
     /// `service` needs both of the others on its node, or is one of them.

@@ -1,5 +1,4 @@
 package import SwarmCore
-import SwarmModel
 
 /// The requirements for the images of the whole swarm or of one stack.
 package struct ImagePolicy: ResourcePayload, Equatable {

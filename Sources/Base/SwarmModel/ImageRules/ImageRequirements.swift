@@ -1,5 +1,4 @@
 package import SwarmCore
-package import SwarmModel
 
 /// An image policy with its place in the store.
 package struct StoredImagePolicy: Sendable, Equatable {

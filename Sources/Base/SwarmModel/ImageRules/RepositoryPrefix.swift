@@ -1,5 +1,3 @@
-package import SwarmModel
-
 /// A registry, or the repositories at and below a path in it. It matches whole path components only.
 package struct RepositoryPrefix: Sendable, Equatable {
     /// The lowercase host with its port, and then the path's components.

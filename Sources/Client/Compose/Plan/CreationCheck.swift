@@ -1,4 +1,3 @@
-import Affinity
 import SwarmCore
 import SwarmModel
 

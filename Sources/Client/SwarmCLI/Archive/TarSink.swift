@@ -1,5 +1,4 @@
 import SwarmCore
-import Tar
 
 #if canImport(Glibc)
     import Glibc

@@ -1,7 +1,6 @@
 import NIOCore
 import NIOPosix
 import SwarmCore
-import Tar
 
 #if canImport(Glibc)
     import Glibc

@@ -2,7 +2,6 @@ import BuildPlanning
 import FoundationEssentials
 import SwarmClient
 import SwarmCore
-import Tar
 
 /// Sends one build to the daemon, and shows its progress.
 struct BuildClient {

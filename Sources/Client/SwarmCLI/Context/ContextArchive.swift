@@ -1,6 +1,5 @@
 import SwarmClient
 package import SwarmCore
-import Tar
 
 /// The tar archive of `context export` and `context import`.
 package enum ContextArchive {

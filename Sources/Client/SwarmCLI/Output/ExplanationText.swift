@@ -1,4 +1,4 @@
-package import Explanations
+package import Reports
 import SwarmCore
 
 /// An explanation as `swarmctl explain` prints it. Every line is made printable, because any part can be users' text.

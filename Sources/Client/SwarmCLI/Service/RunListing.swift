@@ -1,4 +1,4 @@
-import JobRuns
+import Jobs
 import SwarmClient
 import SwarmCore
 

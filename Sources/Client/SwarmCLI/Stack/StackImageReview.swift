@@ -1,5 +1,4 @@
 import Compose
-import ImageRules
 import SwarmClient
 import SwarmCore
 import SwarmModel

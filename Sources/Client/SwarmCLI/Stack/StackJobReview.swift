@@ -1,5 +1,5 @@
 import Compose
-import JobRuns
+import Jobs
 import SwarmClient
 import SwarmCore
 import SwarmModel

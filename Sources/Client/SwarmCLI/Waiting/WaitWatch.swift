@@ -1,5 +1,5 @@
 import Compose
-import Explanations
+import Reports
 import SwarmClient
 import SwarmCore
 import SwarmModel

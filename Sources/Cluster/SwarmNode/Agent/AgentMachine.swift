@@ -1,5 +1,6 @@
 package import Dispatching
 package import Execution
+package import LoadBalancer
 import NameService
 package import Overlay
 package import Ports

@@ -1,4 +1,5 @@
 import Dispatching
+import LoadBalancer
 package import Overlay
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,5 @@
 import Dispatching
+import LoadBalancer
 import NameService
 import Overlay
 import SwarmCore

@@ -1,6 +1,5 @@
 package import SwarmCore
 import SwarmModel
-import Tar
 
 /// The saved copy of a service's `persist.file`. The resource's name is the service's identifier.
 package struct PersistedFile: ResourcePayload, Equatable {

@@ -1,7 +1,6 @@
-package import ImageRules
 package import Store
 package import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// The leader's part of the image policy, which is atomic with the write.
 ///

@@ -1,4 +1,4 @@
-import JobRuns
+import Jobs
 import Store
 package import SwarmCore
 package import SwarmModel

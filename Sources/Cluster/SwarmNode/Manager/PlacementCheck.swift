@@ -1,4 +1,3 @@
-import Affinity
 import Scheduling
 import Store
 import SwarmCore

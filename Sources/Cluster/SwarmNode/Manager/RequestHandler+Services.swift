@@ -1,6 +1,6 @@
 import Allocation
 import Dispatching
-import JobRuns
+import Jobs
 import Orchestration
 import Store
 import SwarmCore

@@ -1,4 +1,3 @@
-import Affinity
 import Orchestration
 import Store
 import SwarmCore

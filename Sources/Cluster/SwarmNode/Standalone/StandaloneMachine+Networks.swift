@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import NameService
 package import Overlay
 import Ports

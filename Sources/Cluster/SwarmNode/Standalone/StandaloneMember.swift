@@ -1,4 +1,5 @@
-package import Overlay
+package import LoadBalancer
+import Overlay
 package import Ports
 package import SwarmCore
 import SwarmModel

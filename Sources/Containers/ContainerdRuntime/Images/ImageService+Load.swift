@@ -2,7 +2,6 @@ import ContainerdAPI
 import RegistryClient
 package import SwarmCore
 import SwarmModel
-import Tar
 
 /// A file of an archive, in the content store.
 private struct StoredFile: Sendable {

@@ -1,5 +1,5 @@
 import ContainerdAPI
-import ImageSharing
+import Execution
 import Logging
 package import Ports
 import RegistryClient

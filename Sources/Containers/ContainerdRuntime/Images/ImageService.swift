@@ -1,7 +1,7 @@
 import ContainerdAPI
+import Execution
 import GRPCCore
 import Glibc
-import ImageSharing
 package import Logging
 package import Ports
 package import RegistryClient

@@ -1,5 +1,4 @@
 import SwarmCore
-import Tar
 
 /// Pulls the entries of an untrusted tar archive from a stream, without keeping it.
 ///

@@ -4,7 +4,6 @@ import Logging
 import Ports
 import SwarmCore
 import SwarmModel
-import VolumePlugins
 
 /// The volumes that plugins provide, and which containers have them mounted.
 ///

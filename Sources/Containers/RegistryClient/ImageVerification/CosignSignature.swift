@@ -1,6 +1,5 @@
 import FoundationEssentials
 import LibCrypto
-import RegistryClient
 import SwarmCore
 
 /// A signature that `cosign sign` attached to an image, in either of its formats. Nothing in it is trusted yet.

@@ -1,7 +1,7 @@
 import FoundationEssentials
-package import ImageRules
 import LibCrypto
 package import SwarmCore
+package import SwarmModel
 
 /// Reads an image policy that a client sent.
 package enum ImagePolicyDocument {

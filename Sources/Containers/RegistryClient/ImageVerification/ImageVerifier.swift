@@ -1,8 +1,6 @@
-package import ImageRules
 import LibCrypto
-package import RegistryClient
 package import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// The checks of an image policy that need a registry or a scanner. Every failure is a refusal.
 package struct ImageVerifier: Sendable {

@@ -1,7 +1,6 @@
 import FoundationEssentials
-import ImageRules
-import RegistryClient
 import SwarmCore
+import SwarmModel
 
 /// Requests a scanner's verdict on an image.
 struct ScannerClient: Sendable {

@@ -1,5 +1,4 @@
 import LibCrypto
-import RegistryClient
 import SwarmCore
 
 /// Looks in one repository for a signature of one image by one of some keys, and stops at the first.

@@ -1,8 +1,8 @@
 import Glibc
 import LibCrypto
-import LinuxNetwork
 import Logging
-import OverlayEncryption
+import Overlay
+import Reports
 import SwarmCore
 
 /// One of a node's two WireGuard devices, in the kernel or in `wireguard-go`. Its calls block.

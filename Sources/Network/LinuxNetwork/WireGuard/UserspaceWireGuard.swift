@@ -1,6 +1,7 @@
 import CLinux
+import CNetlink
 import Glibc
-import OverlayEncryption
+import Overlay
 import SwarmCore
 
 /// One `wireguard-go` process, which serves one device.

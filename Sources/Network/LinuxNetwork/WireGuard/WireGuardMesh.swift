@@ -1,12 +1,12 @@
 import ClusterSecurity
 import FoundationEssentials
 import Glibc
+import HostSystem
 import LibCrypto
-import LinuxNetwork
 package import Logging
-package import OverlayEncryption
+package import Overlay
+package import Reports
 package import SwarmCore
-import Threading
 
 /// Makes this node's WireGuard devices and their routes match its ``MeshState``.
 ///

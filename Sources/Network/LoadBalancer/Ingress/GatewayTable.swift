@@ -139,5 +139,5 @@ package struct GatewayTable: Sendable, Equatable {
 extension PublishedPort.Key {
     fileprivate var chainName: String { "\(transport.rawValue)_\(port)" }
     /// As the key of a map.
-    var element: String { (address.map { "\($0) . " } ?? "") + "\(transport.rawValue) . \(port)" }
+    package var element: String { (address.map { "\($0) . " } ?? "") + "\(transport.rawValue) . \(port)" }
 }

@@ -23,11 +23,11 @@ package struct PortAdmission: Sendable, Equatable {
         }
     }
 
-    var declaration: String {
+    package var declaration: String {
         Self.refusal.declaration + objects.declaration + map.declaration + baseChains.map(\.declaration).joined()
     }
 
-    func changes(from old: PortAdmission, in table: String) -> (updates: [String], deletions: [String]) {
+    package func changes(from old: PortAdmission, in table: String) -> (updates: [String], deletions: [String]) {
         guard self != old else { return ([], []) }
         var (updates, deletions) = objects.changes(from: old.objects, in: table)
         updates += map.changes(from: old.map, in: table)

@@ -1,39 +1,50 @@
-import SwarmCore
+package import SwarmCore
 
 /// One nftables chain, as text for a new table or as commands that change an existing one.
-struct RuleChain: Sendable, Equatable {
-    var name: String
+package struct RuleChain: Sendable, Equatable {
+    package var name: String
     /// The type, hook and priority of a base chain. Nil for a chain that is only jumped to.
-    var hook: String?
-    var rules: [String]
+    package var hook: String?
+    package var rules: [String]
 
-    var declaration: String {
+    package init(name: String, hook: String? = nil, rules: [String]) {
+        (self.name, self.hook, self.rules) = (name, hook, rules)
+    }
+
+    package var declaration: String {
         let lines: [String] = (hook.map { ["type \($0); policy accept;"] } ?? []) + rules
         return "  chain \(name) {\n" + lines.map { "    \($0)\n" }.joined() + "  }\n"
     }
 
     /// Replaces the rules of the chain, which must exist.
-    func rewrite(in table: String) -> [String] {
+    package func rewrite(in table: String) -> [String] {
         ["flush chain \(table) \(name)"] + rules.map { "add rule \(table) \(name) \($0)" }
     }
 }
 
 /// One nftables map, as text for a new table or as commands that change an existing one.
-struct RuleMap<Key: Hashable & Comparable & Sendable, Value: Equatable & Sendable>: Sendable {
-    var name: String
-    var type: String
-    var elements: [Key: Value]
-    var key: @Sendable (Key) -> String
-    var value: @Sendable (Value) -> String
+package struct RuleMap<Key: Hashable & Comparable & Sendable, Value: Equatable & Sendable>: Sendable {
+    package var name: String
+    package var type: String
+    package var elements: [Key: Value]
+    package var key: @Sendable (Key) -> String
+    package var value: @Sendable (Value) -> String
 
-    var declaration: String {
+    package init(
+        name: String, type: String, elements: [Key: Value], key: @escaping @Sendable (Key) -> String,
+        value: @escaping @Sendable (Value) -> String
+    ) {
+        (self.name, self.type, self.elements, self.key, self.value) = (name, type, elements, key, value)
+    }
+
+    package var declaration: String {
         // One element a line, because an error message quotes the whole line.
         let lines: [String] = elements.sorted { $0.key < $1.key }.map { "\(key($0.key)) : \(value($0.value))" }
         let content: String = lines.isEmpty ? "" : "    elements = { \(lines.joined(separator: ",\n      ")) }\n"
         return "  map \(name) {\n    type \(type)\n\(content)  }\n"
     }
 
-    func changes(from old: RuleMap, in table: String) -> [String] {
+    package func changes(from old: RuleMap, in table: String) -> [String] {
         guard elements != old.elements else { return [] }
         let removed: [String] = old.elements.filter { elements[$0.key] != $0.value }.keys.sorted().map(key)
         let added: [String] = elements.filter { old.elements[$0.key] != $0.value }.sorted { $0.key < $1.key }
@@ -44,30 +55,30 @@ struct RuleMap<Key: Hashable & Comparable & Sendable, Value: Equatable & Sendabl
     }
 }
 
-enum RuleText {
+package enum RuleText {
     /// The protocols that have ports.
-    static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
-    static let port: String = "meta l4proto . th dport"
+    package static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
+    package static let port: String = "meta l4proto . th dport"
 
     /// Lowers the segment size that TCP handshakes through these links announce to what the routes to both ends carry.
     /// Path MTU discovery cannot do that where large packets vanish without an ICMP error.
-    static func segmentClamps(on links: String) -> [String] {
+    package static func segmentClamps(on links: String) -> [String] {
         ["iifname", "oifname"].map { "tcp flags & syn == syn \($0) \(links) tcp option maxseg size set rt mtu" }
     }
 
-    static func set(_ elements: [some CustomStringConvertible]) -> String {
+    package static func set(_ elements: [some CustomStringConvertible]) -> String {
         "{ " + elements.map(\.description).joined(separator: ", ") + " }"
     }
 
     /// Leaves out subnets that lie in others, because nftables may refuse overlapping intervals.
-    static func intervals(_ subnets: [IPv4Subnet]) -> String {
+    package static func intervals(_ subnets: [IPv4Subnet]) -> String {
         set(
             outermost(subnets.sorted { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) }) {
                 $0.overlaps($1)
             })
     }
 
-    static func intervals(_ subnets: [IPv6Subnet]) -> String {
+    package static func intervals(_ subnets: [IPv6Subnet]) -> String {
         set(
             outermost(subnets.sorted { ($0.address, $0.prefixLength) < ($1.address, $1.prefixLength) }) {
                 $0.overlaps($1)
@@ -81,15 +92,15 @@ enum RuleText {
     }
 
     /// The letters and digits of an object's identifier, for the names of its chains and counters.
-    static func identifier(_ id: String) -> String { id.filter { $0.isASCII && ($0.isLetter || $0.isNumber) } }
+    package static func identifier(_ id: String) -> String { id.filter { $0.isASCII && ($0.isLetter || $0.isNumber) } }
 
     /// Joins each list of commands into one transaction and leaves out the empty ones.
-    static func transactions(_ lists: [String]...) -> [String] {
+    package static func transactions(_ lists: [String]...) -> [String] {
         lists.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") + "\n" }
     }
 
     /// Whether nftables reads the name, between quotes, as exactly that link. It has no escape for quotes.
-    static func isLiteral(linkName name: String) -> Bool {
+    package static func isLiteral(linkName name: String) -> Bool {
         name.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f && !"\"\\*".utf8.contains($0) }
     }
 }

@@ -4,6 +4,8 @@ package struct WholeTable: Sendable {
     let name: String
     let content: String
 
+    package init(name: String, content: String) { (self.name, self.content) = (name, content) }
+
     /// One transaction, for a namespace without traffic or a table without NAT.
     package var creation: String { definition(as: name) }
 

@@ -1,4 +1,4 @@
-import Overlay
+import LoadBalancer
 import SwarmCore
 
 /// The rules that apply a network's allow lists to forwarded packets, after the load balancer has chosen a task.

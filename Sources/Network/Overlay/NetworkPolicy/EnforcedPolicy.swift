@@ -1,4 +1,3 @@
-package import Overlay
 package import SwarmCore
 
 /// What a network's rules really enforce, read from the output of `nft list ruleset`.

@@ -1,4 +1,3 @@
-package import Overlay
 package import SwarmCore
 
 /// What the rules of a network are built around. When it changes, the tables are replaced.

@@ -1,4 +1,4 @@
-package import Overlay
+import LoadBalancer
 package import SwarmCore
 
 /// The packets from one source that the allow list of one service has refused.

@@ -1,4 +1,4 @@
-import Overlay
+import LoadBalancer
 import SwarmCore
 
 /// The output of nftables' `list` commands.

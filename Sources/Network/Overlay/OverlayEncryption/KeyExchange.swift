@@ -1,3 +1,4 @@
+package import Reports
 package import SwarmCore
 
 /// One round of keys. Each node makes a key pair for it, and pairs that key only with others of the same round.

@@ -1,3 +1,4 @@
+package import Reports
 package import SwarmCore
 
 /// One node's keys, what it knows of the other nodes', and which key it uses for each of them.

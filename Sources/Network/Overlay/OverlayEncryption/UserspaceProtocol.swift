@@ -1,3 +1,4 @@
+import Reports
 package import SwarmCore
 
 /// The text protocol of `wireguard-go`'s control socket: lines of `key=value`, ended by an empty line.

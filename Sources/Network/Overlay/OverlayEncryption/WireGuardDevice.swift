@@ -1,10 +1,5 @@
+package import Reports
 package import SwarmCore
-
-package enum WireGuardImplementation: String, Sendable, Codable {
-    case kernel
-    /// The program `wireguard-go`.
-    case userspace
-}
 
 /// Another node, as a WireGuard device should know it.
 package struct WireGuardPeer: Sendable, Equatable {

@@ -1,8 +1,8 @@
 import Glibc
-import Listening
-package import NameService
+import HostSystem
 import NIOCore
 import NIOPosix
+package import NameService
 package import SwarmCore
 import Synchronization
 

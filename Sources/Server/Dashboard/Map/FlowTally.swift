@@ -1,3 +1,4 @@
+package import LoadBalancer
 package import Overlay
 package import SwarmCore
 

@@ -1,5 +1,5 @@
 import DockerAPI
-import Explanations
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

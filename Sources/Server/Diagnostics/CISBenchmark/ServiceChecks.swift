@@ -1,4 +1,4 @@
-import Diagnosis
+import Reports
 import SwarmCore
 import SwarmModel
 

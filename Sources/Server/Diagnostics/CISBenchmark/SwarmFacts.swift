@@ -1,4 +1,4 @@
-package import Diagnosis
+package import Reports
 package import SwarmCore
 package import SwarmModel
 

@@ -1,4 +1,4 @@
-package import Diagnosis
+package import Reports
 package import SwarmCore
 
 /// Something that was wrong in one round of checks. It becomes a finding only if it persists.

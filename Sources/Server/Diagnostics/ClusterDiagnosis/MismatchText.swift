@@ -1,4 +1,4 @@
-import Diagnosis
+import Reports
 
 /// Describes the mismatches of one table in a user's terms.
 struct MismatchText {

@@ -1,4 +1,5 @@
 package import Dispatching
+package import LoadBalancer
 package import Overlay
 package import Store
 package import SwarmCore

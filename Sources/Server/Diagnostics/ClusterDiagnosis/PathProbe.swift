@@ -1,5 +1,5 @@
-import Diagnosis
 import Overlay
+import Reports
 package import SwarmCore
 package import SwarmModel
 

@@ -1,5 +1,4 @@
-package import NetworkPolicy
-import Overlay
+package import Overlay
 import Store
 import SwarmCore
 import SwarmModel

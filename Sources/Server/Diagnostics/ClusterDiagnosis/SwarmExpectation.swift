@@ -1,4 +1,4 @@
-package import Diagnosis
+package import Reports
 package import Store
 package import SwarmCore
 package import SwarmModel

@@ -1,12 +1,12 @@
-package import Autoscaling
-package import Explanations
+package import Orchestration
+package import Reports
 package import SwarmCore
 import SwarmModel
 
 extension Explanation {
     /// Adds what the autoscaler does with the service, and why. Its readings are in the leader's memory, not the store.
     package mutating func add(_ status: AutoscaleStatus, at now: Timestamp) {
-        let finding: Finding = AutoscaleFinding(status: status, now: now).finding
+        let finding: ExplainFinding = AutoscaleFinding(status: status, now: now).finding
         self = Explanation(kind: kind, id: id, name: name, summary: summary, findings: findings + [finding])
     }
 }
@@ -17,8 +17,8 @@ private struct AutoscaleFinding {
     let status: AutoscaleStatus
     let now: Timestamp
 
-    var finding: Finding {
-        var finding = Finding(
+    var finding: ExplainFinding {
+        var finding = ExplainFinding(
             severity, topic: "autoscaling", reason: "autoscale-" + status.state.rawValue,
             "autoscaled from \(status.min) to \(Wording.count(status.max, "replica")): \(status.message)")
         if status.evaluatedAt != nil { finding.details = status.metrics.map(\.summary) }
@@ -29,7 +29,7 @@ private struct AutoscaleFinding {
         return finding
     }
 
-    private var severity: Finding.Severity {
+    private var severity: ExplainFinding.Severity {
         switch status.state {
         case .atMaximum, .blocked, .unreadable, .unknown: .problem
         case .scaling, .stabilizing, .updating, .starting: .waiting

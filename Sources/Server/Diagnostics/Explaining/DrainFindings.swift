@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import Store
 import SwarmModel
 
@@ -8,7 +8,7 @@ struct DrainFindings {
     let node: Node
     let context: ExplainContext
 
-    var findings: [Finding] {
+    var findings: [ExplainFinding] {
         let own = context.store.tasks(onNode: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
         let remaining = own.filter { !$0.hasEnded }.sortedByName
         let successors = replacements(for: own)
@@ -29,7 +29,7 @@ struct DrainFindings {
         return findings
     }
 
-    private func holding(_ tasks: [SwarmTask]) -> Finding {
+    private func holding(_ tasks: [SwarmTask]) -> ExplainFinding {
         let quarantined = tasks.first { $0.quarantine != nil && $0.isWanted }
         let message = "the drain waits for \(Wording.count(tasks.count, "task"))"
         var finding = context.finding(
@@ -53,7 +53,7 @@ struct DrainFindings {
         return finding
     }
 
-    private func notRunning(_ entries: [SlottedTask]) -> Finding {
+    private func notRunning(_ entries: [SlottedTask]) -> ExplainFinding {
         let tasks = entries.map(\.task)
         let isStuck = tasks.contains { $0.status.state < .assigned && $0.status.err != nil }
         let message = "\(Wording.count(tasks.count, "replacement")) \(tasks.count == 1 ? "is" : "are") not running yet"

@@ -1,10 +1,10 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
 
-typealias Finding = Explanation.Finding
+typealias ExplainFinding = Explanation.Finding
 
 /// The snapshot, the time and the caller of one explanation, and the names and lists that depend on them.
 final class ExplainContext {
@@ -84,9 +84,10 @@ final class ExplainContext {
     func shown(_ text: String) -> String { audience.seesOutput ? text : ProbeOutput.removed(from: text) }
 
     func finding(
-        _ severity: Finding.Severity, _ topic: Topic, _ reason: String, _ message: String, tasks: [SwarmTask] = []
-    ) -> Finding {
-        var finding = Finding(severity, topic: topic.rawValue, reason: reason, message)
+        _ severity: ExplainFinding.Severity, _ topic: Topic, _ reason: String, _ message: String,
+        tasks: [SwarmTask] = []
+    ) -> ExplainFinding {
+        var finding = ExplainFinding(severity, topic: topic.rawValue, reason: reason, message)
         finding.taskCount = tasks.count
         finding.tasks = first(tasks).map {
             Explanation.TaskReference(id: $0.id, name: name($0), node: $0.nodeID.map(nodeName), isCanary: $0.isCanary)

@@ -1,4 +1,4 @@
-package import Explanations
+package import Reports
 package import Scheduling
 package import Store
 package import SwarmCore

@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmCore
@@ -24,7 +24,7 @@ struct NodeExplanation {
         return Explanation(kind: .node, id: node.id, name: node.displayName, summary: summary, findings: findings)
     }
 
-    private var state: Finding? {
+    private var state: ExplainFinding? {
         guard node.status.state != "ready" else { return nil }
         let cause = node.status.message.map { ": \($0)" } ?? ""
         var finding =
@@ -46,7 +46,7 @@ struct NodeExplanation {
         return finding
     }
 
-    private var reachability: Finding? {
+    private var reachability: ExplainFinding? {
         guard node.managerStatus?.reachability == "unreachable" else { return nil }
         let managers = context.store.nodes.count { $0.managerStatus != nil }
         let reachable = context.store.nodes.count { $0.managerStatus?.reachability == "reachable" }
@@ -56,7 +56,7 @@ struct NodeExplanation {
         return finding
     }
 
-    private var runtime: Finding? {
+    private var runtime: ExplainFinding? {
         guard node.status.state == "ready", node.description.isRuntimeUnresponsive else { return nil }
         let message = "the node keeps its tasks and gets no new ones, because its containerd is not responding"
         var finding = context.finding(.problem, .node, "runtime-unresponsive", message)
@@ -64,7 +64,7 @@ struct NodeExplanation {
         return finding
     }
 
-    private func availability(isEmpty: Bool) -> Finding? {
+    private func availability(isEmpty: Bool) -> ExplainFinding? {
         guard node.spec.availability != "active" else {
             guard isEmpty, runtime == nil, node.status.state == "ready" else { return nil }
             var finding = context.finding(.info, .node, "node-idle", "the node accepts tasks")
@@ -87,7 +87,7 @@ struct NodeExplanation {
         return (FilterReport(requirements: requirements, context: context).failures(fit), fit.failures)
     }
 
-    private var refusedTasks: Finding? {
+    private var refusedTasks: ExplainFinding? {
         struct Need: Hashable {
             var service: ObjectID
             var requirements: [Requirement]
@@ -118,7 +118,7 @@ struct NodeExplanation {
     }
 
     /// The services that exclude the node, and those that choose it last.
-    private var services: [Finding] {
+    private var services: [ExplainFinding] {
         var (excluded, failing): ([String], [String]) = ([], [])
         for service in context.store.services.sorted where context.audience.seesService(service) {
             let lasting = NodeSurvey.requirements(ofNewTaskOf: service).filter { !$0.dependsOnOtherTasks }
@@ -140,7 +140,7 @@ struct NodeExplanation {
         }
     }
 
-    private func reservations(_ holders: [SwarmTask]) -> Finding {
+    private func reservations(_ holders: [SwarmTask]) -> ExplainFinding {
         let offer = node.description.resources
         func reserved(_ amount: (Resources) -> Int64?) -> Int64 {
             holders.reduce(0) { $0.saturatingSubtract(-max(amount($1.spec.reservedResources) ?? 0, 0)) }

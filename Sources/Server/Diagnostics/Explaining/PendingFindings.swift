@@ -1,5 +1,5 @@
 import Allocation
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmModel
@@ -9,7 +9,7 @@ struct PendingFindings {
     let context: ExplainContext
 
     /// All of the tasks have these requirements.
-    func scheduling(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> Finding {
+    func scheduling(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> ExplainFinding {
         if case .slotNode(let node) = requirements.last {
             return StickyFindings(context: context).waiting(tasks, for: node, requirements)
         }
@@ -68,14 +68,14 @@ struct PendingFindings {
         }
     }
 
-    func address(_ tasks: [SwarmTask]) -> Finding {
+    func address(_ tasks: [SwarmTask]) -> ExplainFinding {
         let message = context.sentence(tasks, "waits", "wait") + " for an IP address: \(tasks[0].status.err ?? "")"
         var finding = context.finding(.problem, .network, "no-address", message, tasks: tasks)
         if let service = context.store.services[tasks[0].serviceID ?? ""] { addFullNetworks(of: service, to: &finding) }
         return finding
     }
 
-    func addFullNetworks(of service: Service, to finding: inout Finding) {
+    func addFullNetworks(of service: Service, to finding: inout ExplainFinding) {
         let store = context.store
         let isPublished = service.spec.endpointSpec?.ports?.contains { !$0.isHostMode } == true
         let attached = service.spec.attachments.map { store.networks[$0.target ?? ""] }
@@ -95,7 +95,7 @@ struct PendingFindings {
     }
 
     /// Nil if every published port of the service has its number.
-    func unnumberedPorts(of service: Service) -> Finding? {
+    func unnumberedPorts(of service: Service) -> ExplainFinding? {
         let count = (service.endpoint.ports ?? []).count(where: \.isDynamic)
         guard count > 0 else { return nil }
         let range = "\(PortConfig.dynamicRange.lowerBound)-\(PortConfig.dynamicRange.upperBound)"

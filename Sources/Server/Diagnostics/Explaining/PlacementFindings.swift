@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmModel
@@ -10,7 +10,7 @@ struct PlacementFindings {
     let context: ExplainContext
 
     /// Nil for a replicated service that has no task on a node.
-    func finding(of service: Service, tasks: [SwarmTask]) -> Finding? {
+    func finding(of service: Service, tasks: [SwarmTask]) -> ExplainFinding? {
         let all = NodeSurvey.requirements(ofNewTaskOf: service)
         let lasting = all.filter { !$0.dependsOnOtherTasks }
         let fits = context.nodes.fits(lasting, of: service.id)
@@ -57,7 +57,7 @@ struct PlacementFindings {
     }
 
     /// Nil for a task that has no node or has ended.
-    func finding(of task: SwarmTask) -> Finding? {
+    func finding(of task: SwarmTask) -> ExplainFinding? {
         guard task.status.state >= .assigned, !task.hasEnded else { return nil }
         let all = context.requirements(of: task)
         // The task itself makes its node fail `alone`, and uses up resources there.

@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmCore
@@ -11,7 +11,7 @@ struct PolicyFindings {
 
     private var name: String { Wording.quoted(service.spec.name) }
 
-    var findings: [Finding] { [affinity, stickySlots, rebalancing].compactMap(\.self) }
+    var findings: [ExplainFinding] { [affinity, stickySlots, rebalancing].compactMap(\.self) }
 
     /// How the scheduler chooses among the eligible nodes.
     static func ranking(_ strategy: PlacementStrategy) -> String {
@@ -35,7 +35,7 @@ struct PolicyFindings {
         return "\(rule): \(list.joined(separator: ", "))."
     }
 
-    private var affinity: Finding? {
+    private var affinity: ExplainFinding? {
         let rules = context.affinities(of: service)
         guard !rules.isEmpty else { return nil }
         let fits = context.nodes.fits(rules, of: service.id)
@@ -64,7 +64,7 @@ struct PolicyFindings {
         return finding
     }
 
-    private var stickySlots: Finding? {
+    private var stickySlots: ExplainFinding? {
         guard service.spec.options.placementSticky else { return nil }
         let message = "the slots are sticky: each stays on the node that holds its volumes"
         var finding = context.finding(.info, .placement, "sticky-slots", message)
@@ -75,12 +75,12 @@ struct PolicyFindings {
         return finding
     }
 
-    private var rebalancing: Finding? {
+    private var rebalancing: ExplainFinding? {
         let moving = context.store.tasks(ofService: service.id).filter { $0.activeMove != nil }.sortedByName
         let failures = (service.placementState?.moveFailures ?? [:]).sorted { $0.key < $1.key }
         let isAutomatic = service.spec.options.rebalance
         guard isAutomatic || !moving.isEmpty || !failures.isEmpty else { return nil }
-        var finding: Finding
+        var finding: ExplainFinding
         if !moving.isEmpty {
             let message = context.sentence(moving, "is", "are") + " moving to another node"
             finding = context.finding(.waiting, .placement, "rebalancing", message, tasks: moving)
@@ -111,7 +111,7 @@ struct StickyFindings {
     let context: ExplainContext
 
     /// All of the tasks wait for this node, and have these requirements.
-    func waiting(_ tasks: [SwarmTask], for id: ObjectID, _ requirements: [Requirement]) -> Finding {
+    func waiting(_ tasks: [SwarmTask], for id: ObjectID, _ requirements: [Requirement]) -> ExplainFinding {
         let (node, service) = (context.nodeName(id), context.serviceName(of: tasks[0]))
         let waits = context.sentence(tasks, "waits", "wait") + " for node \(node), which holds the slot's volumes"
         let fit = context.nodes.fits(requirements, of: tasks[0].serviceID ?? "", on: id).first

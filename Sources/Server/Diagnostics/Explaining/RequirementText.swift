@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import Scheduling
 import SwarmModel
 

@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import Scheduling
 import SwarmCore
 import SwarmModel
@@ -9,7 +9,7 @@ struct RestartFindings {
     let context: ExplainContext
 
     /// The latest failure of each slot, with one finding for each cause. Causes that still matter come first.
-    func failures(in slots: [ServiceSurvey.SlotHistory], isJob: Bool) -> [Finding] {
+    func failures(in slots: [ServiceSurvey.SlotHistory], isJob: Bool) -> [ExplainFinding] {
         struct Cause: Hashable {
             var ending: TaskEnding
             var isOngoing: Bool
@@ -59,7 +59,7 @@ struct RestartFindings {
     }
 
     /// The details and the output are those of the latest of the tasks.
-    func finding(_ ending: TaskEnding, _ tasks: [SwarmTask], latest: SlottedTask, isProblem: Bool) -> Finding {
+    func finding(_ ending: TaskEnding, _ tasks: [SwarmTask], latest: SlottedTask, isProblem: Bool) -> ExplainFinding {
         let task = latest.task
         let message = context.sentence(tasks, ending.verbs.singular, ending.verbs.plural)
         var finding = context.finding(isProblem ? .problem : .info, .restart, ending.reason, message, tasks: tasks)
@@ -80,7 +80,7 @@ struct RestartFindings {
     }
 
     /// The slots whose last task the restart policy does not replace. A job's completed slots are no finding.
-    func finished(_ slots: [ServiceSurvey.SlotHistory]) -> [Finding] {
+    func finished(_ slots: [ServiceSurvey.SlotHistory]) -> [ExplainFinding] {
         let tasks = slots.filter(\.isFinished).compactMap(\.tasks.last).filter {
             $0.jobIteration == nil || $0.status.state != .complete
         }
@@ -96,7 +96,7 @@ struct RestartFindings {
         ].compactMap(\.self)
     }
 
-    private func exhausted(_ tasks: [SwarmTask]) -> Finding? {
+    private func exhausted(_ tasks: [SwarmTask]) -> ExplainFinding? {
         guard let task = tasks.first else { return nil }
         let window = task.spec.restartWindow.map { " within \(Wording.duration($0))" } ?? ""
         let limit = Wording.count(task.spec.restartMaxAttempts, "restart attempt")
@@ -106,7 +106,7 @@ struct RestartFindings {
         return finding
     }
 
-    private func notRestarted(_ tasks: [SwarmTask], _ severity: Finding.Severity) -> Finding? {
+    private func notRestarted(_ tasks: [SwarmTask], _ severity: ExplainFinding.Severity) -> ExplainFinding? {
         guard let task = tasks.first else { return nil }
         let cause = "the restart condition is \(task.spec.restartCondition)"
         let message = context.sentence(tasks, "has ended and is", "have ended and are") + " not restarted: \(cause)"

@@ -1,5 +1,5 @@
-import Explanations
-import JobRuns
+import Jobs
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
@@ -24,14 +24,14 @@ struct RunFindings {
         return job.log.lastFinished.map { "idle; last run: \($0.state.rawValue)" } ?? "idle; it has not run yet"
     }
 
-    var findings: [Finding] {
+    var findings: [ExplainFinding] {
         let blocked = problem.map { context.finding(.problem, .runs, "cannot-run", "the job cannot run: \($0)") }
         return [blocked, lastRun].compactMap(\.self) + job.log.runs(.waiting).map(wait) + [next].compactMap(\.self)
     }
 
     private var name: String { Wording.quoted(job.name) }
 
-    private var lastRun: Finding? {
+    private var lastRun: ExplainFinding? {
         guard let run = job.log.lastFinished, run.state != .succeeded,
             job.log.run(scheduledAt: run.scheduledAt)?.number == run.number
         else { return nil }
@@ -56,7 +56,7 @@ struct RunFindings {
         return finding
     }
 
-    private func wait(of run: JobRun) -> Finding {
+    private func wait(of run: JobRun) -> ExplainFinding {
         var finding = context.finding(
             .waiting, .runs, run.lacksParents ? "waiting-for-parents" : "waiting-for-run",
             "run \(run.number) waits: \(run.reason ?? "it is about to start")")
@@ -64,8 +64,8 @@ struct RunFindings {
         return finding
     }
 
-    private var next: Finding? {
-        var finding: Finding
+    private var next: ExplainFinding? {
+        var finding: ExplainFinding
         if job.options.cronSuspend {
             finding = context.finding(.info, .runs, "suspended", "the job is suspended, and runs only on request")
             finding.remedies = ["Resume it with `swarmctl service update --cron-suspend=false \(name)`."]

@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import Store
 import SwarmModel
 
@@ -49,7 +49,7 @@ struct ServiceExplanation {
             + (serving < running ? ", \(serving) serving" : "") + canaries
     }
 
-    private var surplus: Finding? {
+    private var surplus: ExplainFinding? {
         let tasks: [SwarmTask] = survey.slots.compactMap { $0.tasks.first(where: \.isWanted) }
         let serving: [SwarmTask] = tasks.filter(\.isServing)
         guard service.spec.replicas > 0, tasks.count > service.spec.replicas, serving.count == 1 else { return nil }
@@ -57,7 +57,7 @@ struct ServiceExplanation {
         return context.finding(.info, .scheduling, "last-serving-task", message, tasks: serving)
     }
 
-    private var withoutTasks: Finding? {
+    private var withoutTasks: ExplainFinding? {
         let (spec, addresses) = (service.spec, service.spec.options.externalAddresses)
         guard addresses.isEmpty else {
             let message = "the service runs no tasks: its endpoints are addresses outside the swarm"

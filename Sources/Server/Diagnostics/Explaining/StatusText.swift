@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import SwarmModel
 
 /// Classifies the errors and messages that agents and the reconciler store. The store has only their text, and the

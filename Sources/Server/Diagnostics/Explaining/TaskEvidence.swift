@@ -1,4 +1,4 @@
-package import Explanations
+package import Reports
 package import SwarmCore
 
 /// What a task's node has beyond the store. Nodes send it to managers, so its property names are part of the protocol.

@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
@@ -9,7 +9,7 @@ struct TaskExplanation {
     private let task: SwarmTask
     private let context: ExplainContext
     private let history: ServiceSurvey.SlotHistory?
-    private let updates: [Finding]
+    private let updates: [ExplainFinding]
 
     init(_ task: SwarmTask, _ context: ExplainContext) {
         (self.task, self.context) = (task, context)
@@ -43,7 +43,7 @@ struct TaskExplanation {
         return task.isCanary == true ? "canary, \(state)" : state
     }
 
-    private var ownEnd: [Finding] {
+    private var ownEnd: [ExplainFinding] {
         let restarts = RestartFindings(context: context)
         let successor = slot.drop { $0.id != task.id }.dropFirst().first
         let ending = TaskEnding(of: task, successor: successor, context)
@@ -59,7 +59,7 @@ struct TaskExplanation {
     }
 
     /// An earlier task that is still meant to run is about to be replaced, and has no end to explain.
-    private var predecessorsEnd: [Finding] {
+    private var predecessorsEnd: [ExplainFinding] {
         let ended = earlier.filter { $0.hasEnded || !$0.isWanted }
         guard let previous = ended.last else { return [] }
         let restarts = RestartFindings(context: context)

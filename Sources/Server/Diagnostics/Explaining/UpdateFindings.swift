@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import SwarmCore
 import SwarmModel
 
@@ -14,7 +14,7 @@ struct UpdateFindings {
     private var operation: String { isRollback ? "rollback" : "update" }
     private var rollBack: String { "`swarmctl service rollback \(Wording.quoted(name))`" }
 
-    var findings: [Finding] {
+    var findings: [ExplainFinding] {
         guard let status = service.updateStatus else { return [] }
         if service.stableSpec != nil, let progress = service.canary { return [canary(progress)] }
         guard let update = survey.update else { return status.isInProgress ? [] : [ended(status)] }
@@ -23,7 +23,7 @@ struct UpdateFindings {
         return findings
     }
 
-    private func ended(_ status: UpdateStatus) -> Finding {
+    private func ended(_ status: UpdateStatus) -> ExplainFinding {
         let time = status.completedAt.map { " \(context.ago($0))" } ?? ""
         let message = isRollback ? "the service was rolled back\(time)" : "the last update completed\(time)"
         var finding = context.finding(.info, .update, isRollback ? "rolled-back" : "update-completed", message)
@@ -31,7 +31,7 @@ struct UpdateFindings {
         return finding
     }
 
-    private func paused(_ status: UpdateStatus) -> Finding {
+    private func paused(_ status: UpdateStatus) -> ExplainFinding {
         var finding = context.finding(.problem, .update, "update-paused", context.shown(status.message ?? "paused"))
         finding.remedies = ["Fix the cause, then continue with `swarmctl service update \(Wording.quoted(name))`."]
         if service.previousSpec != nil, !isRollback { finding.remedies.append("Or go back with \(rollBack).") }
@@ -39,8 +39,8 @@ struct UpdateFindings {
     }
 
     /// Never empty.
-    private func holds(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [Finding] {
-        var findings: [Finding] = []
+    private func holds(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [ExplainFinding] {
+        var findings: [ExplainFinding] = []
         if StatusText.awaitsAddress(status) {
             var finding = context.finding(.problem, .update, "update-awaits-address", status.message ?? "")
             PendingFindings(context: context).addFullNetworks(of: service, to: &finding)
@@ -69,7 +69,7 @@ struct UpdateFindings {
         return [context.finding(.waiting, .update, "update-in-progress", "the \(operation) is in progress")]
     }
 
-    private func waiting(_ update: ServiceSurvey.Update) -> Finding {
+    private func waiting(_ update: ServiceSurvey.Update) -> ExplainFinding {
         let subject = context.sentence(update.waiting, "takes", "take")
         let message = "the \(operation) waits until \(subject) traffic"
         var finding = context.finding(.waiting, .update, "update-awaits-tasks", message, tasks: update.waiting)
@@ -95,7 +95,7 @@ struct UpdateFindings {
         return config.action == "continue" && survey.update?.waiting.isEmpty == false ? "moves on" : "pauses"
     }
 
-    private func addDeadline(to finding: inout Finding, action: String) {
+    private func addDeadline(to finding: inout ExplainFinding, action: String) {
         finding.until = survey.deadline
         finding.details.append(
             survey.deadline.map { "Without progress, the \(operation) \(action) in \(context.left(until: $0))." }
@@ -124,15 +124,15 @@ struct UpdateFindings {
         return lines
     }
 
-    private func canary(_ progress: CanaryProgress) -> Finding {
+    private func canary(_ progress: CanaryProgress) -> ExplainFinding {
         let (steps, tasks) = (service.spec.options.canarySteps, survey.canaries)
         let step = steps.indices.contains(progress.step) ? steps[progress.step] : nil
         let place = step.map { "at step \(progress.step + 1) of \(steps.count) (\($0.share))" } ?? "after its last step"
-        func make(_ reason: String, _ text: String) -> Finding {
+        func make(_ reason: String, _ text: String) -> ExplainFinding {
             context.finding(.waiting, .update, reason, "the canary \(text)", tasks: tasks)
         }
         let promote = "`swarmctl service promote \(Wording.quoted(name))`"
-        var finding: Finding
+        var finding: ExplainFinding
         if let step, let since = progress.holdingSince {
             if let hold = step.hold {
                 finding = make("canary-holding", "holds \(place) for \(context.left(until: since + hold)) more")

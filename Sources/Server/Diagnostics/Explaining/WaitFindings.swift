@@ -1,5 +1,5 @@
-import Explanations
 import Orchestration
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
@@ -17,7 +17,7 @@ struct WaitFindings {
 
     let context: ExplainContext
 
-    func findings(_ tasks: [SlottedTask]) -> [Finding] {
+    func findings(_ tasks: [SlottedTask]) -> [ExplainFinding] {
         var order: [TaskWait] = []
         var groups: [TaskWait: [SlottedTask]] = [:]
         for entry in tasks {
@@ -37,7 +37,7 @@ struct WaitFindings {
         return "\(name) \(wait.verbs.singular)" + (detail(wait, entry).map { ": \($0)" } ?? "")
     }
 
-    private func finding(for wait: TaskWait, _ entries: [SlottedTask]) -> Finding {
+    private func finding(for wait: TaskWait, _ entries: [SlottedTask]) -> ExplainFinding {
         let tasks = entries.map(\.task)
         if case .address = wait { return PendingFindings(context: context).address(tasks) }
         if case .node(let needs) = wait { return PendingFindings(context: context).scheduling(tasks, needs) }
@@ -53,7 +53,7 @@ struct WaitFindings {
         return finding
     }
 
-    private func classify(_ wait: TaskWait, _ tasks: [SwarmTask]) -> (Finding.Severity, Topic, String) {
+    private func classify(_ wait: TaskWait, _ tasks: [SwarmTask]) -> (ExplainFinding.Severity, Topic, String) {
         switch wait {
         case .allocation, .address, .node: (.waiting, .scheduling, "awaits-scheduler")
         case .restartDelay: (.waiting, .restart, "restart-delay")
@@ -134,7 +134,7 @@ struct WaitFindings {
         return "pulling image \(image)\(mounting) or setting up its networks"
     }
 
-    private func addAdvice(for wait: TaskWait, _ task: SwarmTask, to finding: inout Finding) {
+    private func addAdvice(for wait: TaskWait, _ task: SwarmTask, to finding: inout ExplainFinding) {
         let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
         switch wait {
         case .predecessor, .storage, .stop:

@@ -1,5 +1,4 @@
 import Admission
-import ImageRules
 package import Store
 import SwarmCore
 import SwarmModel

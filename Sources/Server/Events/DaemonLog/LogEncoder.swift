@@ -1,4 +1,3 @@
-import AuditLog
 package import SwarmCore
 
 /// Formats an entry as one line of logfmt or JSON.

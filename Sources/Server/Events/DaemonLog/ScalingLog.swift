@@ -1,4 +1,4 @@
-import Autoscaling
+import Orchestration
 import SwarmModel
 
 /// The log entry for a step of the autoscaler.

@@ -1,8 +1,8 @@
 package import Dispatching
+package import LoadBalancer
 package import Overlay
 package import SwarmCore
 import SwarmModel
-package import TraceExport
 import Tracing
 
 /// Finds the traced tasks that an update of a node's networking adds to its balancers, or removes from them.

@@ -2,7 +2,6 @@ package import Store
 package import SwarmCore
 import SwarmModel
 import SwarmNode
-package import TraceExport
 import Tracing
 
 /// Follows traced changes through a manager's commits, and assembles the spans of the leader's work.

@@ -1,7 +1,6 @@
 import Store
 import SwarmCore
 import SwarmModel
-import TraceExport
 
 /// A traced change of a service. It decides which of the service's later task changes it has caused.
 struct ServiceChange: Sendable {

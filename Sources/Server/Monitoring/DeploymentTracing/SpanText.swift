@@ -1,4 +1,4 @@
-import AuditLog
+import Events
 package import SwarmModel
 package import Tracing
 

@@ -1,7 +1,6 @@
 package import Dispatching
 package import SwarmCore
 package import SwarmModel
-package import TraceExport
 
 /// Says that a traced change starts or stops a task. Managers send it with assignments, so its keys never change.
 package struct TaskTrace: Sendable, Equatable, Codable {

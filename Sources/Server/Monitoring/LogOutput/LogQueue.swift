@@ -1,8 +1,8 @@
-package import DaemonLog
+package import Events
 import Glibc
+import HostSystem
 package import SwarmCore
 import Synchronization
-import Threading
 
 /// Rate-limits and formats log entries, and writes them on its own thread. A caller never waits for the output.
 package final class LogQueue: Sendable {

@@ -1,4 +1,4 @@
-package import DaemonLog
+package import Events
 package import Logging
 
 /// Passes swift-log's events to a ``LogQueue``.

@@ -1,7 +1,7 @@
+import HostSystem
 package import Ports
 package import SwarmCore
 package import Telemetry
-import Threading
 
 /// Reads what this node and its containers use, straight from /proc and /sys, on a thread of its own.
 package actor UsageSampler {

@@ -1,4 +1,3 @@
-import AccessControl
 import DockerAPI
 import EngineHTTP
 import ServiceLifecycle

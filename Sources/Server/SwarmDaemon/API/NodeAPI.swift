@@ -1,7 +1,6 @@
 import Dispatching
 import DockerAPI
 import LogGathering
-import NodeLifecycle
 import Ports
 import Store
 import SwarmCore

@@ -1,8 +1,7 @@
-import AccessControl
 import ClusterSecurity
+import DockerAPI
 import FoundationEssentials
 import Logging
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmNode

@@ -1,6 +1,6 @@
-import AuditLog
 import DockerAPI
 import EngineHTTP
+import Events
 import NIOHTTP1
 import Store
 import SwarmCore

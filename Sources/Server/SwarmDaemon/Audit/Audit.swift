@@ -1,6 +1,6 @@
-import AuditLog
 import ClusterSecurity
 import DockerAPI
+import Events
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,5 +1,5 @@
-import AuditLog
 import ClusterSecurity
+import Events
 import FoundationEssentials
 import Glibc
 import SwarmCore

@@ -1,5 +1,5 @@
-import AuditLog
 import ClusterSecurity
+import Events
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,6 @@
-import AuditLog
 import DockerAPI
 import EngineHTTP
+import Events
 import NIOCore
 import NIOHTTP1
 import Store

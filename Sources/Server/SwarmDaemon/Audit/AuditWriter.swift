@@ -1,11 +1,11 @@
-import AuditLog
 import CoreMetrics
+import Events
 import FoundationEssentials
+import HostSystem
 import Logging
 import SwarmCore
 import SwarmNode
 import Telemetry
-import Threading
 
 /// Owns the node's audit journal, on a thread of its own.
 actor AuditWriter {

@@ -1,7 +1,7 @@
-import Autoscaling
 import Consensus
 import Logging
-import PrometheusQuery
+import Monitoring
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,6 @@
-import Autoscaling
 import CoreMetrics
-import NodeUsage
+import Monitoring
+import Orchestration
 import SwarmModel
 import Telemetry
 

@@ -1,8 +1,8 @@
-import Autoscaling
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel

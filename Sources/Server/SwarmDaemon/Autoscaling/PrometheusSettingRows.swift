@@ -1,6 +1,5 @@
-import PrometheusQuery
+import Monitoring
 import SwarmCore
-import TraceExport
 
 /// The daemon's settings for the server that answers `autoscale.query`.
 enum PrometheusSettingRows {

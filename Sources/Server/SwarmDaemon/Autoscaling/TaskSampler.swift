@@ -1,6 +1,6 @@
-import Autoscaling
 import LinuxNetwork
-import NodeUsage
+import Monitoring
+import Orchestration
 import Ports
 import SwarmCore
 import SwarmModel

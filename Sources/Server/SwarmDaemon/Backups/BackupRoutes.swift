@@ -1,4 +1,4 @@
-import Backup
+import ClusterSecurity
 import EngineHTTP
 import FoundationEssentials
 import NIOCore

@@ -1,4 +1,4 @@
-import Backup
+import ClusterSecurity
 import NIOPosix
 import Store
 import SwarmCore

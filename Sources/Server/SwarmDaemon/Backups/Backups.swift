@@ -1,7 +1,6 @@
-import Backup
+import ClusterSecurity
 import Consensus
 import Logging
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,4 @@
-import Backup
+import ClusterSecurity
 import CoreMetrics
 import Logging
 import SwarmCore

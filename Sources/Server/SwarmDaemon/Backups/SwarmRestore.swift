@@ -1,4 +1,3 @@
-import Backup
 import ClusterSecurity
 import Consensus
 import LibCrypto

@@ -4,7 +4,6 @@ import ContainerdRuntime
 import DockerAPI
 import EngineHTTP
 import ImageBuilding
-import ImageRules
 import NIOHTTP1
 import Store
 import SwarmCore

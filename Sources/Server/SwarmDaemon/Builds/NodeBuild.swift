@@ -2,7 +2,6 @@ import BuildPlanning
 import EngineHTTP
 import FoundationEssentials
 import ImageBuilding
-import ImageRules
 import NameService
 import Ports
 import SwarmCore

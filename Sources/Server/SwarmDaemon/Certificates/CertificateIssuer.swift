@@ -1,7 +1,6 @@
 import ClusterSecurity
 import LibCrypto
 import Logging
-import NodeLifecycle
 import SwarmCore
 import SwarmModel
 import SwarmNode

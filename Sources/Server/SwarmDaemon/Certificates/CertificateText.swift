@@ -1,8 +1,8 @@
 import ClusterSecurity
 import LibCrypto
-import NodeLifecycle
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
 /// Certificates as PEM text, the form in which the store and the calls between nodes hold them.
 enum CertificateText {

@@ -2,7 +2,6 @@ import ClusterSecurity
 import Dispatching
 import LibCrypto
 import Logging
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

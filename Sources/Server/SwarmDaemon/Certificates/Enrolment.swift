@@ -1,7 +1,6 @@
 import ClusterSecurity
 import LibCrypto
 import Logging
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,5 +1,5 @@
-import LogOutput
 import Logging
+import Monitoring
 import Ports
 import SwarmCore
 import SwarmNode

@@ -1,4 +1,4 @@
-import DaemonLog
+import Events
 import Ports
 
 /// The log entries that a node writes about its own containers, whether they are tasks or not.

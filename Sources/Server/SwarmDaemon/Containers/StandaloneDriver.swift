@@ -2,7 +2,6 @@ import ClusterSecurity
 import Dispatching
 import FoundationEssentials
 import Logging
-import NodeLifecycle
 import Ports
 import SwarmCore
 import SwarmModel

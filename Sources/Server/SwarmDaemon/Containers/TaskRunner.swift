@@ -1,10 +1,10 @@
 import Execution
 import Logging
+import Monitoring
 import Ports
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import TraceExport
 import Tracing
 
 /// Performs the agent's effects on task containers, and reports the results to it.

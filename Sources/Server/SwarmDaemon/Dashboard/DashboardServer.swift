@@ -1,6 +1,6 @@
-import AccessControl
 import ClusterSecurity
 import Dashboard
+import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import Logging

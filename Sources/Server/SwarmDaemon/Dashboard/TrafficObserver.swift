@@ -1,7 +1,6 @@
 import Dashboard
 import LinuxNetwork
 import Logging
-import NetworkPolicy
 import Overlay
 import SwarmCore
 

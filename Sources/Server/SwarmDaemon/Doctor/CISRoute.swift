@@ -1,12 +1,10 @@
-import CISBenchmark
-import Diagnosis
+import Diagnostics
 import EngineHTTP
 import FoundationEssentials
-import ImageRules
 import LibCrypto
 import NIOHTTP1
-import NodeLifecycle
 import Ports
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,10 +1,10 @@
-import ClusterDiagnosis
-import Diagnosis
+import Diagnostics
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import Membership
 import NIOHTTP1
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,16 +1,15 @@
-import ClusterDiagnosis
 import DNSServer
-import Diagnosis
+import Diagnostics
 import Dispatching
+import HostSystem
 import LinuxNetwork
-import NetworkPolicy
-import NodeLifecycle
+import LoadBalancer
 import Overlay
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Threading
 
 /// Reads this node's store, assignment, DNS and kernel state for a manager's cluster check. It changes nothing.
 actor NodeInspector {

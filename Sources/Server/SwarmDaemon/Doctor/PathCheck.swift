@@ -1,4 +1,4 @@
-import ClusterDiagnosis
+import Diagnostics
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,9 +1,8 @@
-import ClusterDiagnosis
+import Diagnostics
 import Dispatching
 import LinuxNetwork
 import Membership
 import NIOPosix
-import NodeLifecycle
 import Overlay
 import SwarmCore
 import SwarmModel

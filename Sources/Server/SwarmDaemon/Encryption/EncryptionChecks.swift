@@ -1,13 +1,12 @@
-import Diagnosis
+import LinuxNetwork
 import Membership
 import NIOPosix
 import Overlay
-import OverlayEncryption
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import WireGuard
 
 /// The part of `swarmctl doctor` that is about encrypted networks.
 struct EncryptionChecks: Sendable {

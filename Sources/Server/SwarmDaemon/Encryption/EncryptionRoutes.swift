@@ -2,7 +2,8 @@ import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
-import OverlayEncryption
+import Overlay
+import Reports
 import SwarmCore
 import SwarmModel
 import SwarmNode

@@ -1,10 +1,9 @@
 import Dispatching
+import LinuxNetwork
 import Logging
 import Overlay
-import OverlayEncryption
 import SwarmCore
 import SwarmNode
-import WireGuard
 
 /// Runs WireGuard while this node has encrypted networks: it repairs the devices, and exchanges keys with the leader.
 ///

@@ -1,5 +1,5 @@
 import Logging
-import OverlayEncryption
+import Overlay
 import SwarmCore
 import SwarmModel
 import SwarmNode

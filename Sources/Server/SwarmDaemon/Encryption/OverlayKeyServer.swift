@@ -1,5 +1,6 @@
 import Logging
-import OverlayEncryption
+import Overlay
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

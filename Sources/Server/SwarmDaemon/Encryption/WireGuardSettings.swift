@@ -1,6 +1,7 @@
-import OverlayEncryption
+import LinuxNetwork
+import Overlay
+import Reports
 import SwarmCore
-import WireGuard
 
 /// The daemon's settings for encrypted networks.
 struct WireGuardSettings: Sendable, Equatable {

@@ -1,9 +1,9 @@
+import Diagnostics
 import DockerAPI
 import EngineHTTP
-import Explaining
-import Explanations
 import FoundationEssentials
 import NIOHTTP1
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,6 @@
-import Explaining
-import Explanations
+import Diagnostics
 import Ports
+import Reports
 import SwarmCore
 import SwarmModel
 import SwarmNode

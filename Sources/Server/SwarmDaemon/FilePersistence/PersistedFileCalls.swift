@@ -1,4 +1,3 @@
-import FilePersistence
 import Store
 import SwarmCore
 import SwarmModel

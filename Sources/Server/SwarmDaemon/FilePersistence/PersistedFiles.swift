@@ -1,6 +1,5 @@
 import CoreMetrics
 import Dispatching
-import FilePersistence
 import Logging
 import Ports
 import SwarmCore

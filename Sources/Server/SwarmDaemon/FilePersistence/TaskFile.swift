@@ -1,6 +1,6 @@
-import FilePersistence
 import Ports
 import SwarmCore
+import SwarmNode
 import Synchronization
 
 /// The file of `persist.file` in one container.

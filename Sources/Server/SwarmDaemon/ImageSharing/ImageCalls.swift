@@ -1,4 +1,4 @@
-import ImageSharing
+import Execution
 import SwarmCore
 
 /// The calls with which nodes share images.

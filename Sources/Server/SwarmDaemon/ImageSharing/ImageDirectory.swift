@@ -1,4 +1,4 @@
-import ImageSharing
+import Execution
 import Store
 import SwarmCore
 import SwarmModel

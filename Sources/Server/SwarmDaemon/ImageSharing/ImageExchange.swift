@@ -1,8 +1,7 @@
 import ClusterSecurity
 import ContainerdRuntime
-import ImageSharing
-import ImageVerification
-import NodeLifecycle
+import Execution
+import RegistryClient
 import SwarmCore
 import SwarmNode
 import Transport

@@ -1,5 +1,5 @@
 import CoreMetrics
-import ImageSharing
+import Execution
 import Logging
 import Store
 import SwarmCore

@@ -1,6 +1,6 @@
 import ContainerdRuntime
 import CoreMetrics
-import ImageSharing
+import Execution
 import SwarmCore
 import Telemetry
 

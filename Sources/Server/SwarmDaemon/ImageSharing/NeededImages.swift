@@ -1,5 +1,5 @@
+import Execution
 import FoundationEssentials
-import ImageSharing
 import Orchestration
 import Store
 import SwarmCore

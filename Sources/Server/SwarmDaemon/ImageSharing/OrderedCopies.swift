@@ -1,6 +1,6 @@
 import ContainerdRuntime
-import ImageSharing
-import ImageVerification
+import Execution
+import RegistryClient
 import SwarmCore
 
 /// Runs the fetches that the leader orders. One can outlast many calls, which the leader repeats until it ends.

@@ -1,6 +1,5 @@
-import ImageRules
-import ImageVerification
 import Ports
+import RegistryClient
 import Store
 import SwarmCore
 import SwarmModel

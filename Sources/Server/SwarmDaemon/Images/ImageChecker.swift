@@ -1,8 +1,7 @@
 import FoundationEssentials
-import ImageRules
-import ImageVerification
 import RegistryClient
 import SwarmCore
+import SwarmModel
 import Synchronization
 
 /// Verifies images with this daemon's registry settings, a limited number at a time.

@@ -1,8 +1,7 @@
 import Dispatching
 import FoundationEssentials
-import ImageRules
-import ImageVerification
 import Logging
+import RegistryClient
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,10 +1,9 @@
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
-import ImageRules
-import ImageVerification
 import NIOCore
 import NIOHTTP1
+import RegistryClient
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,5 +1,5 @@
 import DockerAPI
-import JobRuns
+import Jobs
 import SwarmCore
 import SwarmModel
 import Telemetry

@@ -1,5 +1,4 @@
-import Cron
-import JobRuns
+import Jobs
 import Logging
 import Store
 import SwarmCore

@@ -1,7 +1,6 @@
-import Cron
 import EngineHTTP
 import FoundationEssentials
-import JobRuns
+import Jobs
 import NIOHTTP1
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,5 @@
-import Cron
 import FoundationEssentials
-import JobRuns
+import Jobs
 import SwarmCore
 
 /// The system's time zone files.

@@ -1,6 +1,5 @@
 import ClusterSecurity
 import Logging
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

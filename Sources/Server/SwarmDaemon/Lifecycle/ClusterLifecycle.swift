@@ -1,8 +1,7 @@
 import ClusterSecurity
-import Dispatching
 import Consensus
+import Dispatching
 import Logging
-import NodeLifecycle
 import Ports
 import Store
 import SwarmCore

@@ -1,4 +1,3 @@
-import NodeLifecycle
 import Store
 import SwarmCore
 import SwarmModel

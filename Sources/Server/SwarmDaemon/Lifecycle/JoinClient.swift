@@ -1,6 +1,5 @@
 import ClusterSecurity
 import LibCrypto
-import NodeLifecycle
 import SwarmCore
 import SwarmModel
 import SwarmNode

@@ -4,7 +4,6 @@ import Consensus
 import Dispatching
 import Logging
 import Membership
-import NodeLifecycle
 import Overlay
 import Persistence
 import Ports

@@ -1,6 +1,5 @@
 import ClusterSecurity
 import LogGathering
-import NodeLifecycle
 import Ports
 import Store
 import SwarmCore

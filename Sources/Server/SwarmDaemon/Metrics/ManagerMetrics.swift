@@ -1,5 +1,5 @@
 import DockerAPI
-import NodeUsage
+import Monitoring
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,8 +1,8 @@
 import DockerAPI
 import EngineHTTP
+import Monitoring
 import NIOCore
 import NIOHTTP1
-import NodeUsage
 import Ports
 import SwarmNode
 import Telemetry

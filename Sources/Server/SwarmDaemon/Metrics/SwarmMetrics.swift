@@ -1,5 +1,5 @@
 import Membership
-import NodeUsage
+import Monitoring
 import SwarmCore
 import SwarmModel
 import SwarmNode

@@ -1,6 +1,6 @@
 import CoreMetrics
 import LinuxNetwork
-import NetworkPolicy
+import Overlay
 import SwarmCore
 import Telemetry
 

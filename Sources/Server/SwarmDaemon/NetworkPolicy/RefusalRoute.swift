@@ -1,7 +1,7 @@
 import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
-import NetworkPolicy
+import Overlay
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,6 @@
-import DaemonLog
-import LogOutput
+import Events
 import Logging
+import Monitoring
 import Store
 import SwarmCore
 import SwarmModel

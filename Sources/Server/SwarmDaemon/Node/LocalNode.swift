@@ -1,5 +1,4 @@
 import Logging
-import NodeLifecycle
 import Ports
 import Store
 import SwarmCore

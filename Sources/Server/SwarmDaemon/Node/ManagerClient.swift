@@ -1,5 +1,4 @@
 import Dispatching
-import NodeLifecycle
 import SwarmCore
 import SwarmNode
 import Transport

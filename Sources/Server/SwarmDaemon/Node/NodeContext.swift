@@ -1,7 +1,6 @@
 import Logging
-import NodeUsage
+import Monitoring
 import SwarmNode
-import TraceExport
 
 /// What all parts of a node share, and none of them changes.
 final class NodeContext: Sendable {

@@ -2,7 +2,6 @@ import Consensus
 import Dispatching
 import Logging
 import Membership
-import NodeLifecycle
 import Persistence
 import Scheduling
 import Store

@@ -1,5 +1,5 @@
 import Dispatching
-import NodeUsage
+import Monitoring
 import Scheduling
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,5 @@
 import Dispatching
 import Logging
-import NodeLifecycle
 import PeerRelay
 import Peering
 import Store

@@ -1,8 +1,7 @@
+import ClusterSecurity
 import Dispatching
 import LibCrypto
-import ClusterSecurity
 import NameService
-import NodeLifecycle
 import Peering
 import Store
 import SwarmCore

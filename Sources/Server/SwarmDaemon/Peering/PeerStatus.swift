@@ -1,5 +1,5 @@
-import Diagnosis
 import Peering
+import Reports
 import Store
 import SwarmCore
 import SwarmModel

@@ -1,6 +1,7 @@
 import CoreMetrics
 import DNSServer
 import LinuxNetwork
+import LoadBalancer
 import NameService
 import Overlay
 import SwarmCore

@@ -1,6 +1,7 @@
 import ClusterSecurity
 import Consensus
 import ContainerdRuntime
+import LoadBalancer
 import Membership
 import NameService
 import Overlay

@@ -1,6 +1,6 @@
-import Backup
+import ClusterSecurity
 import ContainerdRuntime
-import DaemonLog
+import Events
 import Logging
 import RegistryClient
 import SwarmCore

@@ -1,4 +1,4 @@
-import NodeStreams
+import EngineHTTP
 import SwarmCore
 import Transport
 

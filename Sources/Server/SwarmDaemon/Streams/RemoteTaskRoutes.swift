@@ -2,7 +2,6 @@ import ContainerdRuntime
 import DockerAPI
 import EngineHTTP
 import NIOHTTP1
-import NodeStreams
 import SwarmCore
 import SwarmModel
 

@@ -1,7 +1,7 @@
 import Logging
+import Monitoring
 import SwarmCore
 import SwarmNode
-import TraceExport
 
 /// The daemon's tracer and its exporter.
 struct DaemonTracing: Sendable {

@@ -1,12 +1,12 @@
-import DeploymentTracing
 import Dispatching
 import Execution
+import LoadBalancer
+import Monitoring
 import Overlay
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import TraceExport
 import Tracing
 
 extension PeerField where Value == [TaskTrace] {

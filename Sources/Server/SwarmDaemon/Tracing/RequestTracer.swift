@@ -1,7 +1,7 @@
 import EngineHTTP
+import Monitoring
 import NIOHTTP1
 import SwarmModel
-import TraceExport
 import Tracing
 
 /// Records a span for an API request, around its auditor.

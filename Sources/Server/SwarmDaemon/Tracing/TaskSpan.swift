@@ -1,8 +1,7 @@
-import DeploymentTracing
 import Execution
+import Monitoring
 import SwarmCore
 import SwarmModel
-import TraceExport
 import Tracing
 
 /// Records one operation on a traced task's container.

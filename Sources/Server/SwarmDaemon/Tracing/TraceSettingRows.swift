@@ -1,5 +1,5 @@
+import Monitoring
 import SwarmCore
-import TraceExport
 
 /// The daemon's settings for traces. They take precedence over OpenTelemetry's variables.
 enum TraceSettingRows {

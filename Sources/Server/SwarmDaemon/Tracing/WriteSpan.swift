@@ -1,8 +1,7 @@
-import DeploymentTracing
+import Monitoring
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import TraceExport
 import Tracing
 
 /// The span of a traced write, from its arrival at the node machine until the leader's answer.

@@ -1,6 +1,5 @@
-import EventWebhook
+import Events
 import FoundationEssentials
-import ImageVerification
 import LibCrypto
 import Logging
 import RegistryClient

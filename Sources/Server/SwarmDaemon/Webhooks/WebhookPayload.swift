@@ -1,4 +1,4 @@
-import EventWebhook
+import Events
 import FoundationEssentials
 import LibCrypto
 import SwarmCore

@@ -1,6 +1,6 @@
 import ClusterSecurity
 import CoreMetrics
-import EventWebhook
+import Events
 import Logging
 import Store
 import SwarmCore

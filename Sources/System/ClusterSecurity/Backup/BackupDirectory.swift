@@ -1,4 +1,3 @@
-import ClusterSecurity
 import FoundationEssentials
 import Glibc
 package import SwarmCore

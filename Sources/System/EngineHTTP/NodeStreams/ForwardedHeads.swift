@@ -1,4 +1,3 @@
-import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
 import SwarmCore

@@ -1,4 +1,3 @@
-package import EngineHTTP
 import NIOCore
 import NIOHTTP1
 import SwarmModel

@@ -1,4 +1,3 @@
-package import EngineHTTP
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1

@@ -1,7 +1,7 @@
 import CLinux
-package import Diagnosis
 import FoundationEssentials
 import Glibc
+package import Reports
 import SwarmCore
 
 /// Reads the state of the machine, in the namespaces of the calling process. It changes nothing.

@@ -2,7 +2,7 @@ import Foundation
 import SwarmCore
 import Testing
 
-@testable import Cron
+@testable import Jobs
 
 func time(_ text: String) -> Timestamp { Timestamp(text) ?? .zero }
 

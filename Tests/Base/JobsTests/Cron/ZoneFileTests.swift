@@ -2,7 +2,7 @@ import Foundation
 import SwarmCore
 import Testing
 
-@testable import Cron
+@testable import Jobs
 
 @Suite struct ZoneFileTests {
     @Test func `every zone of the system can be read, and stays small`() throws {

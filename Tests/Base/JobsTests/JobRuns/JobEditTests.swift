@@ -1,10 +1,9 @@
-import Cron
 import Foundation
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import JobRuns
+@testable import Jobs
 
 @Suite struct JobEditTests {
     private let now = Timestamp("2027-01-01T00:00:00Z") ?? .zero

@@ -1,8 +1,7 @@
-import Cron
 import SwarmCore
 import Testing
 
-@testable import JobRuns
+@testable import Jobs
 
 @Suite struct ScheduleCursorTests {
     private let start = Timestamp(nanoseconds: 1_800_000_000_000_000_000)

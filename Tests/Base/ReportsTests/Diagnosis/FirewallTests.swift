@@ -1,5 +1,5 @@
-import Diagnosis
 import Foundation
+import Reports
 import SwarmCore
 import Testing
 

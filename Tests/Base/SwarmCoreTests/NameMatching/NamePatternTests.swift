@@ -1,4 +1,4 @@
-import NameMatching
+import SwarmCore
 import Testing
 
 @Suite struct NamePatternTests {

@@ -1,8 +1,7 @@
 import Foundation
-import SwarmCore
 import Testing
 
-@testable import Tar
+@testable import SwarmCore
 
 struct TarTests {
     /// Decodes in parts of the given size and joins each entry's content.

@@ -1,4 +1,3 @@
-import Affinity
 import SwarmModel
 import Testing
 

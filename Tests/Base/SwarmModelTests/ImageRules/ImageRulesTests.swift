@@ -1,4 +1,3 @@
-import ImageRules
 import SwarmCore
 import SwarmModel
 import Testing

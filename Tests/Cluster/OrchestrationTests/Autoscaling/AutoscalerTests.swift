@@ -3,7 +3,7 @@ import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Autoscaling
+@testable import Orchestration
 
 @Suite struct AutoscalerTests {
     private func queue(replicas: UInt64, _ options: [String: String] = [:]) -> ScaledService {

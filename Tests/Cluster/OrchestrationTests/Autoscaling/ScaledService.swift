@@ -2,7 +2,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-@testable import Autoscaling
+@testable import Orchestration
 
 /// One autoscaled service on one node, whose steps are carried out at once.
 struct ScaledService {

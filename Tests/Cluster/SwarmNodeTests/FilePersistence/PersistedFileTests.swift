@@ -1,7 +1,7 @@
-import FilePersistence
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 import Testing
 
 struct PersistedFileTests {

@@ -1,5 +1,5 @@
-import NodeLifecycle
 import SwarmCore
+import SwarmNode
 import Testing
 
 @Suite struct CertificateMachineTests {

@@ -1,5 +1,5 @@
-import NodeLifecycle
 import SwarmCore
+import SwarmNode
 import Testing
 
 /// What is asked for or done again, and how often.

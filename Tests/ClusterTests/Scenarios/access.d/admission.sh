@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Admission with real clients and containers. The rules themselves are tested in Tests/AdmissionTests.
+# Admission with real clients and containers. The rules themselves are tested in AdmissionTests.
 team=$(ctl token create -q --role deployer --stack team admission-deployer)
 label=com.docker.stack.namespace=team
 idle=(--detach --no-resolve-image --stop-signal SIGKILL --constraint node.hostname==node1)

@@ -1,7 +1,7 @@
-import ImageRules
-import ImageVerification
 import NIOHTTP1
+import RegistryClient
 import SwarmCore
+import SwarmModel
 import Testing
 
 private let digest = "sha256:" + String(repeating: "a", count: 64)

@@ -1,8 +1,7 @@
-import ImageRules
-import ImageVerification
 import NIOHTTP1
 import RegistryClient
 import SwarmCore
+import SwarmModel
 import Testing
 
 /// The result for the repository's image, with the registry's address and the digest replaced by words.

@@ -1,5 +1,3 @@
-import ImageRules
-import ImageVerification
 import LibCrypto
 import NIOHTTP1
 import RegistryClient

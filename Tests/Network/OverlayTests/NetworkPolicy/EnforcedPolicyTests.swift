@@ -1,8 +1,7 @@
-import Overlay
 import SwarmCore
 import Testing
 
-@testable import NetworkPolicy
+@testable import Overlay
 
 struct EnforcedPolicyTests {
     private let tables: PolicyTables

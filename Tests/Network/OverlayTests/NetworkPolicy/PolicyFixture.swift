@@ -1,4 +1,4 @@
-import NetworkPolicy
+import LoadBalancer
 import Overlay
 import SwarmCore
 import Testing

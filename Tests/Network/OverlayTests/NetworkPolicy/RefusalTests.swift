@@ -1,4 +1,3 @@
-import NetworkPolicy
 import Overlay
 import SwarmCore
 import Testing

@@ -1,4 +1,4 @@
-import OverlayEncryption
+import Overlay
 import SwarmCore
 import Testing
 

@@ -1,4 +1,5 @@
-import OverlayEncryption
+import Overlay
+import Reports
 import SwarmCore
 
 /// Nodes with WireGuard devices in memory, and a leader's directory. Tests choose the order of their steps.

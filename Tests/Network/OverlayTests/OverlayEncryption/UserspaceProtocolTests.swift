@@ -1,4 +1,5 @@
-import OverlayEncryption
+import Overlay
+import Reports
 import SwarmCore
 import Testing
 

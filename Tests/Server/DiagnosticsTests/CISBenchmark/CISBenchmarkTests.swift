@@ -1,5 +1,5 @@
-import CISBenchmark
-import Diagnosis
+import Diagnostics
+import Reports
 import SwarmCore
 import SwarmModel
 import Testing

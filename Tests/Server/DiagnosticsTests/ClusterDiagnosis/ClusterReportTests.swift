@@ -1,8 +1,8 @@
-import Diagnosis
+import Reports
 import SwarmCore
 import Testing
 
-@testable import ClusterDiagnosis
+@testable import Diagnostics
 
 struct ClusterReportTests {
     private typealias Round = Result<Observation, SwarmError>

@@ -1,9 +1,9 @@
-import Diagnosis
+import Reports
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import ClusterDiagnosis
+@testable import Diagnostics
 
 struct PathProbeTests {
     private let tunnel = ProbeAddresses.Tunnel(

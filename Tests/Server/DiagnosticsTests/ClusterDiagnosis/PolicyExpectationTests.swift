@@ -1,10 +1,10 @@
-import NetworkPolicy
+import LoadBalancer
 import Overlay
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import ClusterDiagnosis
+@testable import Diagnostics
 
 struct PolicyExpectationTests {
     private let web = PolicyIdentity(service: "web", stack: nil)

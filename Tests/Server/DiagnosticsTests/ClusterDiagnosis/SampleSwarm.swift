@@ -1,11 +1,11 @@
-import Diagnosis
 import Dispatching
 import Overlay
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 
-@testable import ClusterDiagnosis
+@testable import Diagnostics
 
 /// Two managers and a worker. Service `web` has VIP 10.0.1.2 on network `app`, port 8080, and a task on each node.
 struct SampleSwarm {

@@ -1,12 +1,13 @@
-import Diagnosis
 import Dispatching
+import LoadBalancer
 import Overlay
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import ClusterDiagnosis
+@testable import Diagnostics
 
 struct SwarmExpectationTests {
     private let vip = "virtual IP 10.0.1.2 of service web on network app"

@@ -1,11 +1,11 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 struct PendingTests {
     @Test func `each node shows every filter that it fails, with what is asked and what is free`() throws {

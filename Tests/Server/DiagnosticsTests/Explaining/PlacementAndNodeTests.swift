@@ -1,10 +1,10 @@
-import Explanations
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 struct PlacementAndNodeTests {
     @Test func `a task's placement shows its constraints and preferences, and claims no past decision`() throws {

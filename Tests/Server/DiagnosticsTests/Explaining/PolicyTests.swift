@@ -1,11 +1,11 @@
-import Explanations
+import Reports
 import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 @Suite struct PolicyTests {
     private func option(_ key: String, _ value: String) -> (inout ServiceSpec) -> Void {

@@ -1,10 +1,10 @@
-import Explanations
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 struct RestartTests {
     private func running(_ change: (inout ServiceSpec) -> Void = { _ in }) -> TestSwarm {

@@ -1,13 +1,13 @@
 import Allocation
-import Explanations
 import Orchestration
+import Reports
 import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 /// A store that the real reconciler, allocator and scheduler work on. Tests play the agents and move the clock.
 struct TestSwarm {
@@ -140,13 +140,15 @@ struct TestSwarm {
         try Explainer(store, at: now, for: audience, listsAll: listsAll).explain(name, kind: kind)
     }
 
-    func finding(_ reason: String, of name: String = "web") throws -> Finding { try explain(name).finding(reason) }
+    func finding(_ reason: String, of name: String = "web") throws -> Explanation.Finding {
+        try explain(name).finding(reason)
+    }
 }
 
 extension Explanation {
     var reasons: [String] { findings.map(\.reason) }
 
-    func finding(_ reason: String) throws -> Finding {
+    func finding(_ reason: String) throws -> Explanation.Finding {
         try #require(findings.first { $0.reason == reason }, "\(reason) is not among \(reasons)")
     }
 

@@ -1,10 +1,10 @@
-import Explanations
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
 import Testing
 
-@testable import Explaining
+@testable import Diagnostics
 
 struct UpdateTests {
     private let second: Int64 = 1_000_000_000

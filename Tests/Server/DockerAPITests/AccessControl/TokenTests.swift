@@ -1,4 +1,4 @@
-import AccessControl
+import DockerAPI
 import EngineHTTP
 import NIOCore
 import NIOHTTP1

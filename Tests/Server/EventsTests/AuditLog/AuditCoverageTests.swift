@@ -1,4 +1,4 @@
-import AuditLog
+import Events
 import Testing
 
 @Suite struct AuditCoverageTests {

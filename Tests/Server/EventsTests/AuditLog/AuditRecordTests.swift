@@ -1,4 +1,4 @@
-import AuditLog
+import Events
 import SwarmCore
 import SwarmModel
 import Testing

@@ -1,4 +1,4 @@
-import AuditLog
+import Events
 import FoundationEssentials
 import SwarmCore
 
@@ -28,7 +28,7 @@ func records(in lines: [UInt8]) -> [AuditRecord] { lines.split(separator: UInt8(
 extension AuditRecord {
     /// The change at a Raft index, made that many seconds after the start.
     static func change(_ index: Int) -> AuditRecord {
-        var record = AuditRecord("config.create", .ok, at: AuditLogTests.time(index))
+        var record = AuditRecord("config.create", .ok, at: EventsTests.time(index))
         record.position = AuditPosition(stream: "raft.0", sequence: UInt64(index))
         record.object = AuditObject("config", name: "c\(index)")
         return record
@@ -61,7 +61,7 @@ extension AuditJournal {
     func records(_ query: AuditQuery = AuditQuery(), after cursor: inout Cursor) -> [AuditRecord] {
         var (reader, lines) = (AuditReader(parts(after: &cursor), query, decode: decode), [UInt8]())
         while let part = reader.nextPart { lines += reader.receive(read(part)) }
-        return AuditLogTests.records(in: lines)
+        return EventsTests.records(in: lines)
     }
 
     func names(_ query: AuditQuery = AuditQuery()) -> [String] {

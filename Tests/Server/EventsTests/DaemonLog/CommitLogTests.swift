@@ -1,4 +1,4 @@
-import DaemonLog
+import Events
 import Store
 import SwarmCore
 import SwarmModel

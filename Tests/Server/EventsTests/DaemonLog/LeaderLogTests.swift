@@ -1,4 +1,4 @@
-import DaemonLog
+import Events
 import Testing
 
 @Suite struct LeaderLogTests {

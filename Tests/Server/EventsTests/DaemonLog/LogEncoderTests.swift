@@ -1,4 +1,4 @@
-import DaemonLog
+import Events
 import FoundationEssentials
 import SwarmCore
 import Testing

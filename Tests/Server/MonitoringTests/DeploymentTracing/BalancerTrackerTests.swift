@@ -1,12 +1,12 @@
 import Dispatching
+import LoadBalancer
 import Overlay
 import SwarmCore
 import SwarmModel
 import Testing
-import TraceExport
 import Tracing
 
-@testable import DeploymentTracing
+@testable import Monitoring
 
 @Suite struct BalancerTrackerTests {
     /// A node that knows a service with the tasks `a` and `b`.

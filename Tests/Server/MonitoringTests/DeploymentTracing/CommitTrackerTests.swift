@@ -4,10 +4,9 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 import Testing
-import TraceExport
 import Tracing
 
-@testable import DeploymentTracing
+@testable import Monitoring
 
 @Suite struct CommitTrackerTests {
     /// A manager's store and tracker. Each commit takes a second.

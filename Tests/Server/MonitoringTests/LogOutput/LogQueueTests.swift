@@ -1,7 +1,7 @@
-import DaemonLog
+import Events
 import Glibc
-import LogOutput
 import Logging
+import Monitoring
 import SwarmCore
 import Synchronization
 import Testing

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import NodeUsage
+import Monitoring
 import Ports
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,4 @@
-import NodeUsage
+import Monitoring
 import Ports
 import SwarmCore
 import Testing

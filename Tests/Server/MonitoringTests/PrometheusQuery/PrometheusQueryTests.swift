@@ -3,7 +3,7 @@ import NIOPosix
 import SwarmCore
 import Testing
 
-@testable import PrometheusQuery
+@testable import Monitoring
 
 @Suite struct PrometheusQueryTests {
     private static func body(_ type: String, _ result: String) -> String {

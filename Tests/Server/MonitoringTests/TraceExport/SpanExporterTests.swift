@@ -7,7 +7,7 @@ import Synchronization
 import Telemetry
 import Testing
 
-@testable import TraceExport
+@testable import Monitoring
 
 @Suite(.timeLimit(.minutes(1))) struct SpanExporterTests {
     /// Gives the prepared responses, and then accepts everything.

@@ -1,7 +1,7 @@
+import Monitoring
 import SwarmCore
 import Synchronization
 import Testing
-import TraceExport
 import Tracing
 
 @Suite struct TraceContextTests {

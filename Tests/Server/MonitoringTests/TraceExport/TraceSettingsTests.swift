@@ -1,7 +1,7 @@
 import Logging
+import Monitoring
 import SwarmCore
 import Testing
-import TraceExport
 
 @Suite struct TraceSettingsTests {
     private static let endpoint = "OTEL_EXPORTER_OTLP_ENDPOINT"

@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import LoadBalancer
 import NameService
 import Overlay
 import Ports

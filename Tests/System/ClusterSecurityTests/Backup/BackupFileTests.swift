@@ -1,4 +1,4 @@
-import Backup
+import ClusterSecurity
 import LibCrypto
 import SwarmCore
 import Testing

@@ -1,4 +1,4 @@
-import Backup
+import ClusterSecurity
 import FoundationEssentials
 import SwarmCore
 import Testing

@@ -1,10 +1,9 @@
-import EngineHTTP
 import NIOCore
 import NIOHTTP1
 import SwarmModel
 import Testing
 
-@testable import NodeStreams
+@testable import EngineHTTP
 
 /// A manager's router that forwards every request to a node's.
 @Suite(.timeLimit(.minutes(3))) struct ForwardingTests {

@@ -1,7 +1,7 @@
 import SwarmCore
 import Testing
 
-@testable import NodeStreams
+@testable import EngineHTTP
 
 @Suite struct StreamStateTests {
     private static func message(_ byte: UInt8) -> StreamMessage { StreamMessage(.data, [byte]) }

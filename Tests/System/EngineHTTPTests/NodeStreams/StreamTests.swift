@@ -1,7 +1,7 @@
 import SwarmCore
 import Testing
 
-@testable import NodeStreams
+@testable import EngineHTTP
 
 @Suite(.timeLimit(.minutes(3))) struct StreamTests {
     private let network = TestNetwork()

@@ -2,7 +2,7 @@ import SwarmCore
 import Synchronization
 import Testing
 
-@testable import NodeStreams
+@testable import EngineHTTP
 
 /// A manager, the relay `relay` and the node `node`, whose calls a test can break.
 final class TestNetwork: StreamNetwork {

@@ -1,5 +1,5 @@
+import HostSystem
 import Testing
-import Threading
 
 @Suite(.timeLimit(.minutes(1))) struct IdleThreadTests {
     private actor Worker {

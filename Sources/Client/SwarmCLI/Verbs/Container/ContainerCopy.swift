@@ -1,6 +1,5 @@
 import SwarmClient
 import SwarmCore
-import Tar
 
 #if canImport(Glibc)
     import Glibc

@@ -1,4 +1,4 @@
-import OverlayEncryption
+import Reports
 import SwarmClient
 import SwarmCore
 

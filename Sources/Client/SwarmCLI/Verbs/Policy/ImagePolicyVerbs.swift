@@ -1,6 +1,6 @@
-import ImageRules
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// `swarmctl policy image`.
 enum ImagePolicyVerbs {

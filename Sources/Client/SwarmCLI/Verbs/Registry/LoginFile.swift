@@ -1,5 +1,5 @@
 import FoundationEssentials
-import RegistryLogins
+import HostSystem
 import SwarmClient
 package import SwarmCore
 

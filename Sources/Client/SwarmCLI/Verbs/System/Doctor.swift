@@ -1,5 +1,5 @@
-import Diagnosis
-import HostInspection
+import HostSystem
+import Reports
 import SwarmClient
 import SwarmCore
 

@@ -1,4 +1,4 @@
-import Explanations
+import Reports
 import SwarmClient
 import SwarmCore
 

@@ -1,4 +1,4 @@
-import ImageSharing
+import Execution
 import Logging
 import RegistryClient
 import SwarmCore

@@ -1,5 +1,5 @@
 import ContainerdAPI
-package import ImageSharing
+package import Execution
 import Ports
 import RegistryClient
 package import SwarmCore

@@ -1,4 +1,4 @@
-import ImageSharing
+import Execution
 import RegistryClient
 import SwarmCore
 import SwarmModel

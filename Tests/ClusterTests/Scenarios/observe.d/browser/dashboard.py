@@ -63,7 +63,7 @@ class OtherSite(http.server.SimpleHTTPRequestHandler):
     """Another origin, on loopback. It serves this directory, and the page's modules for their unit tests."""
 
     def translate_path(self, path):
-        directory = ROOT / "Sources/CDashboard/Page" if path.startswith("/page/") else HERE
+        directory = ROOT / "Sources/Server/CDashboard/Page" if path.startswith("/page/") else HERE
         return str(directory / Path(path).name)
 
     def log_message(self, *_):
