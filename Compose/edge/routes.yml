@@ -1,2 +1,2 @@
 # Traefik's dynamic configuration, for what labels cannot express: weighted services and mirrors.
-# Deploy the stack again after a change. Sources/Documentation/edge.md has examples.
+# Deploy the stack again after a change. Sources/Documentation/traffic.md has examples.

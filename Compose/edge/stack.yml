@@ -2,7 +2,7 @@
 #
 #   swarmctl stack deploy -c Compose/edge/stack.yml --wait edge
 #
-# A service joins the network `edge` and names its host in labels. See Sources/Documentation/edge.md.
+# A service joins the network `edge` and names its host in labels. See Sources/Documentation/traffic.md.
 name: edge
 
 services:

@@ -1,4 +1,4 @@
-# An application that is built from this folder and served over HTTPS. See Sources/Documentation/source-to-https.md.
+# An application that is built from this folder and served over HTTPS. See Sources/Documentation/getting-started.md.
 name: hello
 
 include:

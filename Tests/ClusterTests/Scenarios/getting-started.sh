@@ -1,12 +1,13 @@
-# Runs the `sh` blocks of the page "Getting started" line by line, and checks what the page says about their results.
+# Runs the `sh` blocks of "First steps" in "Getting started" line by line, and checks what it says about their results.
 # shellcheck shell=bash
 export ON_DISK=1
 source "$(dirname "$0")/common.sh"
 page=$root/Sources/Documentation/getting-started.md
-# The lines of a page's `sh` blocks, with an empty line after each block.
-commands() { awk '/^```/ { if (inside) print ""; inside = ($0 == "```sh"); next } inside' "$1"; }
+section() { awk '/^## / { selected = ($0 == "## First steps") } selected' "$page"; }
+# The lines of the `sh` blocks on standard input, with an empty line after each block.
+commands() { awk '/^```/ { if (inside) print ""; inside = ($0 == "```sh"); next } inside'; }
 
-untested=$(grep -vxFf <(commands "$page") <(commands "$root/README.md") || true)
+untested=$(grep -vxFf <(section | commands) <(commands <"$root/README.md") || true)
 is "commands of the README that the page lacks" "" "$untested"
 
 # This stands in for Scripts/quickstart: a swarm of one node that has the image busybox:latest.
@@ -18,7 +19,7 @@ unset SWARM_HOST
 
 node=1 token=''
 declare -A outputs
-mapfile -t lines < <(commands "$page")
+mapfile -t lines < <(section | commands)
 for line in "${lines[@]}"; do
   case $line in
     '') node=1; continue ;;

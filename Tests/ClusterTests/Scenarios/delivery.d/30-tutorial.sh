@@ -3,8 +3,8 @@
 command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no Traefik"; exit 0; }
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh
 source "$root/Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh"
-blocks source-to-https.md sh
-is "the page's blocks" 6 "$(find "$work/sh" -type f | wc -l)"
+blocks getting-started.md "From source to HTTPS" sh
+is "the section's blocks" 6 "$(find "$work/sh" -type f | wc -l)"
 
 # step NUMBER: runs that block in the directory and the environment that the one before left.
 step() {

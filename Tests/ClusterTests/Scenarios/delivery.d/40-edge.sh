@@ -21,8 +21,8 @@ for image in web api:1 api:2; do
   import_image $registry/shop/$image app 'CMD ["/serve"]'
 done
 
-blocks edge.md sh
-blocks edge.md yaml
+blocks traffic.md "The HTTPS edge" sh
+blocks traffic.md "The HTTPS edge" yaml
 cat >yaml/collector <<'YAML'
 # Compose/edge/stack.yml
 services: {traefik: {extra_hosts: ["collector.example.com:198.18.0.200"]}}

@@ -74,10 +74,12 @@ printf 'cacert = %s\nconnect-to = "::198.18.0.11:"\nmax-time = 10\n' "$work/root
 PATH=$(realpath "$SWARM_BIN"):$PATH
 unset SWARM_HOST
 
-# blocks PAGE LANGUAGE: writes the page's code blocks to $work/LANGUAGE/1, 2 and so on.
+# blocks PAGE SECTION LANGUAGE: writes the code blocks under the heading "## SECTION" to $work/LANGUAGE/1, 2 and so on.
 blocks() {
-  mkdir -p "$work/$2"
-  awk -v fence='```'"$2" -v folder="$work/$2" '
-    /^```/ { inside = ($0 == fence); count += inside; next }
+  mkdir -p "$work/$3"
+  awk -v heading="## $2" -v fence='```'"$3" -v folder="$work/$3" '
+    /^## / { selected = ($0 == heading) }
+    /^```/ { inside = (selected && $0 == fence); count += inside; next }
     inside { print >(folder "/" count) }' "$manual/$1"
+  [ -e "$work/$3/1" ] || fail "$1 has no $3 block under '$2'"
 }
