@@ -1,36 +1,42 @@
 import ClusterSecurity
 import FoundationEssentials
 import LibCrypto
+import LogGathering
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import SwarmWire
 import Synchronization
 
-/// Calls between nodes that have an answer, by name; bodies are JSON.
+/// The calls between nodes that are no feature's own.
 enum ClusterCall {
     /// The roots that the cluster believes; anybody may ask, and believes only what a join token vouches for.
-    static let roots = "ca.roots"
+    static let roots = NodeCall<Anyone, Void, RootsAnswer>("ca.roots", since: .base, request: .empty, response: .json)
     /// A stranger with a join token asks to become a node.
-    static let enrol = "ca.enrol"
+    static let enrol = NodeCall<Anyone, EnrolmentRequest, EnrolmentGrant>("ca.enrol", since: .base)
     /// A node whose certificate expired asks for something to sign.
-    static let challenge = "ca.challenge"
-    static let reenrol = "ca.reenrol"
+    static let challenge = NodeCall<Anyone, Void, [UInt8]>(
+        "ca.challenge", since: .base, request: .empty, response: .bytes)
+    static let reenrol = NodeCall<Anyone, ReenrolmentRequest, RenewalGrant>("ca.reenrol", since: .base)
     /// A node asks for a certificate over a new key, in the role that the store gives it.
-    static let renew = "ca.renew"
+    static let renew = NodeCall<StoredNode, RenewalRequest, RenewalGrant>("ca.renew", since: .base)
     /// A node says what it is and where: after a restart, or on another address.
-    static let announce = "node.announce"
+    static let announce = NodeCall<StoredNode, NodeAnnouncement, Void>(
+        "node.announce", since: .base, request: .json, response: .empty)
 
     /// The leader tells a node what it is to believe, and whose certificate it is to show.
-    static let followRoots = "ca.follow"
+    static let followRoots = NodeCall<AnyManager, WantedRoots, Void>(
+        "ca.follow", since: .base, request: .json, response: .empty)
 
     /// A node asks for the keys of the gossip, which change with time.
-    static let gossipKeys = "gossip.keys"
+    static let gossipKeys = NodeCall<StoredNode, Void, [String]>(
+        "gossip.keys", since: .base, request: .empty, response: .json)
 
     /// A manager asks for lines of this node's tasks, in bytes of ``LogCallCodec``; may wait for some.
-    static let logs = "task.logs"
-
-    /// What is answered to those without a valid certificate.
-    static let open: Set<String> = [roots, enrol, challenge, reenrol]
+    static let logs = NodeCall<AnyManager, LogAsk, LogAnswer>(
+        "task.logs", since: .base, isSlow: true,
+        request: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAsk),
+        response: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAnswer))
 
     static func encode(_ value: some Encodable) throws(SwarmError) -> [UInt8] {
         do { return Array(try JSONEncoder().encode(value)) } catch {

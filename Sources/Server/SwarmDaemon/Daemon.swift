@@ -18,7 +18,7 @@ import UnixSignals
 /// The whole daemon: brings its parts up in order and, on SIGTERM, down again without touching containers.
 package enum Daemon {
     package static func run(
-        _ configuration: DaemonConfiguration, dashboardFiles: () -> [String: String], logger: Logger
+        _ configuration: DaemonConfiguration, dashboardFiles: @escaping @Sendable () -> [String: String], logger: Logger
     ) async throws {
         clinux_limit_heap()
         DaemonProcess.raiseDescriptorLimit()
@@ -49,7 +49,7 @@ package enum Daemon {
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         DaemonProcess.startEventLoops()
-        let webhook = try WebhookClient(configuration, logger: logger)
+        for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
         formats.stamp(logger: logger)
@@ -94,21 +94,12 @@ package enum Daemon {
                 configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger,
                 tracer: tracing?.tracer))
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
-        await node.imageExchange.share(SharedImageStore(service.images))
-        await NodeInspector.register(api, network)
-        await PathProber.register(node, network)
-        await CISRoute.register(api)
-        await node.containerImages.usePullLogins { await service.lastPullLogin(for: $0) }
-        await QuarantineConfirmation.register(node, network)
-        let refusals = await RefusalMonitor(node, network)
-        await TrafficObserver.register(node, network, refusals)
-        await encryptor.connect(to: node)
-        await node.peering.importer.use(network)
-        await node.peering.keeper.inherit(keeper.currentState().directory.networks[ServiceDirectory.importsZone])
+        let host = DaemonHost(
+            api: api, kernel: network, runtime: service, inheritedNames: await keeper.currentState().directory,
+            dashboardFiles: dashboardFiles)
+        for feature in node.features { try await feature.start(on: host) }
         let events = try await node.start()
-        let server = try APIServer(
-            api, sockets: sockets, containerSocket: containerSocket, dashboardFiles: dashboardFiles
-        ) {
+        let server = try await APIServer(api, sockets: sockets, containerSocket: containerSocket) {
             sockets.linkDockerSocket(logger: logger)
             await ReadinessNotifier(socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger)
                 .notify()
@@ -120,20 +111,17 @@ package enum Daemon {
             StopAction { await keeper.synchronize() },
             StopAction { await tracing?.finish() },
             StopAction { await node.context.files.finish() },
-            StopAction { await node.audit.writer.finish() },
+            StopAction { for feature in node.features { await feature.stop() } },
             StopAction { await network.shutdown(removeEverything: false) },
             StopAction { await service.shutdown(everything: false) },
             StopAction { await node.driver.stop() },
             BackgroundJobs([
                 { await node.follow(events) }, { await node.maintain() }, { await node.followRuntime() },
-                { await node.scheduledBackups.run() }, { await node.audit.run() },
-                { await node.containerImages.presence.follow() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
                 { await TunnelTracking.run(network, logger: logger) },
-                { await refusals.run() }, { await node.peering.run() }, { await node.followPersistedFiles() },
-                { await node.imageExchange.replicate() }, { await node.webhook.run(webhook) },
                 { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),
+            BackgroundJobs(node.features.map { feature in { await feature.run(api) } }),
             StopAction { await node.lifecycle.transferLeadership() },
             server,
             StopAction { logger.info("swarmd is stopping; containers keep running") },

@@ -1,4 +1,3 @@
-import ClusterSecurity
 import Events
 import FoundationEssentials
 package import Logging
@@ -31,13 +30,9 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// `HOST`, `HOST:PORT` or networks: registries without a trusted certificate. All places' values add up.
     package var insecureRegistries: [String] = []
     package var registries = RegistryOptions()
-    var backups = BackupSettings()
-    var dashboard = DashboardSettings()
+    var features = FeatureSettingsTable()
     var peerPort: UInt16 = 2378
-    var wireGuard = WireGuardSettings()
     var traces = TraceSettings()
-    var prometheus = PrometheusSettings()
-    var webhook = WebhookSettings()
     /// `key=value`: what the swarm knows as the labels of this node's engine.
     package var labels: [String] = []
     /// What tasks may claim of this node beside CPU and memory.
@@ -73,8 +68,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         self = parser.configuration
         _ = try addresses()
         try registries.validate()
-        try backups.validate()
-        try dashboard.validate()
+        for feature in DaemonFeatures.all { try feature.validate(self) }
     }
 
     /// The API's addresses.

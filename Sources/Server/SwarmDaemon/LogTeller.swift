@@ -1,9 +1,7 @@
-import ClusterSecurity
 import LogGathering
 import Ports
 import SwarmCore
 import SwarmModel
-import SwarmWire
 
 /// Answers a ``LogAsk`` from this node's containers, and keeps nothing between two of them.
 struct LogTeller: Sendable {
@@ -11,15 +9,6 @@ struct LogTeller: Sendable {
     static let shareBytesMin = 4 << 10
 
     let runtime: any TaskLogs
-
-    /// What a manager asks: it may read what tasks of this node wrote, and nobody else may.
-    static func read(_ body: [UInt8], from principal: NodePrincipal) throws(SwarmError) -> LogAsk {
-        guard principal.role == .manager else {
-            throw SwarmError(
-                .permissionDenied, "only managers may request task logs, and \(principal) is not a manager")
-        }
-        return try LogCallCodec.decodeAsk(body)
-    }
 
     /// - Parameter containers: by the place of the want.
     func answer(_ ask: LogAsk, containers: [String]) async -> LogAnswer {

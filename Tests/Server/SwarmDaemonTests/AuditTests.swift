@@ -86,16 +86,10 @@ struct AuditTests {
                 (record.position, record.node) = (AuditPosition(stream: stream, sequence: 999), "node1")
                 AuditLine.append(record, to: &lines)
             }
-            let report = PeerCall(
-                name: AuditReplication.reportCall,
-                body: try ClusterCall.encode(["lines": String(decoding: lines, as: UTF8.self)]))
-            _ = try await manager.node.audit.replication.answer(report, from: worker)
+            let report = try AuditReplication.reportCall.encode(.init(lines: String(decoding: lines, as: UTF8.self)))
+            _ = try await manager.node.calls.run(report, from: CallOrigin(principal: worker, address: ""))
             let kept = await records(on: manager.node).filter { $0.action == "service.remove" }
             #expect(kept.map(\.node) == ["node2"] && kept.allSatisfy { $0.time <= cluster.clock.timestamp() })
-            let fetch = PeerCall(name: AuditReplication.fetchCall, body: try ClusterCall.encode(AuditCoverage()))
-            await #expect(throws: SwarmError.self) {
-                try await manager.node.audit.replication.answer(fetch, from: worker)
-            }
         }
     }
 
@@ -121,7 +115,7 @@ struct AuditTests {
     @Test func `each request that counts gets one record, without what it sent`() async throws {
         try await DaemonRouter.with { api, _ in
             func send(_ method: HTTPMethod, _ path: String, _ body: String = "", as role: Role = .admin) async {
-                let router = APIServer.router(api) { identity, _ in Principal(identity, role: role) }
+                let router = await APIServer.router(api) { identity, _ in Principal(identity, role: role) }
                 let (parts, input) = AsyncStream<ByteBuffer>.makeStream()
                 input.yield(ByteBuffer(string: body))
                 input.finish()

@@ -107,18 +107,19 @@ private final class Received<Value: Sendable>: Sendable {
             let identity = try NodeIdentity(key: key, chain: chain, trust: trust, storageKeys: [.generate()])
             var configuration = PeerTransport.Configuration()
             (configuration.listenHost, configuration.listenPort) = ("127.0.0.1", 0)
-            configuration.patientCalls = [ClusterCall.logs]
+            configuration.patientCalls = [ClusterCall.logs.name]
             self.principal = principal
             transport = PeerTransport(
                 configuration: configuration, identity: identity,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
                 now: { LogWireTests.time }, receive: { _, _ in },
                 answer: { call, from, _ in
-                    guard call.name == ClusterCall.logs, let from else {
+                    guard call.name == ClusterCall.logs.name, let from else {
                         return .failure(SwarmError(.unimplemented, "unknown call"))
                     }
                     do throws(SwarmError) {
-                        let ask = try LogTeller.read(call.body, from: from)
+                        try from.require(.manager)
+                        let ask = try ClusterCall.logs.request.decode(call.body)
                         let answer = await LogTeller(runtime: logs).answer(ask, containers: ask.wants.map(\.container))
                         return .success(try LogCallCodec.encode(answer))
                     } catch { return .failure(error) }
@@ -156,7 +157,7 @@ private final class Received<Value: Sendable>: Sendable {
                 places: { .places(places, isGone: false) },
                 ask: { _, ask in
                     do throws(SwarmError) {
-                        let call = PeerCall(name: ClusterCall.logs, body: try LogCallCodec.encode(ask))
+                        let call = try ClusterCall.logs.encode(ask)
                         let answer = try await transport.call(call, to: route, timeout: ask.patience + .seconds(3))
                         return .success(try LogCallCodec.decodeAnswer(answer))
                     } catch { return .failure(error) }
@@ -198,7 +199,7 @@ private final class Received<Value: Sendable>: Sendable {
         ) { found in lines.withLock { $0 += Self.texts(found) } }
         let found = lines.withLock { $0 }
         #expect(found.count == 1)
-        #expect(found.first?.contains("only managers may request task logs") == true, "\(found)")
+        #expect(found.first?.contains("only a manager may do this") == true, "\(found)")
         #expect(world.logs.reads == 0)
         await world.shutdown()
     }

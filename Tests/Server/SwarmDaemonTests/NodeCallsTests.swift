@@ -9,12 +9,12 @@ import Transport
 
 @NodeLoop
 struct NodeCallsTests {
-    private nonisolated static let echo = NodeCall<String, String>("test.echo")
+    private nonisolated static let echo = NodeCall<AnyManager, String, String>("nodes.test.echo", since: .balancing)
 
     /// Registers the call on these hosts, and returns the identifiers of all nodes.
     private func prepare(_ cluster: MemoryCluster, answering: some Sequence<Int>) throws -> [ObjectID] {
         for index in answering {
-            cluster.hosts[index].node.nodeCalls.register(Self.echo) { text throws(SwarmError) in "\(text) \(index)" }
+            cluster.hosts[index].node.calls.on(Self.echo) { text, _ throws(SwarmError) in "\(text) \(index)" }
         }
         return try cluster.hosts.map { try #require($0.node.driver.machine?.nodeID) }
     }
@@ -54,15 +54,16 @@ struct NodeCallsTests {
         }
     }
 
-    @Test func `a worker's call is refused`() async throws {
+    @Test func `a node below a call's level is not called`() async throws {
         try await MemoryCluster.with(managers: 1, workers: 1) { cluster in
-            let nodes = try prepare(cluster, answering: 0...1)
-            let links = try #require(cluster.hosts[1].node.driver.session?.links)
-            let call = PeerCall(name: Self.echo.name, body: try ClusterCall.encode("hello"))
-            await #expect(throws: SwarmError(.permissionDenied, "")) {
-                try await links.call(
-                    call, to: PeerRoute(nodeID: nodes[0], addresses: []), needsManager: false, timeout: nil)
+            let nodes = try prepare(cluster, answering: [])
+            let level = FeatureLevel(rawValue: FeatureLevel.newest.rawValue + 1)
+            let newer = NodeCall<AnyManager, String, String>(Self.echo.name, since: level)
+            for host in cluster.hosts { host.node.calls.on(newer) { text, _ throws(SwarmError) in text } }
+            try await cluster.eventually("the worker is up") {
+                !cluster.hosts[0].node.driver.store.isNodeDown(nodes[1])
             }
+            #expect(await callAll(nodes, from: cluster.hosts[0]) == ["hello", "unimplemented"])
         }
     }
 }

@@ -1,9 +1,11 @@
 import ContainerdRuntime
 import EngineHTTP
 import Foundation
+import LinuxNetwork
 import Logging
 import NIOCore
 import NIOHTTP1
+import NameService
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -15,14 +17,20 @@ import Testing
 enum DaemonRouter {
     static func with(_ body: @NodeLoop (NodeAPI, MemoryCluster) async throws -> Void) async throws {
         try await MemoryCluster.with(managers: 1) { cluster in
-            let node = cluster.hosts[0].node
-            let directory = node.context.configuration.dataDirectory + "/runtime"
-            let configuration = RuntimeConfiguration(
-                dataDirectory: directory, runDirectory: directory, containerdSocket: nil, cgroupParent: "unused")
-            let service = try ContainerdRuntimeService(configuration: configuration, logger: node.context.logger)
-            let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
-            try await body(api, cluster)
+            try await body(host(of: cluster.hosts[0].node).api, cluster)
         }
+    }
+
+    /// Neither its kernel network nor its runtime is started.
+    @NodeLoop static func host(of node: LocalNode) throws -> DaemonHost {
+        let (directory, logger) = (node.context.configuration.dataDirectory + "/runtime", node.context.logger)
+        let configuration = RuntimeConfiguration(
+            dataDirectory: directory, runDirectory: directory, containerdSocket: nil, cgroupParent: "unused")
+        let service = try ContainerdRuntimeService(configuration: configuration, logger: logger)
+        return DaemonHost(
+            api: NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service),
+            kernel: KernelNetwork(configuration: .init(runDirectory: directory), logger: logger), runtime: service,
+            inheritedNames: ServiceDirectory(), dashboardFiles: { [:] })
     }
 
     static func call(

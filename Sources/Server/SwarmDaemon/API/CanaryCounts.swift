@@ -7,7 +7,8 @@ import SwarmNode
 
 /// Collects the nodes' counts of new connections to the two versions of a service.
 enum CanaryCounts {
-    private static let call: NodeCall<Question, CanaryConnections> = NodeCall("canary.counts")
+    private static let call = NodeCall<AnyManager, Question, CanaryConnections>(
+        "nodes.canary.counts", since: .balancing)
     private static let timeout: Duration = .seconds(2)
     private static let totalTimeout: Duration = .seconds(5)
 
@@ -15,8 +16,8 @@ enum CanaryCounts {
         var service: ObjectID
     }
 
-    @NodeLoop static func answer(_ calls: NodeCalls, from network: any ContainerNetwork) {
-        calls.register(call) { question throws(SwarmError) in
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ network: any ContainerNetwork) {
+        calls.on(call) { question, _ throws(SwarmError) in
             try await network.canaryConnections()[question.service] ?? CanaryConnections()
         }
     }

@@ -29,8 +29,9 @@ struct NodeAPI: ControlPlane {
     @NodeLoop func localState() -> LocalSwarmState { LocalSwarmState(node.lifecycle, node.driver) }
 
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
-        await node.audit.willSubmit(request, as: principal)
-        let principal = node.context.tracer == nil ? principal : RequestTracer.addingSpan(to: principal)
+        var principal = principal
+        for feature in node.features { principal = try await feature.willSubmit(request, as: principal) }
+        if node.context.tracer != nil { principal = RequestTracer.addingSpan(to: principal) }
         switch request {
         case .initializeSwarm(let asked):
             let response = try await node.lifecycle.initialize(asked)
@@ -41,12 +42,12 @@ struct NodeAPI: ControlPlane {
             return .done
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
-        case .createService, .updateService:
-            try await OwnPorts.check(request, on: node)
-            let principal = try await JobZones(api: self).addingRules(to: principal, for: request)
-            return try await node.serviceImages.submit(request, as: principal)
         default:
-            return try await node.driver.write(needsManager: true) {
+            if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
+            for feature in node.features {
+                if let response = try await feature.submit(request, as: principal) { return response }
+            }
+            return try await node.driver.write(needsManager: true) { [principal] in
                 .request(ticket: $0, request, freshTokens: nil, principal: principal)
             }
         }
@@ -67,7 +68,13 @@ struct NodeAPI: ControlPlane {
     func createContainer(_ request: ContainerRequest) async throws(SwarmError) {
         RequestNotes.note("container", name: request.name, id: request.id, labels: request.labels, image: request.image)
         RequestNotes.current?.change { $0.container = request.spec }
-        try await node.containers.create(node.containerImages.admit(request, images: images))
+        try await node.containers.create(admit(request))
+    }
+
+    @NodeLoop func admit(_ request: ContainerRequest) async throws(SwarmError) -> ContainerRequest {
+        var request = request
+        for feature in node.features { request = try await feature.admit(request, images: images) }
+        return request
     }
 
     func startContainer(_ id: String) async throws(SwarmError) { try await node.containers.start(id) }
@@ -120,6 +127,15 @@ struct NodeAPI: ControlPlane {
         return try await node.networks.create(asked)
     }
     func removeLocalNetwork(_ id: String) async throws(SwarmError) { try await node.networks.remove(id) }
+}
+
+extension ControlRequest {
+    var changesServiceSpec: Bool {
+        switch self {
+        case .createService, .updateService: true
+        default: false
+        }
+    }
 }
 
 extension LocalSwarmState {

@@ -4,12 +4,14 @@ import FoundationEssentials
 import Logging
 import Store
 import SwarmCore
+import SwarmModel
 import SwarmNode
 
 /// Gives the authenticator the swarm's tokens and certificate roles: from the store, or on a worker from a manager.
 struct NodeAccess: Sendable {
     /// A node sends the version of its table. The answer is the table, or empty if that version is current.
-    static let call = "access.table"
+    static let call = NodeCall<StoredNode, [UInt8], [UInt8]>(
+        "access.table", since: .security, request: .bytes, response: .bytes)
     private static let refreshInterval: Duration = .seconds(5)
 
     let authenticator: Authenticator
@@ -30,9 +32,11 @@ struct NodeAccess: Sendable {
         } while (try? await Task.sleep(for: Self.refreshInterval)) != nil
     }
 
-    static func answer(_ knownVersion: [UInt8], from store: ObjectStore) throws(SwarmError) -> [UInt8] {
-        let version = String(decoding: knownVersion, as: UTF8.self)
-        return AccessTable.version(of: store) == version ? [] : try ClusterCall.encode(AccessTable(store).contents)
+    @NodeLoop static func addCalls(to calls: ClusterCallServer) {
+        calls.on(call) { known, caller throws(SwarmError) in
+            let isCurrent = AccessTable.version(of: caller.store) == String(decoding: known, as: UTF8.self)
+            return isCurrent ? [] : try ClusterCall.encode(AccessTable(caller.store).contents)
+        }
     }
 
     private static func fetch(_ known: AccessTable, _ driver: NodeDriver) async throws(SwarmError) -> AccessTable {
@@ -52,7 +56,7 @@ struct NodeAccess: Sendable {
                 : SwarmError(.unauthenticated, "this node is not part of a swarm")
         }
         do {
-            let answer = try await ManagerClient(driver: driver).call(call, body: Array(known.contents.version.utf8))
+            let answer = try await ManagerClient(driver: driver).call(call, Array(known.contents.version.utf8))
             return answer.isEmpty ? known : AccessTable(try ClusterCall.decode(AccessTable.Contents.self, answer))
         } catch {
             guard error.code == .unimplemented else { throw error }

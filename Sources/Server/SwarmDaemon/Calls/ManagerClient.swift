@@ -11,13 +11,14 @@ struct ManagerClient {
     let driver: NodeDriver
 
     /// Tries one manager after the other, and throws the last one's error if none answers.
-    func call(_ name: String, body: [UInt8] = [], timeout: Duration? = nil) async throws(SwarmError) -> [UInt8] {
+    func call<Caller, Request, Response>(
+        _ call: NodeCall<Caller, Request, Response>, _ request: Request, timeout: Duration? = nil
+    ) async throws(SwarmError) -> Response {
         var failure = Self.noManager
         for route in routes() {
-            guard let links = driver.session?.links else { throw SwarmError(.unavailable, SwarmText.notMember) }
             do throws(SwarmError) {
-                return try await links.call(
-                    PeerCall(name: name, body: body), to: route, needsManager: true, timeout: timeout)
+                return try await DirectClient(driver: driver)
+                    .call(call, request, to: route, needsManager: true, timeout: timeout)
             } catch { failure = error }
         }
         throw failure

@@ -1,28 +1,22 @@
+import ClusterSecurity
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
 import Transport
 
-/// A call that a manager makes to any node. It may arrive more than once, so it must change nothing.
-struct NodeCall<Request: Codable & Sendable, Response: Codable & Sendable>: Sendable {
-    let name: String
-
-    init(_ name: String) { self.name = NodeCalls.prefix + name }
-}
-
-/// Makes a manager's calls to nodes, and answers those of other managers.
+/// Makes a manager's calls to nodes, and relays those of other managers.
 ///
 /// A worker behind NAT is reachable only over the connection that it opened, so other managers relay calls to it.
 @NodeLoop
 final class NodeCalls {
-    /// Starts the name of every such call.
+    /// Only calls whose names start with this are relayed. Older releases let only managers make them.
     nonisolated static let prefix = "nodes."
     /// Calls in progress for one ``callAll(_:on:timeout:totalTimeout:request:)``. A connection admits 64.
     private nonisolated static let maximumConcurrentCalls = 24
     private static let maximumRelays = 3
     private static let maximumRelayTimeout: Duration = .seconds(60)
-    private static let relay = NodeCall<RelayRequest, RelayResponse>("relay")
+    private static let relay = NodeCall<AnyManager, RelayRequest, RelayResponse>("nodes.relay", since: .balancing)
 
     private struct RelayRequest: Codable, Sendable {
         var node: ObjectID
@@ -39,45 +33,13 @@ final class NodeCalls {
         var errorCode: String?
     }
 
-    private struct Handler: Sendable {
-        var run: @Sendable ([UInt8]) async throws(SwarmError) -> [UInt8]
-    }
-
     private let context: NodeContext
     private let driver: NodeDriver
-    private var handlers: [String: Handler] = [:]
+    private let server: ClusterCallServer
 
-    init(_ context: NodeContext, _ driver: NodeDriver) {
-        (self.context, self.driver) = (context, driver)
-        register(Self.relay) { [weak self] request throws(SwarmError) in
-            guard let self else { throw SwarmError(.unavailable, SwarmText.notMember) }
-            return try await forward(request)
-        }
-    }
-
-    // MARK: Answering
-
-    /// Makes this node answer the call.
-    func register<Request, Response>(
-        _ call: NodeCall<Request, Response>,
-        _ handler: @escaping @Sendable (Request) async throws(SwarmError) -> Response
-    ) {
-        handlers[call.name] = Handler { body throws(SwarmError) in
-            let request = try ClusterCall.decode(Request.self, body)
-            let response = try await handler(request)
-            return try ClusterCall.encode(response)
-        }
-    }
-
-    /// Makes this node answer a call whose body is not JSON. The name must start with ``prefix``.
-    func register(name: String, _ handler: @escaping @Sendable ([UInt8]) async -> [UInt8]) {
-        handlers[name] = Handler { body throws(SwarmError) in await handler(body) }
-    }
-
-    /// The caller must be a manager.
-    func answer(_ call: PeerCall) async throws(SwarmError) -> [UInt8] {
-        guard let handler = handlers[call.name] else { throw Self.unimplemented(call) }
-        return try await handler.run(call.body)
+    init(_ context: NodeContext, _ driver: NodeDriver, _ server: ClusterCallServer) {
+        (self.context, self.driver, self.server) = (context, driver, server)
+        server.on(Self.relay) { request, _ throws(SwarmError) in try await self.forward(request) }
     }
 
     private func forward(_ request: RelayRequest) async throws(SwarmError) -> RelayResponse {
@@ -93,14 +55,13 @@ final class NodeCalls {
         } catch { return RelayResponse(body: error.description, errorCode: error.code.rawValue) }
     }
 
-    // MARK: Calling
-
     /// Calls each node, this one too, and returns a result for each. Nodes that are down are called last.
     ///
     /// A node of a release without the call fails with `unimplemented`. One call takes at most `timeout`, and all
     /// together at most `totalTimeout`.
     nonisolated func callAll<Request, Response>(
-        _ call: NodeCall<Request, Response>, on nodes: [ObjectID], timeout: Duration, totalTimeout: Duration,
+        _ call: NodeCall<AnyManager, Request, Response>, on nodes: [ObjectID], timeout: Duration,
+        totalTimeout: Duration,
         request: @escaping @Sendable (ObjectID) -> Request
     ) async -> [ObjectID: Result<Response, SwarmError>] {
         await forEach(nodes, timeout: timeout, totalTimeout: totalTimeout) { node, remaining in
@@ -115,7 +76,7 @@ final class NodeCalls {
     ) async -> [ObjectID: Value] {
         let (clock, store) = (context.clock, await driver.store)
         let deadline = clock.now() + totalTimeout
-        let ordered = nodes.filter { !Self.isDown($0, in: store) } + nodes.filter { Self.isDown($0, in: store) }
+        let ordered = nodes.filter { !store.isNodeDown($0) } + nodes.filter { store.isNodeDown($0) }
         return await withTaskGroup(of: (ObjectID, Value).self) { group in
             var results: [ObjectID: Value] = [:]
             for (index, node) in ordered.enumerated() {
@@ -132,12 +93,10 @@ final class NodeCalls {
 
     /// Calls one node, which may be this one.
     nonisolated func call<Request, Response>(
-        _ call: NodeCall<Request, Response>, on node: ObjectID, _ request: Request, timeout: Duration
+        _ call: NodeCall<AnyManager, Request, Response>, on node: ObjectID, _ request: Request, timeout: Duration
     ) async -> Result<Response, SwarmError> {
         do throws(SwarmError) {
-            let encoded = PeerCall(name: call.name, body: try ClusterCall.encode(request))
-            let response = try await send(encoded, to: node, timeout: timeout)
-            return .success(try ClusterCall.decode(Response.self, response))
+            return .success(try call.response.decode(await send(call.encode(request), to: node, timeout: timeout)))
         } catch { return .failure(error) }
     }
 
@@ -163,11 +122,11 @@ final class NodeCalls {
     /// The managers that may relay a call, in order; nil is the direct path. Workers are already connected to the
     /// leader, so it comes first.
     func paths(to node: ObjectID) -> [ObjectID?] {
-        guard let machine = driver.machine, node != machine.nodeID, !Self.isDown(node, in: machine.store) else {
+        guard let machine = driver.machine, node != machine.nodeID, !machine.store.isNodeDown(node) else {
             return [nil]
         }
         let managers = ManagerClient(driver: driver).routes().map(\.nodeID)
-        let relays = managers.filter { $0 != node && !Self.isDown($0, in: machine.store) }.prefix(Self.maximumRelays)
+        let relays = managers.filter { $0 != node && !machine.store.isNodeDown($0) }.prefix(Self.maximumRelays)
         var paths: [ObjectID?] = Array(relays)
         let prefersLeader = !managers.contains(node) && !relays.isEmpty && relays.first == machine.leaderID
         paths.insert(nil, at: prefersLeader ? 1 : 0)
@@ -177,19 +136,18 @@ final class NodeCalls {
     func sendDirectly(
         _ call: PeerCall, to node: ObjectID, timeout: Duration
     ) async throws(SwarmError) -> [UInt8] {
-        guard let machine = driver.machine, let session = driver.session else {
-            throw SwarmError(.unavailable, SwarmText.notMember)
-        }
-        if node == machine.nodeID { return try await answerLocally(call, timeout: timeout).get() }
-        // Workers of older releases would refuse an unknown call as one that needs a manager.
-        let level = machine.store.nodes[node]?.description.featureLevel ?? .newest
-        guard level >= .balancing || Self.isDown(node, in: machine.store) else { throw Self.unimplemented(call) }
-        let route = session.complete(machine.route(to: node))
-        return try await session.links.call(call, to: route, needsManager: false, timeout: timeout)
+        if node == driver.machine?.nodeID { return try await answerLocally(call, timeout: timeout).get() }
+        // A newer manager may have this node relay a call that it does not know.
+        let (client, level) = (DirectClient(driver: driver), server.entries[call.name]?.level ?? Self.relay.level)
+        return try await client.send(
+            call, since: level, to: client.route(to: node), needsManager: false, timeout: timeout)
     }
 
     /// Returns after the timeout even if the handler does not.
     private func answerLocally(_ call: PeerCall, timeout: Duration) async -> Result<[UInt8], SwarmError> {
+        // This node has found itself a manager, also if its certificate does not say so yet.
+        var origin = CallOrigin(principal: driver.session?.identity.principal, address: "")
+        origin.principal?.role = .manager
         let late = SwarmError(.deadlineExceeded, "this node did not answer \(call.name) within \(timeout)")
         let (results, continuation) = AsyncStream<Result<[UInt8], SwarmError>>.makeStream(
             bufferingPolicy: .bufferingOldest(1))
@@ -197,7 +155,7 @@ final class NodeCalls {
         defer { cancelTimer() }
         Task {
             do throws(SwarmError) {
-                let response = try await answer(call)
+                let response = try await server.run(call, from: origin)
                 continuation.yield(.success(response))
             } catch { continuation.yield(.failure(error)) }
         }
@@ -212,18 +170,10 @@ final class NodeCalls {
         let request = RelayRequest(
             node: node, name: call.name, body: String(decoding: call.body, as: UTF8.self),
             timeoutNanoseconds: timeout.wholeNanoseconds)
-        let wrapped = PeerCall(name: Self.relay.name, body: try ClusterCall.encode(request))
+        let wrapped = try Self.relay.encode(request)
         guard let bytes = try? await sendDirectly(wrapped, to: relay, timeout: timeout) else { return nil }
-        let response = try ClusterCall.decode(RelayResponse.self, bytes)
+        let response = try Self.relay.response.decode(bytes)
         guard let code = response.errorCode else { return Array(response.body.utf8) }
         throw SwarmError(SwarmError.Code(rawValue: code) ?? .unknown, response.body)
-    }
-
-    private nonisolated static func isDown(_ node: ObjectID, in store: ObjectStore) -> Bool {
-        (store.nodes[node]?.status.state ?? "down") == "down"
-    }
-
-    private static func unimplemented(_ call: PeerCall) -> SwarmError {
-        SwarmError(.unimplemented, "\(call.name): the node's version of swarmd has no such call")
     }
 }

@@ -140,10 +140,8 @@ final class Certificates {
             return try await issuer.issue(
                 X509Request.forNode(key: key), to: identity.principal.nodeID, by: cluster, role: "manager")
         case .askManager:
-            let body = try ClusterCall.encode(
-                RenewalRequest(request: Base64.string(X509Request.forNode(key: key).der)))
-            let answer = try await ManagerClient(driver: driver).call(ClusterCall.renew, body: body)
-            return try ClusterCall.decode(RenewalGrant.self, answer)
+            let request = RenewalRequest(request: Base64.string(try X509Request.forNode(key: key).der))
+            return try await ManagerClient(driver: driver).call(ClusterCall.renew, request)
         case .reenrol:
             var failure = ManagerClient.noManager
             for address in ManagerClient(driver: driver).routes().flatMap(\.addresses) {
@@ -158,17 +156,14 @@ final class Certificates {
         _ identity: NodeIdentity, _ key: P256PrivateKey, at address: String
     ) async throws(SwarmError) -> RenewalGrant {
         let (peers, trust) = (context.ports.peers, identity.trust.managerCheck(context.clock))
-        let challenge = try await peers.callAsStranger(
-            PeerCall(name: ClusterCall.challenge), address: address, timeout: SwarmSession.callTimeout, trust: trust)
+        let challenge = try await ClusterCall.challenge.send(
+            (), to: address, over: peers, timeout: SwarmSession.callTimeout, trust: trust)
         let proof = try Reenrolment(of: identity, newKey: key, challenge: challenge)
-        let body = try ClusterCall.encode(
-            ReenrolmentRequest(
-                challenge: Base64.string(challenge), chain: proof.chain.map { Base64.string($0) },
-                request: Base64.string(proof.request), proof: Base64.string(proof.proof)))
+        let request = ReenrolmentRequest(
+            challenge: Base64.string(challenge), chain: proof.chain.map { Base64.string($0) },
+            request: Base64.string(proof.request), proof: Base64.string(proof.proof))
         // A longer timeout: the manager has answered, and may have to wait for an external CA.
-        let answer = try await peers.callAsStranger(
-            PeerCall(name: ClusterCall.reenrol, body: body), address: address, timeout: ClusterLifecycle.joinTimeout,
-            trust: trust)
-        return try ClusterCall.decode(RenewalGrant.self, answer)
+        return try await ClusterCall.reenrol.send(
+            request, to: address, over: peers, timeout: ClusterLifecycle.joinTimeout, trust: trust)
     }
 }

@@ -30,8 +30,8 @@ final class GossipKeyUpdater {
         guard machine.session.session != nil else { return }
         askedAt = now
         Task {
-            guard let answer = try? await ManagerClient(driver: driver).call(ClusterCall.gossipKeys),
-                let keys = try? ClusterCall.decode([String].self, answer), session === driver.session
+            guard let keys = try? await ManagerClient(driver: driver).call(ClusterCall.gossipKeys, ()),
+                session === driver.session
             else { return }
             use(keys, in: session)
         }

@@ -62,14 +62,13 @@ final class RootRotator {
         }
         Task {
             // Reads first: a leader that was replaced without noticing must not send outdated roots.
-            guard let cluster = try? await driver.read().cluster,
-                let body = try? ClusterCall.encode(WantedRoots(cluster))
-            else { return }
-            let call = PeerCall(name: ClusterCall.followRoots, body: body)
+            guard let cluster = try? await driver.read().cluster, session === driver.session else { return }
+            let roots = WantedRoots(cluster)
             for route in routes {
                 Task {
-                    _ = try? await session.links.call(
-                        call, to: route, needsManager: false, timeout: SwarmSession.callTimeout)
+                    try? await DirectClient(driver: driver).call(
+                        ClusterCall.followRoots, roots, to: route, needsManager: false,
+                        timeout: SwarmSession.callTimeout)
                 }
             }
         }

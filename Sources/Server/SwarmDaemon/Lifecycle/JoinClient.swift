@@ -71,21 +71,20 @@ struct JoinClient {
 
     private func ask(_ address: String, _ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
         let (peers, clock, seen) = (context.ports.peers, context.clock, SeenChain())
-        let offered = try await peers.callAsStranger(
-            PeerCall(name: ClusterCall.roots), address: address, timeout: SwarmSession.callTimeout
-        ) { seen.set($0) }
-        let roots = try CertificateText.parse(ClusterCall.decode(RootsAnswer.self, offered).roots)
+        let offered = try await ClusterCall.roots.send((), to: address, over: peers, timeout: SwarmSession.callTimeout)
+        {
+            seen.set($0)
+        }
+        let roots = try CertificateText.parse(offered.roots)
         let trust = try token.trust(inManager: seen.chain, offering: roots, at: clock.timestamp())
         let host = HostAndPort.resolve(request.advertiseAddress, interfaces: peers.addresses().interfaces)
-        let body = try ClusterCall.encode(
-            EnrolmentRequest(
-                token: request.joinToken, request: Base64.string(X509Request.forNode(key: key).der),
-                availability: request.availability, description: context.facts.description(TLSInfo()),
-                address: host?.description ?? ""))
-        let answer = try await peers.callAsStranger(
-            PeerCall(name: ClusterCall.enrol, body: body), address: address, timeout: ClusterLifecycle.joinTimeout,
-            trust: trust.managerCheck(clock))
-        return try ClusterCall.decode(EnrolmentGrant.self, answer)
+        let enrolment = EnrolmentRequest(
+            token: request.joinToken, request: Base64.string(try X509Request.forNode(key: key).der),
+            availability: request.availability, description: context.facts.description(TLSInfo()),
+            address: host?.description ?? "")
+        return try await ClusterCall.enrol.send(
+            enrolment, to: address, over: peers, timeout: ClusterLifecycle.joinTimeout, trust: trust.managerCheck(clock)
+        )
     }
 
     /// What Docker's clients look for when nothing listens at a manager's address.

@@ -22,7 +22,7 @@ struct SessionOpener {
         case rewritten
     }
 
-    let calls: ClusterCallServer
+    private let calls: ClusterCallServer
     private let context: NodeContext
     private let driver: NodeDriver
     private let standalone: StandaloneDriver
@@ -50,7 +50,8 @@ struct SessionOpener {
             port: try HostAndPort.port(of: credentials.record.listenAddress),
             gossipPort: context.configuration.gossipPort, identity: identity, gossipKeys: gossipKeys,
             receive: { [driver] in driver.receive($0, of: generation) },
-            answer: { [calls] in await calls.answer($0, from: $1, $2) })
+            openCalls: calls.names { $0.caller == Anyone.self }, slowCalls: calls.names(where: \.isSlow),
+            answer: { [calls] in await calls.answer($0, from: CallOrigin(principal: $1, address: $2)) })
         let log = try await openLog(&credentials.record, identity, isNew: mode == .new, of: generation)
         let agentState = AgentStateStore(path: context.paths.agent, ring: ring) { error in
             logger.warning("failed to save or load this node's task assignments", metadata: ["error": "\(error)"])

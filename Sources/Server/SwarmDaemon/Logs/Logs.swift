@@ -1,11 +1,9 @@
-import ClusterSecurity
 import LogGathering
 import Ports
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import SwarmWire
 import Transport
 
 /// Gathers tasks' logs from all nodes for this node's clients, and answers other managers' reads.
@@ -63,7 +61,7 @@ final class Logs {
                 task: task.id, service: task.serviceID ?? "", name: task.displayName, node: node,
                 nodeName: host.isEmpty ? node : host, container: container,
                 isEnded: task.status.state.isTerminal,
-                isNodeDown: (store.nodes[node]?.status.state ?? "down") == "down")
+                isNodeDown: store.isNodeDown(node))
         }
         return .places(places, isGone: isGone)
     }
@@ -114,10 +112,10 @@ final class Logs {
         }
         if node == machine.nodeID { return .success(await readLocally(ask)) }
         do throws(SwarmError) {
-            let call = PeerCall(name: ClusterCall.logs, body: try LogCallCodec.encode(ask))
+            let call = try ClusterCall.logs.encode(ask)
             let route = session.complete(machine.route(to: node))
             let waits = ask.patience > .zero
-            let isDown = (machine.store.nodes[node]?.status.state ?? "down") == "down"
+            let isDown = machine.store.isNodeDown(node)
             let limit = isDown ? Self.downNodeTimeout : Self.answerTimeout
             if !waits { try await beginRead(of: node) }
             let answer: [UInt8]
@@ -129,7 +127,7 @@ final class Logs {
                 throw error
             }
             if !waits { endRead(of: node, nil) }
-            return .success(try LogCallCodec.decodeAnswer(answer))
+            return .success(try ClusterCall.logs.response.decode(answer))
         } catch { return .failure(error) }
     }
 
@@ -155,9 +153,8 @@ final class Logs {
 
     // MARK: Answering
 
-    func answer(_ body: [UInt8], to principal: NodePrincipal) async throws(SwarmError) -> [UInt8] {
-        let ask = try LogTeller.read(body, from: principal)
-        return try LogCallCodec.encode(await readLocally(ask))
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(ClusterCall.logs) { request, _ throws(SwarmError) in await self.readLocally(request) }
     }
 
     private func readLocally(_ ask: LogAsk) async -> LogAnswer {

@@ -17,13 +17,13 @@ actor MetricsScraper {
 
     private let context: NodeContext
     private let driver: NodeDriver
-    private let autoscaling: AutoscaleDriver?
+    private let features: [any DaemonFeature]
     /// The newest collection, until it ends.
     private var newest: Task<MetricsPage, Never>?
     private var hasNewestBegun = false
 
-    init(_ context: NodeContext, _ driver: NodeDriver, autoscaling: AutoscaleDriver? = nil) {
-        (self.context, self.driver, self.autoscaling) = (context, driver, autoscaling)
+    init(_ context: NodeContext, _ driver: NodeDriver, features: [any DaemonFeature] = []) {
+        (self.context, self.driver, self.features) = (context, driver, features)
     }
 
     nonisolated var router: Router {
@@ -44,7 +44,7 @@ actor MetricsScraper {
             _ = await earlier?.value
             hasNewestBegun = true
             var page = await Self.collect(context, driver)
-            AutoscaleMetrics.add(await autoscaling?.localStatuses() ?? [], to: &page)
+            for feature in features { await feature.addMetrics(to: &page) }
             return page
         }
         (newest, hasNewestBegun) = (collection, false)

@@ -18,21 +18,11 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     let settings: SwarmSettings
     let standalone: StandaloneDriver
     let containers: Containers
-    let serviceImages: ServiceImageGate
-    let containerImages: ContainerImageGate
     let networks: LocalNetworks
     let logs: Logs
-    let audit: Audit
+    let calls: ClusterCallServer
     let nodeCalls: NodeCalls
-    let streams: PeerStreams
-    let imageExchange: ImageExchange
-    let webhook: WebhookSender
-    let dashboard: DashboardServer
-    let autoscaling: AutoscaleDriver
-    let backups: Backups
-    let scheduledBackups: ScheduledBackups
-    let overlayKeys: OverlayKeyServer
-    let peering: ClusterPeering
+    let features: [any DaemonFeature]
     private let announcer: NodeAnnouncer
     private let rotator: RootRotator
     private let autolock: Autolock
@@ -57,48 +47,37 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         tasks = TaskRunner(context, driver, containerEvents)
         readiness = ReadinessMonitor(context, driver)
         logs = Logs(context, driver)
-        audit = Audit(context, driver)
-        nodeCalls = NodeCalls(context, driver)
-        streams = PeerStreams(nodeCalls, driver)
-        imageExchange = ImageExchange(context, driver, nodeCalls)
-        webhook = WebhookSender(context, driver, nodeCalls)
-        dashboard = DashboardServer(context, driver, nodeCalls)
-        autoscaling = AutoscaleDriver(context, driver, nodeCalls)
+        calls = ClusterCallServer(context, driver)
+        nodeCalls = NodeCalls(context, driver, calls)
         announcer = NodeAnnouncer(context, driver)
-        let imageChecker = ImageChecker(context)
-        serviceImages = ServiceImageGate(driver: driver, checker: imageChecker)
-        containerImages = ContainerImageGate(driver, imageChecker, ImagePolicyPresence(context, driver, nodeCalls))
         let issuer = CertificateIssuer(context, driver)
-        let opener = SessionOpener(
-            context, driver, standalone, tasks,
-            calls: ClusterCallServer(context, driver, Enrolment(context, driver, issuer), issuer, logs))
-        lifecycle = ClusterLifecycle(context, driver, opener)
+        lifecycle = ClusterLifecycle(context, driver, SessionOpener(context, driver, standalone, tasks, calls: calls))
         repair = SessionRepair(context, driver, lifecycle)
         certificates = Certificates(context, driver, issuer, announcer, repair)
         rotator = RootRotator(context, driver, certificates)
         autolock = Autolock(context, driver, lifecycle)
         gossipKeys = GossipKeyUpdater(context, driver)
-        overlayKeys = OverlayKeyServer(context, driver)
-        peering = ClusterPeering(context, driver, nodeCalls, networkUpdater)
         settings = SwarmSettings(context, driver, autolock)
-        backups = Backups(context, driver, lifecycle)
-        scheduledBackups = ScheduledBackups(context.configuration.backups, backups, context)
-        opener.calls.containerImages = containerImages
-        opener.calls.certificates = certificates
-        opener.calls.nodeCalls = nodeCalls
-        opener.calls.audit = audit
-        opener.calls.imageExchange = imageExchange
-        CanaryCounts.answer(nodeCalls, from: context.ports.network)
-        TaskEvidenceCall.answer(nodeCalls, driver, from: context.runtime)
-        NodeLoadExchange.answer(nodeCalls, driver)
-        ExternalEndpointsRoute.answer(nodeCalls, from: readiness)
-        opener.calls.overlayKeys = overlayKeys
-        opener.calls.peers = peering.keeper
-        EncryptionRoutes.answer(nodeCalls, from: overlayKeys)
+        let parts = NodeParts(
+            context: context, driver: driver, nodeCalls: nodeCalls, lifecycle: lifecycle,
+            networkUpdater: networkUpdater, tasks: tasks, readiness: readiness)
+        features = DaemonFeatures.all.map { $0.init(parts) }
+        JoinCalls.add(to: calls, driver, Enrolment(context, driver, issuer), issuer, certificates)
+        logs.addCalls(to: calls)
+        NodeAccess.addCalls(to: calls)
+        CanaryCounts.addCalls(to: calls, context.ports.network)
+        NodeLoadExchange.addCalls(to: calls, driver)
+        for feature in features { feature.addCalls(to: calls) }
+        calls.onFailure = { [features] in for feature in features { feature.didFail($0, from: $1, $2) } }
         networkUpdater.standalone = standalone
         standalone.lifecycle = lifecycle
         lifecycle.observer = self
         driver.delegate = self
+    }
+
+    /// For the few features that show each other's state.
+    nonisolated func feature<Feature: DaemonFeature>(_ type: Feature.Type) -> Feature? {
+        features.lazy.compactMap { $0 as? Feature }.first
     }
 
     /// Resumes the node's swarm, if it has one, and adopts its containers. Returns the events for ``follow(_:)``.
@@ -140,12 +119,11 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             }
             announcer.announce()
             gossipKeys.check()
-            autoscaling.check()
+            for feature in features { feature.tick() }
             repair.restartIfNeeded()
         }
     }
 
-    func followPersistedFiles() async { await tasks.files.run() }
     func followRuntime() async { await announcer.followRuntime() }
 
     // MARK: The driver's events
@@ -164,22 +142,18 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         // A change of role does not wait for the next periodic check.
         if driver.isManager != (driver.session?.hasManagerCertificate == true) { certificates.check() }
         standalone.follow(attachments)
-        audit.followSession()
         clusterLog.followLeader()
-        peering.didStep()
+        for feature in features { feature.didStep() }
     }
 
-    func didReplay(_ commit: Commit) { audit.note(commit) }
+    func didReplay(_ commit: Commit) { for feature in features { feature.didReplay(commit) } }
 
     func didCommit(_ commit: Commit) {
-        webhook.commitBegan(commit)
-        defer { webhook.commitEnded() }
-        audit.note(commit)
+        for feature in features { feature.willPublish(commit) }
+        defer { for feature in features { feature.didCommit(commit) } }
         clusterLog.log(commit)
-        peering.didCommit(commit)
         logs.notifyWatchers(of: commit)
         context.events.publishMoves(in: commit, driver)
-        autoscaling.didCommit(commit)
         for change in commit.changes {
             switch change.after ?? change.before {
             case .cluster: autolock.check()
@@ -215,12 +189,12 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         clusterLog.sessionClosed()
         tasks.cancelQueued()
         readiness.removeAll()
-        peering.keeper.reset()
+        for feature in features { feature.sessionClosed() }
         networkUpdater.forgetTaskVersion()
     }
 
     func swarmErased() async {
-        audit.swarmErased()
+        for feature in features { feature.swarmErased() }
         // Standalone containers stay, on this node's own networks.
         networkUpdater.clearTaskNetworks()
         standalone.follow(nil)

@@ -63,7 +63,7 @@ final class NodeAnnouncer {
 
     private func send(_ announcement: NodeAnnouncement, of nodeID: ObjectID) async throws(SwarmError) {
         guard !driver.isManager else { return try await driver.register(NodeJoin(nodeID, announcement)) }
-        _ = try await ManagerClient(driver: driver).call(ClusterCall.announce, body: ClusterCall.encode(announcement))
+        try await ManagerClient(driver: driver).call(ClusterCall.announce, announcement)
     }
 }
 

@@ -17,7 +17,8 @@ extension PeerField where Value == NodeLoad {
 final class NodeLoadExchange {
     /// CPU use is the mean over this time, and a heartbeat carries each measurement once.
     private static let interval: Duration = .seconds(5)
-    private nonisolated static let call = NodeCall<Bool, [ObjectID: NodeLoad]>("placement.loads")
+    private nonisolated static let call = NodeCall<AnyManager, Bool, [ObjectID: NodeLoad]>(
+        "nodes.placement.loads", since: .automation)
 
     private let context: NodeContext
     private var table = NodeLoadTable()
@@ -54,8 +55,8 @@ final class NodeLoadExchange {
     }
 
     /// Lets other managers fetch the leader's loads.
-    static func answer(_ calls: NodeCalls, _ driver: NodeDriver) {
-        calls.register(call) { [weak driver] _ throws(SwarmError) in await driver?.nodeLoads ?? [:] }
+    static func addCalls(to calls: ClusterCallServer, _ driver: NodeDriver) {
+        calls.on(call) { [weak driver] _, _ throws(SwarmError) in await driver?.nodeLoads ?? [:] }
     }
 
     /// Empty if the leader does not answer in time.

@@ -89,6 +89,9 @@ struct PeerListener: Sendable {
     var gossipKeys: KeyRing
     /// Must not block.
     var receive: @Sendable (NodeEvent) -> Void
+    /// The names of the calls that need no certificate, and of those that are slow.
+    var openCalls: Set<String>
+    var slowCalls: Set<String>
     /// The principal is nil for a caller without a certificate.
     var answer: @Sendable (PeerCall, NodePrincipal?, _ address: String) async -> Result<[UInt8], SwarmError>
 }

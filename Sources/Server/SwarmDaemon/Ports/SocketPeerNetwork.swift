@@ -25,8 +25,7 @@ struct SocketPeerNetwork: PeerNetwork {
         let receive = listener.receive
         var settings = PeerTransport.Configuration()
         (settings.listenHost, settings.listenPort) = (listener.host, listener.port)
-        settings.strangerCalls = ClusterCall.open
-        settings.patientCalls = [ImageCalls.read, ClusterCall.logs, PeerStreams.call]
+        (settings.strangerCalls, settings.patientCalls) = (listener.openCalls, listener.slowCalls)
         let links = Links(
             peers: PeerTransport(
                 configuration: settings, identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger,

@@ -1,4 +1,3 @@
-import ClusterSecurity
 import ContainerdRuntime
 import Events
 import Logging
@@ -9,9 +8,7 @@ import SwarmModel
 /// Every setting of `swarmd`. Parsing, the variables' names, `--help` and the reference page come from this table.
 enum DaemonSettings {
     static let all: [DaemonSetting] =
-        node + WireGuardSettings.rows + api + DashboardSettings.rows + registries + backups + TraceSettingRows.rows
-        + PrometheusSettingRows.rows
-        + WebhookSettings.rows + commands
+        node + api + registries + TraceSettingRows.rows + DaemonFeatures.all.flatMap { $0.settings } + commands
 
     private static let standard = DaemonConfiguration()
 
@@ -150,30 +147,6 @@ enum DaemonSettings {
             "image-gc-min-age", .value("DURATION"), "How long an image is kept after its last use",
             default: GoDuration.format(standard.registries.policy.minimumAge.wholeNanoseconds)
         ) { $0.registries.policy.minimumAge = try $1.duration() },
-    ]
-
-    private static let backups: [DaemonSetting] = [
-        DaemonSetting("backup-dir", .value("DIR"), "Write scheduled backups here while this node is a manager") {
-            $0.backups.directory = $1.nonEmpty
-        },
-        DaemonSetting("backup-passphrase-file", .value("FILE"), "File with the passphrase of scheduled backups") {
-            $0.backups.passphraseFile = $1.nonEmpty
-        },
-        DaemonSetting(
-            "backup-interval", .value("DURATION"), "Time between scheduled backups",
-            default: GoDuration.format(standard.backups.interval.wholeNanoseconds)
-        ) {
-            $0.backups.interval = try $1.duration()
-            guard $0.backups.interval >= BackupSettings.intervalMin else { throw $1.invalid("at least 1s") }
-        },
-        DaemonSetting(
-            "backup-keep", .value("COUNT"), "Number of scheduled backups to keep", default: "\(standard.backups.keep)"
-        ) {
-            guard let count = Int($1.text), BackupSettings.keepRange.contains(count) else {
-                throw $1.invalid("a number from 1 to \(BackupSettings.keepRange.upperBound)")
-            }
-            $0.backups.keep = count
-        },
     ]
 
     private static let commands: [DaemonSetting] = [

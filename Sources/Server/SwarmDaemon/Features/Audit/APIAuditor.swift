@@ -18,7 +18,7 @@ struct APIAuditor: RequestAuditor {
     private let driver: NodeDriver
     private let clock: any NodeClock
 
-    init(_ node: LocalNode) { (audit, driver, clock) = (node.audit, node.driver, node.context.clock) }
+    init(_ audit: Audit) { (self.audit, driver, clock) = (audit, audit.driver, audit.context.clock) }
 
     func audit(_ attempt: RequestAttempt, _ serve: () async -> RequestOutcome) async -> Response {
         let (method, pattern) = (attempt.route.method, attempt.route.pattern)

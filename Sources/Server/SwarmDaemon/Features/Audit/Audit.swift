@@ -1,16 +1,16 @@
 import ClusterSecurity
 import DockerAPI
+import EngineHTTP
 import Events
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
 import Synchronization
-import Transport
 
 /// The node's part in the audit log: passes its events to the writer, and keeps the writer and the replication going.
 @NodeLoop
-final class Audit {
+final class Audit: DaemonFeature {
     /// Events of this long share a write.
     private static let writeInterval: Duration = .milliseconds(20)
     private static let fetchInterval: Duration = .seconds(10)
@@ -20,17 +20,25 @@ final class Audit {
 
     nonisolated let writer: AuditWriter
     let replication: AuditReplication
-    private nonisolated let context: NodeContext
-    private let driver: NodeDriver
+    nonisolated let context: NodeContext
+    nonisolated let driver: NodeDriver
     private var commits = CommitTracker()
     /// The generation of the session whose swarm the writer knows.
     private var generation: Int?
     /// Whether every manager would put the author into a change's log entry if it led.
     private nonisolated let areManagersCurrent = Atomic(false)
 
-    init(_ context: NodeContext, _ driver: NodeDriver) {
-        (self.context, self.driver, writer) = (context, driver, AuditWriter(context))
+    init(_ node: NodeParts) {
+        (context, driver, writer) = (node.context, node.driver, AuditWriter(node.context))
         replication = AuditReplication(context, driver, writer)
+    }
+
+    func addCalls(to calls: ClusterCallServer) { replication.addCalls(to: calls) }
+    func stop() async { await writer.finish() }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
+        AuditRoute.add(to: &router, self)
+        router.auditor = APIAuditor(self)
     }
 
     // MARK: Events
@@ -42,13 +50,16 @@ final class Audit {
         writer.inbox.add(record, at: context.clock.now())
     }
 
-    func note(_ commit: Commit) {
+    func didStep() { followSession() }
+    func didReplay(_ commit: Commit) { didCommit(commit) }
+
+    func didCommit(_ commit: Commit) {
         followSession()
         if let change = commits.note(commit) { writer.inbox.add(.change(change)) }
     }
 
     /// Tells the writer which swarm the events that follow belong to.
-    func followSession() {
+    private func followSession() {
         guard generation != driver.generation, let principal = driver.session?.identity.principal else { return }
         (generation, commits) = (driver.generation, CommitTracker())
         areManagersCurrent.store(false, ordering: .relaxed)
@@ -58,30 +69,31 @@ final class Audit {
     func swarmErased() { writer.inbox.add(.left) }
 
     /// Records a join that failed, and any other call that was refused for lack of a credential or a right.
-    func noteFailure(of call: PeerCall, from caller: NodePrincipal?, at address: String, _ error: SwarmError) {
-        let isJoin = call.name == ClusterCall.enrol
+    func didFail(_ call: String, from origin: CallOrigin, _ error: SwarmError) {
+        let (isJoin, caller) = (call == ClusterCall.enrol.name, origin.principal)
         // A wrong join token is an invalid argument, as in Docker.
         let isRefusal =
             [.unauthenticated, .permissionDenied].contains(error.code) || isJoin && error.code == .invalidArgument
         guard isJoin || isRefusal else { return }
         var record = AuditRecord(
             isJoin ? "node.join" : "node.call", isRefusal ? .refused : .failed, at: context.clock.timestamp())
-        (record.actor, record.client) = (caller.map { "node:" + $0.nodeID } ?? "anonymous", address)
-        record.object = AuditObject("node", id: caller?.nodeID ?? "", detail: isJoin ? "" : call.name)
+        (record.actor, record.client) = (caller.map { "node:" + $0.nodeID } ?? "anonymous", origin.address)
+        record.object = AuditObject("node", id: caller?.nodeID ?? "", detail: isJoin ? "" : call)
         record.reason = Redaction.text(error.message)
         add(record)
     }
 
     /// Tells the request's record what is submitted, and whether the log entry will hold a record instead.
-    nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async {
+    nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal {
         switch request {
-        case .initializeSwarm: return
+        case .initializeSwarm: break
         case .leaveSwarm: await announceLeaving(principal)
         default:
-            guard let notes = RequestNotes.current else { return }
+            guard let notes = RequestNotes.current else { break }
             let isInLog = areManagersCurrent.load(ordering: .relaxed) ? true : await isLeaderCurrent()
             notes.change { ($0.request, $0.isInLog) = (request, isInLog) }
         }
+        return principal
     }
 
     private func isLeaderCurrent() -> Bool {
@@ -105,6 +117,8 @@ final class Audit {
     }
 
     // MARK: Jobs
+
+    func run(_ api: NodeAPI) async { await run() }
 
     /// Runs until the task is cancelled.
     nonisolated func run() async {

@@ -12,16 +12,16 @@ import Transport
 /// from each other whatever they lack. Both sides compare coverage, so a call may be lost or repeated.
 @NodeLoop
 final class AuditReplication {
-    static let reportCall = "audit.report"
-    static let fetchCall = "audit.fetch"
-    static let calls = [reportCall, fetchCall]
+    static let reportCall = NodeCall<AnyNode, Page, AuditCoverage>(
+        "audit.report", since: .security, request: .json(maximumBytes: 4 * pageBytes), response: .json)
+    static let fetchCall = NodeCall<AnyManager, AuditCoverage, Page>("audit.fetch", since: .security)
 
     private nonisolated static let pageBytes = 512 << 10
     /// The most pages of one exchange. The next one continues.
     private static let pagesMax = 512
     private static let callTimeout: Duration = .seconds(3)
 
-    private struct Page: Codable {
+    struct Page: Codable, Sendable {
         /// JSON lines.
         var lines: String
     }
@@ -136,27 +136,28 @@ final class AuditReplication {
     // MARK: Answering
 
     /// Answers from what this manager has, without asking the leader.
-    func answer(_ call: PeerCall, from caller: NodePrincipal) async throws(SwarmError) -> [UInt8] {
-        try driver.requireManager()
-        guard let node = driver.store.nodes[caller.nodeID] else {
-            throw SwarmError(.unavailable, "this manager does not know node \(caller.nodeID) yet")
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.reportCall) { [self] page, caller throws(SwarmError) in
+            let node: Node = try await knownNode(caller.principal.nodeID)
+            await writer.receive(page.lines) { $0.reported(by: node.id, node.description.hostname ?? "") }
+            return await writer.coverage(of: Self.streams(of: node.id))
         }
-        if call.name == Self.fetchCall {
-            try caller.require(.manager)
+        calls.on(Self.fetchCall) { [self] coverage, caller throws(SwarmError) in
             // A demoted node's certificate says "manager" until it is renewed.
-            guard node.spec.role == "manager" else {
-                throw SwarmError(.failedPrecondition, "node \(node.id) is not a manager, and cannot read the audit log")
+            guard try await knownNode(caller.nodeID).spec.role == "manager" else {
+                throw SwarmError(
+                    .failedPrecondition, "node \(caller.nodeID) is not a manager, and cannot read the audit log")
             }
-            let coverage = try ClusterCall.decode(AuditCoverage.self, call.body)
-            let lines = await writer.lines(missingFrom: coverage, of: { _ in true }, limit: Self.pageBytes)
-            return try ClusterCall.encode(Page(lines: lines))
+            return Page(lines: await writer.lines(missingFrom: coverage, of: { _ in true }, limit: Self.pageBytes))
         }
-        guard call.body.count <= 4 * Self.pageBytes else {
-            throw SwarmError(.invalidArgument, "a report of \(call.body.count) bytes is too large for the audit log")
+    }
+
+    private func knownNode(_ id: ObjectID) throws(SwarmError) -> Node {
+        try driver.requireManager()
+        guard let node = driver.store.nodes[id] else {
+            throw SwarmError(.unavailable, "this manager does not know node \(id) yet")
         }
-        let (id, hostname) = (node.id, node.description.hostname ?? "")
-        await writer.receive(try ClusterCall.decode(Page.self, call.body).lines) { $0.reported(by: id, hostname) }
-        return try ClusterCall.encode(await writer.coverage(of: Self.streams(of: id)))
+        return node
     }
 
     // MARK: Managers
@@ -176,17 +177,13 @@ final class AuditReplication {
 
     /// An older release would log every call that it does not know.
     private func supportsAudit(_ manager: ObjectID) -> Bool {
-        guard let machine = driver.machine else { return false }
-        let stored = machine.store.nodes[manager]?.description.featureLevel
-        return stored ?? .base >= .security || machine.advertisedLevels[manager] ?? stored ?? .newest >= .security
+        driver.machine != nil && DirectClient(driver: driver).supports(Self.reportCall.level, manager)
     }
 
-    private func call<Response: Decodable>(
-        _ name: String, _ request: some Encodable, on manager: PeerRoute
+    private func call<Caller, Request, Response>(
+        _ call: NodeCall<Caller, Request, Response>, _ request: Request, on manager: PeerRoute
     ) async throws(SwarmError) -> Response {
-        guard let links = driver.session?.links else { throw ManagerClient.noManager }
-        let call = PeerCall(name: name, body: try ClusterCall.encode(request))
-        let answer = try await links.call(call, to: manager, needsManager: true, timeout: Self.callTimeout)
-        return try ClusterCall.decode(Response.self, answer)
+        try await DirectClient(driver: driver)
+            .call(call, request, to: manager, needsManager: true, timeout: Self.callTimeout)
     }
 }

@@ -17,16 +17,16 @@ enum AuditRoute {
     private static let followInterval: Duration = .milliseconds(250)
     private static let followFetchInterval: Duration = .seconds(1)
 
-    static func add(to router: inout Router, _ node: LocalNode) {
+    static func add(to router: inout Router, _ audit: Audit) {
         router.on(.GET, "/swarmd/audit", access: .admin) { request in
-            let (query, follows) = try parse(request, now: node.context.clock.timestamp())
+            let (query, follows) = try parse(request, now: audit.context.clock.timestamp())
             var headers: HTTPHeaders = ["Content-Type": "application/x-ndjson"]
-            if let warning = await catchUp(node) { headers.add(name: warningHeader, value: warning) }
+            if let warning = await catchUp(audit) { headers.add(name: warningHeader, value: warning) }
             return Response(
                 .ok, headers: headers,
                 body: .stream { writer in
-                    let end = try await send(query, after: AuditJournal.Cursor(), of: node, to: writer)
-                    if follows { try await follow(query, after: end, of: node, to: writer) }
+                    let end = try await send(query, after: AuditJournal.Cursor(), of: audit, to: writer)
+                    if follows { try await follow(query, after: end, of: audit, to: writer) }
                 })
         }
     }
@@ -69,13 +69,13 @@ enum AuditRoute {
     }
 
     /// Fetches from the other managers, and returns a warning if records may be missing all the same.
-    @NodeLoop private static func catchUp(_ node: LocalNode) async -> String? {
-        guard node.driver.isManager else {
+    @NodeLoop private static func catchUp(_ audit: Audit) async -> String? {
+        guard audit.driver.isManager else {
             return "this node is not a working manager, so it may have only its own records: ask a manager for all"
         }
-        let completed = await node.audit.replication.fetch(within: fetchLimit)
-        let ownID = node.driver.session?.record.nodeID
-        let managers = node.driver.store.nodes.sorted.filter { $0.spec.role == "manager" }.map(\.id)
+        let completed = await audit.replication.fetch(within: fetchLimit)
+        let ownID = audit.driver.session?.record.nodeID
+        let managers = audit.driver.store.nodes.sorted.filter { $0.spec.role == "manager" }.map(\.id)
         let incomplete = managers.filter { $0 != ownID && !completed.contains($0) }
         guard !incomplete.isEmpty else { return nil }
         return "the newest records may be missing: these managers are unreachable, run an older release, or have more "
@@ -84,13 +84,13 @@ enum AuditRoute {
 
     /// Sends what was added after the cursor, and returns the new cursor.
     private static func send(
-        _ query: AuditQuery, after cursor: AuditJournal.Cursor, of node: LocalNode, to body: BodyWriter
+        _ query: AuditQuery, after cursor: AuditJournal.Cursor, of audit: Audit, to body: BodyWriter
     ) async throws -> AuditJournal.Cursor {
-        let (parts, end) = await node.audit.writer.parts(after: cursor)
+        let (parts, end) = await audit.writer.parts(after: cursor)
         var reader = AuditReader(parts, query, decode: AuditWriter.decode)
         while let part = reader.nextPart {
             try Task.checkCancellation()
-            let lines = reader.receive(await node.audit.writer.read(part))
+            let lines = reader.receive(await audit.writer.read(part))
             if !lines.isEmpty { try await body.write(ByteBuffer(bytes: lines)) }
         }
         return end
@@ -98,17 +98,17 @@ enum AuditRoute {
 
     /// Reads the files as they grow, so a slow client needs no buffer.
     private static func follow(
-        _ asked: AuditQuery, after start: AuditJournal.Cursor, of node: LocalNode, to body: BodyWriter
+        _ asked: AuditQuery, after start: AuditJournal.Cursor, of audit: Audit, to body: BodyWriter
     ) async throws {
-        let clock = node.context.clock
+        let clock = audit.context.clock
         let fetching = Task {
-            while await clock.sleep(for: followFetchInterval) { await node.audit.replication.fetch(within: fetchLimit) }
+            while await clock.sleep(for: followFetchInterval) { await audit.replication.fetch(within: fetchLimit) }
         }
         defer { fetching.cancel() }
         var (query, cursor) = (asked, start)
         query.tail = nil
         while query.until.map({ clock.timestamp() <= $0 }) ?? true, await clock.sleep(for: followInterval) {
-            cursor = try await send(query, after: cursor, of: node, to: body)
+            cursor = try await send(query, after: cursor, of: audit, to: body)
         }
     }
 }

@@ -1,4 +1,5 @@
 import Consensus
+import EngineHTTP
 import Logging
 import Monitoring
 import Orchestration
@@ -6,11 +7,14 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import Telemetry
 
 /// Runs the ``Autoscaler`` while this node leads: it reads the metrics of each round, and submits the steps.
 @NodeLoop
-final class AutoscaleDriver {
-    private static let statusCall = NodeCall<[ObjectID], [AutoscaleStatus]>("autoscale.status")
+final class AutoscaleDriver: DaemonFeature {
+    nonisolated static let settings: [DaemonSetting] = PrometheusSettingRows.rows
+    private static let statusCall = NodeCall<AnyManager, [ObjectID], [AutoscaleStatus]>(
+        "nodes.autoscale.status", since: .automation)
     private static let statusTimeout: Duration = .seconds(3)
     /// For all nodes of one round.
     private static let samplingTimeout: Duration = .seconds(10)
@@ -31,14 +35,19 @@ final class AutoscaleDriver {
     private var autoscaler: Autoscaler?
     private var timer: (at: Instant, cancel: CancelTimer)?
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ calls: NodeCalls) {
-        (self.context, self.driver, self.calls) = (context, driver, calls)
-        TaskSampler.answer(calls, context)
-        calls.register(Self.statusCall) { [weak self] ids throws(SwarmError) in await self?.evaluated(ids) ?? [] }
+    init(_ node: NodeParts) { (context, driver, calls) = (node.context, node.driver, node.nodeCalls) }
+
+    func addCalls(to calls: ClusterCallServer) {
+        TaskSampler.addCalls(to: calls, context)
+        calls.on(Self.statusCall) { ids, _ throws(SwarmError) in await self.evaluated(ids) }
     }
 
+    func addRoutes(to router: inout Router, _ api: NodeAPI) { AutoscaleRoutes.add(to: &router, api, self) }
+    func addMetrics(to page: inout MetricsPage) { AutoscaleMetrics.add(localStatuses(), to: &page) }
+    func tick() { check() }
+
     /// Starts or drops the autoscaler if the leadership has changed.
-    func check() {
+    private func check() {
         let present: Leadership? =
             driver.machine?.isLeader == true ? Leadership(generation: driver.generation, term: driver.leaderTerm) : nil
         guard present != leadership else { return }
@@ -60,7 +69,7 @@ final class AutoscaleDriver {
     // MARK: Statuses
 
     /// Empty unless this node leads.
-    func localStatuses() -> [AutoscaleStatus] {
+    private func localStatuses() -> [AutoscaleStatus] {
         check()
         return autoscaler?.statuses ?? []
     }

@@ -30,3 +30,12 @@ enum PrometheusSettingRows {
         SwarmError(.invalidArgument, "\(value.variable) in \(value.place): must be \(expected)")
     }
 }
+
+extension PrometheusSettings: FeatureSettings {}
+
+extension DaemonConfiguration {
+    var prometheus: PrometheusSettings {
+        get { features[] }
+        set { features[] = newValue }
+    }
+}

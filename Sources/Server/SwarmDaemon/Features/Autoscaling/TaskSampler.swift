@@ -8,7 +8,7 @@ import SwarmNode
 
 /// Answers the autoscaler's call for the usage and the open connections of this node's tasks.
 struct TaskSampler: Sendable {
-    static let call = NodeCall<SampleRequest, NodeSamples>("autoscale.samples")
+    static let call = NodeCall<AnyManager, SampleRequest, NodeSamples>("nodes.autoscale.samples", since: .automation)
     /// How long the leader waits for one node.
     static let timeout: Duration = .seconds(3)
     /// No further task's connections are counted after this long, so that the others arrive in time.
@@ -18,9 +18,9 @@ struct TaskSampler: Sendable {
     /// Not the one of drains, which must not wait behind a round.
     private let counter = ConnectionCounter()
 
-    @NodeLoop static func answer(_ calls: NodeCalls, _ context: NodeContext) {
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ context: NodeContext) {
         let sampler = TaskSampler(context: context)
-        calls.register(call) { request throws(SwarmError) in await sampler.samples(for: request) }
+        calls.on(call) { request, _ throws(SwarmError) in await sampler.samples(for: request) }
     }
 
     private init(context: NodeContext) { self.context = context }

@@ -43,7 +43,7 @@ struct NodeBuild: BuildNode {
         }
         let labels = stack.map { [StackLabel.namespace: $0] } ?? [:]
         let request = ContainerRequest(id: "", name: "", image: name, spec: ContainerSpec(), labels: labels)
-        return try await api.node.containerImages.admit(request, images: api.images).image
+        return try await api.admit(request).image
     }
 
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)

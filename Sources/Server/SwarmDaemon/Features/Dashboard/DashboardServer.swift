@@ -8,10 +8,10 @@ import NIOHTTP1
 import NIOSSL
 import SwarmCore
 import SwarmNode
-import Synchronization
 
 /// The dashboard's routes, which every API address has, and the listener of `--dashboard-addr`.
-final class DashboardServer: Sendable {
+final class DashboardServer: DaemonFeature {
+    nonisolated static let settings: [DaemonSetting] = DashboardSettings.rows
     /// A browser opens up to six connections.
     private static let maximumClients = 1024
 
@@ -25,17 +25,27 @@ final class DashboardServer: Sendable {
     private let context: NodeContext
     private let routes: DashboardRoutes
     /// Of the self-signed certificate, if one is in use.
-    private let fingerprint = Mutex<String?>(nil)
+    private var fingerprint: String?
+    private var files: () -> [String: String] = { [:] }
 
-    @NodeLoop init(_ context: NodeContext, _ driver: NodeDriver, _ calls: NodeCalls) {
-        (self.context, routes) = (context, DashboardRoutes(NodeDashboardSource(context, driver, calls)))
+    nonisolated static func validate(_ configuration: DaemonConfiguration) throws(SwarmError) {
+        try configuration.dashboard.validate()
     }
 
-    private var settings: DashboardSettings { context.configuration.dashboard }
+    init(_ node: NodeParts) { (context, routes) = (node.context, DashboardRoutes(NodeDashboardSource(node))) }
 
-    func recordUsage() async { if settings.address != nil { await routes.recordUsage() } }
+    func addCalls(to calls: ClusterCallServer) { NodeDashboardSource.addCalls(to: calls, context) }
 
-    func add(to router: inout Router, _ api: NodeAPI) {
+    func start(on host: DaemonHost) async {
+        files = host.dashboardFiles
+        TrafficObserver.addCalls(on: host)
+    }
+
+    private nonisolated var settings: DashboardSettings { context.configuration.dashboard }
+
+    func run(_ api: NodeAPI) async { if settings.address != nil { await routes.recordUsage() } }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
         routes.add(to: &router)
         router.on(.GET, "/swarmd/dashboard", access: .viewer, stacks: .shared) { [self] _ in
             let own = await api.localState().nodeAddress
@@ -48,15 +58,13 @@ final class DashboardServer: Sendable {
             }
             let encoder = JSONEncoder()
             encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            let site = Site(url: origin.description, fingerprint: fingerprint.withLock { $0 })
+            let site = Site(url: origin.description, fingerprint: await fingerprint)
             return .json(bytes: Array(try encoder.encode(site)))
         }
     }
 
-    /// Nil without `--dashboard-addr`. `files` gives the page's texts by name.
-    func listener(
-        files: () -> [String: String], _ protect: (ListenerPolicy) -> Router, _ headers: [(String, String)]
-    ) throws(SwarmError) -> Listener? {
+    /// Nil without `--dashboard-addr`.
+    func listener(_ protect: (ListenerPolicy) -> Router, headers: [(String, String)]) throws(SwarmError) -> Listener? {
         guard let address = settings.address else { return nil }
         var router = protect(.needsToken)
         router.authenticate = { [authenticate = router.authenticate] identity, head in
@@ -75,7 +83,7 @@ final class DashboardServer: Sendable {
         var metadata: Logger.Metadata = [
             "url": "\(settings.url ?? SiteOrigin(usesTLS: tls != nil, host: address.host, port: address.port))"
         ]
-        metadata["certificate.sha256"] = fingerprint.withLock { $0 }.map { "\($0)" }
+        metadata["certificate.sha256"] = fingerprint.map { "\($0)" }
         context.logger.info("serving the dashboard; 'swarmctl dashboard' prints a sign-in link", metadata: metadata)
         return listener
     }
@@ -96,7 +104,7 @@ final class DashboardServer: Sendable {
         case .selfSigned:
             do {
                 let own = try selfSignedCertificate()
-                fingerprint.withLock { $0 = own.fingerprint }
+                fingerprint = own.fingerprint
                 return try Self.tlsContext(
                     [NIOSSLCertificate(bytes: own.der, format: .der)], NIOSSLPrivateKey(bytes: own.key, format: .der))
             } catch {

@@ -2,7 +2,7 @@ import Dashboard
 import SwarmCore
 
 /// Where and how the dashboard is served.
-struct DashboardSettings: Sendable, Equatable {
+struct DashboardSettings: FeatureSettings {
     /// Where the key of the TLS listener comes from.
     enum Security: Equatable {
         case plain
@@ -63,5 +63,12 @@ struct DashboardSettings: Sendable, Equatable {
         guard let address else { return nil }
         let host = address.isUnspecified ? nodeAddress : address.host
         return url ?? SiteOrigin(usesTLS: security(api: api) != .plain, host: host, port: address.port)
+    }
+}
+
+extension DaemonConfiguration {
+    var dashboard: DashboardSettings {
+        get { features[] }
+        set { features[] = newValue }
     }
 }

@@ -7,7 +7,7 @@ import SwarmNode
 
 /// Gives the dashboard's routes the store and the other nodes' answers, and answers other managers' calls for usage.
 struct NodeDashboardSource: DashboardSource {
-    private static let usageCall = NodeCall<Bool, NodeCounters>("usage.counters")
+    private static let usageCall = NodeCall<AnyManager, Bool, NodeCounters>("nodes.usage.counters", since: .security)
     private static let timeout: Duration = .seconds(3)
     /// Shorter than the time between two samples.
     private static let totalTimeout: Duration = .seconds(4)
@@ -16,9 +16,10 @@ struct NodeDashboardSource: DashboardSource {
     private let driver: NodeDriver
     private let calls: NodeCalls
 
-    @NodeLoop init(_ context: NodeContext, _ driver: NodeDriver, _ calls: NodeCalls) {
-        (clock, self.driver, self.calls) = (context.clock, driver, calls)
-        calls.register(Self.usageCall) { _ throws(SwarmError) in
+    init(_ node: NodeParts) { (clock, driver, calls) = (node.context.clock, node.driver, node.nodeCalls) }
+
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ context: NodeContext) {
+        calls.on(Self.usageCall) { _, _ throws(SwarmError) in
             Self.counters(of: await context.usage.sample(), at: context.clock.now())
         }
     }
@@ -35,7 +36,9 @@ struct NodeDashboardSource: DashboardSource {
     func counters(of nodes: [ObjectID]) async -> [ObjectID: NodeCounters] { await ask(nodes, Self.usageCall) }
     func traffic(of nodes: [ObjectID]) async -> [ObjectID: NodeTraffic] { await ask(nodes, TrafficObserver.call) }
 
-    private func ask<Answer>(_ nodes: [ObjectID], _ call: NodeCall<Bool, Answer>) async -> [ObjectID: Answer] {
+    private func ask<Answer>(_ nodes: [ObjectID], _ call: NodeCall<AnyManager, Bool, Answer>) async -> [ObjectID:
+        Answer]
+    {
         await calls.callAll(call, on: nodes, timeout: Self.timeout, totalTimeout: Self.totalTimeout) { _ in true }
             .compactMapValues { try? $0.get() }
     }

@@ -3,29 +3,31 @@ import LinuxNetwork
 import Logging
 import Overlay
 import SwarmCore
+import SwarmModel
 
 /// Answers a manager that draws the map, from conntrack. It does nothing until one asks.
 actor TrafficObserver {
-    static let call = NodeCall<Bool, NodeTraffic>("traffic.connections")
+    static let call = NodeCall<AnyManager, Bool, NodeTraffic>("nodes.traffic.connections", since: .security)
     /// A network is read at most this often, however many managers ask.
     private static let lifetime: Duration = .seconds(2)
     /// One call starts no further reading after this long. The next call goes on with the oldest network.
     private static let budget: Duration = .seconds(1)
 
     private let kernel: KernelNetwork
-    private let refusals: RefusalMonitor
+    private let refusals: RefusalMonitor?
     private let context: NodeContext
     private lazy var reader = FlowReader(kernel)
     /// By network.
     private var readings: [String: (time: Instant, connections: [NodeTraffic.Connections])] = [:]
 
-    private init(_ context: NodeContext, _ kernel: KernelNetwork, _ refusals: RefusalMonitor) {
+    private init(_ context: NodeContext, _ kernel: KernelNetwork, _ refusals: RefusalMonitor?) {
         (self.context, self.kernel, self.refusals) = (context, kernel, refusals)
     }
 
-    @NodeLoop static func register(_ node: LocalNode, _ kernel: KernelNetwork, _ refusals: RefusalMonitor) {
-        let observer = TrafficObserver(node.context, kernel, refusals)
-        node.nodeCalls.register(call) { _ throws(SwarmError) in await observer.traffic() }
+    @NodeLoop static func addCalls(on host: DaemonHost) {
+        let node: LocalNode = host.api.node
+        let observer = TrafficObserver(node.context, host.kernel, node.feature(NetworkPolicyFeature.self)?.refusals)
+        host.calls.on(call) { _, _ throws(SwarmError) in await observer.traffic() }
     }
 
     private func traffic() async -> NodeTraffic {
@@ -36,7 +38,7 @@ actor TrafficObserver {
             guard context.clock.now() - start < Self.budget else { break }
             if age(of: tally, at: start) >= Self.lifetime { await read(tally) }
         }
-        let refused = await refusals.refusals().map {
+        let refused = (await refusals?.refusals() ?? []).map {
             NodeTraffic.Refused(
                 source: $0.source, destination: $0.destination, ports: $0.ports, packets: $0.packets,
                 lastSeen: $0.lastSeen)

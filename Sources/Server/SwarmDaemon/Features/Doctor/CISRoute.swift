@@ -12,7 +12,7 @@ import SwarmNode
 
 /// `GET /swarmd/doctor/cis`: collects the facts for the CIS Docker Benchmark from the store and from every node.
 enum CISRoute {
-    private static let call = NodeCall<EmptyObject, NodeSettings>("settings")
+    private static let call = NodeCall<AnyManager, EmptyObject, NodeSettings>("nodes.settings", since: .security)
     private static let callTimeout: Duration = .seconds(5)
     private static let totalTimeout: Duration = .seconds(60)
 
@@ -24,8 +24,8 @@ enum CISRoute {
     }
 
     /// Makes this node report its settings to managers.
-    @NodeLoop static func register(_ api: NodeAPI) {
-        api.node.nodeCalls.register(call) { _ throws(SwarmError) in try await settings(of: api) }
+    @NodeLoop static func addCalls(on host: DaemonHost) {
+        host.calls.on(call) { _, _ throws(SwarmError) in try await settings(of: host.api) }
     }
 
     private static func facts(_ api: NodeAPI) async throws -> SwarmFacts {

@@ -21,34 +21,30 @@ enum DoctorRoute {
         router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
             .json(bytes: Array(try JSONEncoder().encode(await report(api))))
         }
-        ClusterDoctor.add(to: &router, api)
     }
 
     static func report(_ api: NodeAPI) async throws -> DoctorReport {
-        let encryption = await EncryptionChecks.collect(on: api.node)
-        let daemon = await state(of: api, encryptionPorts: encryption?.requiredPorts ?? [])
+        var (state, findings) = (await state(of: api), [Finding]())
+        for feature in api.node.features { findings += await feature.diagnose(&state, api) }
+        let daemon = state
         let configuration = api.node.context.configuration
         let host = try await NIOThreadPool.singleton.runIfActive {
             HostInspector.inspect(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
         }
-        let peering = await PeerStatus.findings(api)
-        return DoctorReport(host, daemon).adding((encryption?.findings ?? []) + peering)
+        return DoctorReport(host, daemon).adding(findings)
     }
 
-    @NodeLoop private static func state(of api: NodeAPI, encryptionPorts: [HostPort]) async -> DaemonState {
+    @NodeLoop private static func state(of api: NodeAPI) async -> DaemonState {
         let (node, driver) = (api.node, api.node.driver)
         var state = DaemonState()
-        state.encryptionPorts = encryptionPorts
-        if node.peering.isInUse { state.peeringPorts = [HostPort(node.context.configuration.peerPort, "tcp")] }
         let local = api.localState()
         state.isLocked = node.isLocked
         state.isInSwarm = local.state != .inactive
         if local.state == .error { state.swarmError = local.error }
         if node.lifecycle.state == .interrupted { state.swarmError = "the daemon failed to restore its swarm state" }
         state.diskError = driver.diskError?.message
-        state.backupError = api.node.scheduledBackups.status.error
         state.startsContainerd = node.context.configuration.containerdSocket == nil
         state.gossipPort = node.context.configuration.gossipPort
         if let record = driver.session?.record {

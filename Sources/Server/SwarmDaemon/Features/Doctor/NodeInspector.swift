@@ -13,7 +13,8 @@ import SwarmNode
 
 /// Reads this node's store, assignment, DNS and kernel state for a manager's cluster check. It changes nothing.
 actor NodeInspector {
-    static let call = NodeCall<InspectionRequest, InspectionResponse>("doctor.inspect")
+    static let call = NodeCall<AnyManager, InspectionRequest, InspectionResponse>(
+        "nodes.doctor.inspect", since: .balancing)
     /// How long a manager waits for its store to reach the caller's index.
     private static let catchUpTimeout: Duration = .seconds(1)
 
@@ -34,9 +35,9 @@ actor NodeInspector {
     private init(_ api: NodeAPI, _ kernel: KernelNetwork) { (self.api, self.kernel) = (api, kernel) }
 
     /// Each call gets a thread of its own, so that an idle daemon has none for this.
-    @NodeLoop static func register(_ api: NodeAPI, _ kernel: KernelNetwork) {
-        api.node.nodeCalls.register(call) { request throws(SwarmError) in
-            try await NodeInspector(api, kernel).inspect(request)
+    @NodeLoop static func addCalls(on host: DaemonHost) {
+        host.calls.on(call) { request, _ throws(SwarmError) in
+            try await NodeInspector(host.api, host.kernel).inspect(request)
         }
     }
 

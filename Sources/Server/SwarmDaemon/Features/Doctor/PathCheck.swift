@@ -40,7 +40,8 @@ struct PathCheck {
     }
 
     private func call<Request, Response>(
-        _ call: NodeCall<Request, Response>, on nodes: [ObjectID], _ request: @escaping @Sendable (ObjectID) -> Request
+        _ call: NodeCall<AnyManager, Request, Response>, on nodes: [ObjectID],
+        _ request: @escaping @Sendable (ObjectID) -> Request
     ) async -> [ObjectID: Result<Response, SwarmError>] {
         await calls.callAll(
             call, on: nodes, timeout: Self.callTimeout, totalTimeout: Self.phaseTimeout, request: request)

@@ -21,10 +21,13 @@ final class PathProber {
         var targets: [ProbeAddresses]
     }
 
-    nonisolated static let listen = NodeCall<UInt64, ProbeAddresses>("doctor.listen")
-    nonisolated static let probe = NodeCall<Probe, [ObjectID: ProbeResult]>("doctor.probe")
+    nonisolated static let listen = NodeCall<AnyManager, UInt64, ProbeAddresses>(
+        "nodes.doctor.listen", since: .balancing)
+    nonisolated static let probe = NodeCall<AnyManager, Probe, [ObjectID: ProbeResult]>(
+        "nodes.doctor.probe", since: .balancing)
     /// Returns the size of the largest frame from each sender.
-    nonisolated static let collect = NodeCall<UInt64, [UInt32: Int]>("doctor.collect")
+    nonisolated static let collect = NodeCall<AnyManager, UInt64, [UInt32: Int]>(
+        "nodes.doctor.collect", since: .balancing)
 
     private nonisolated static let timeout: Duration = .milliseconds(1500)
     private static let maximumTargets = 32
@@ -48,11 +51,11 @@ final class PathProber {
         pinger = GossipPinger(clock, driver)
     }
 
-    static func register(_ node: LocalNode, _ kernel: KernelNetwork) {
-        let prober = PathProber(node, kernel)
-        node.nodeCalls.register(listen) { token throws(SwarmError) in try await prober.startReceiving(token) }
-        node.nodeCalls.register(probe) { request throws(SwarmError) in try await prober.run(request) }
-        node.nodeCalls.register(collect) { token throws(SwarmError) in try await prober.stopReceiving(token) }
+    static func addCalls(on host: DaemonHost) {
+        let prober = PathProber(host.api.node, host.kernel)
+        host.calls.on(listen) { token, _ throws(SwarmError) in try await prober.startReceiving(token) }
+        host.calls.on(probe) { request, _ throws(SwarmError) in try await prober.run(request) }
+        host.calls.on(collect) { token, _ throws(SwarmError) in try await prober.stopReceiving(token) }
     }
 
     // MARK: As a target

@@ -10,7 +10,8 @@ import SwarmNode
 
 /// `GET /swarmd/encryption` and `POST /swarmd/encryption/rotate`. Any manager passes them to the leader.
 enum EncryptionRoutes {
-    private static let call = NodeCall<Question, EncryptionStatus>("encryption.status")
+    private static let call = NodeCall<AnyManager, Question, EncryptionStatus>(
+        "nodes.encryption.status", since: .security)
     private static let timeout: Duration = .seconds(15)
 
     /// Naming the generation to replace makes it safe to receive the call twice.
@@ -19,8 +20,8 @@ enum EncryptionRoutes {
         var force = false
     }
 
-    @NodeLoop static func answer(_ calls: NodeCalls, from server: OverlayKeyServer) {
-        calls.register(call) { question throws(SwarmError) in
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ server: OverlayKeyServer) {
+        calls.on(call) { question, _ throws(SwarmError) in
             try await server.status(after: question.replacedGeneration.map { ($0, question.force) })
         }
     }

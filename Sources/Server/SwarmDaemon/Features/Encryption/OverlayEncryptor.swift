@@ -40,8 +40,8 @@ final class OverlayEncryptor {
     }
 
     /// Supervises the devices of an earlier daemon from the start, also while the node is locked.
-    func connect(to node: LocalNode) {
-        (driver, client) = (node.driver, OverlayKeyClient(node))
+    func connect(to node: NodeParts, _ server: OverlayKeyServer) {
+        (driver, client) = (node.driver, OverlayKeyClient(node, server))
         if configuration.hasState { wake() }
     }
 

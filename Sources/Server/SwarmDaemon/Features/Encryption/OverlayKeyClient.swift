@@ -3,7 +3,6 @@ import Overlay
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Transport
 
 /// A node's side of the exchange of WireGuard keys: it keeps one call to the leader open.
 @NodeLoop
@@ -31,7 +30,9 @@ final class OverlayKeyClient {
     private var ticket = 0
     private var notBefore = Instant.zero
 
-    init(_ node: LocalNode) { (clock, driver, server) = (node.context.clock, node.driver, node.overlayKeys) }
+    init(_ node: NodeParts, _ server: OverlayKeyServer) {
+        (clock, driver, self.server) = (node.context.clock, node.driver, server)
+    }
 
     /// Calls the leader, unless the same call is open or an update has not been taken. `onUpdate` runs when one came.
     func send(_ report: KeyReport, onUpdate: @escaping @NodeLoop () -> Void) {
@@ -75,18 +76,12 @@ final class OverlayKeyClient {
 
     private func perform(_ request: KeyRequest, on leader: ObjectID) async -> Result<KeyUpdate, SwarmError> {
         do throws(SwarmError) {
-            guard let machine = driver.machine, let session = driver.session else { throw ManagerClient.noManager }
-            if leader == machine.nodeID { return .success(try await server.exchange(request, from: leader)) }
-            let route = session.complete(machine.route(to: leader))
-            return .success(try await Self.call(route, request, over: session.links))
+            if leader == driver.machine?.nodeID { return .success(try await server.exchange(request, from: leader)) }
+            let client = DirectClient(driver: driver)
+            let route = try client.route(to: leader)
+            return .success(
+                try await client.call(
+                    OverlayKeyServer.call, request, to: route, needsManager: true, timeout: Self.timeout))
         } catch { return .failure(error) }
-    }
-
-    private nonisolated static func call(
-        _ route: PeerRoute, _ request: KeyRequest, over links: any PeerLinks
-    ) async throws(SwarmError) -> KeyUpdate {
-        let call = PeerCall(name: OverlayKeyServer.callName, body: try ClusterCall.encode(request))
-        return try ClusterCall.decode(
-            KeyUpdate.self, await links.call(call, to: route, needsManager: true, timeout: timeout))
     }
 }

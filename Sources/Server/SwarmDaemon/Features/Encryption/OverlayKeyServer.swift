@@ -11,7 +11,7 @@ import SwarmNode
 /// Nodes with encrypted networks keep one call open, which is answered when the ``KeyDirectory`` changes.
 @NodeLoop
 final class OverlayKeyServer {
-    nonisolated static let callName = "encryption.keys"
+    nonisolated static let call = NodeCall<AnyNode, KeyRequest, KeyUpdate>("encryption.keys", since: .security)
     /// A call is answered after this long, even without news.
     nonisolated static let pollTime: Duration = .seconds(10)
     /// All nodes that are up report to a new leader within this time.
@@ -44,10 +44,6 @@ final class OverlayKeyServer {
     // MARK: The nodes' calls
 
     /// `node` is the name in the caller's certificate, so a node reports only its own keys.
-    nonisolated func answer(_ body: [UInt8], from node: ObjectID) async throws(SwarmError) -> [UInt8] {
-        try ClusterCall.encode(await exchange(ClusterCall.decode(KeyRequest.self, body), from: node))
-    }
-
     func exchange(_ request: KeyRequest, from node: ObjectID) async throws(SwarmError) -> KeyUpdate {
         let store = try leaderStore(for: node)
         let before = directory.cursor

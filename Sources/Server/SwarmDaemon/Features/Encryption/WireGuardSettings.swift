@@ -4,7 +4,7 @@ import Reports
 import SwarmCore
 
 /// The daemon's settings for encrypted networks.
-struct WireGuardSettings: Sendable, Equatable {
+struct WireGuardSettings: FeatureSettings {
     private static let intervalMin: Duration = .seconds(10)
     private static let standard = WireGuardSettings()
 
@@ -43,5 +43,12 @@ struct WireGuardSettings: Sendable, Equatable {
     /// `runDirectory` is that of the kernel's networks.
     func mesh(in runDirectory: String) -> WireGuardMesh.Configuration {
         WireGuardMesh.Configuration(runDirectory: runDirectory, firstPort: port, implementation: implementation)
+    }
+}
+
+extension DaemonConfiguration {
+    var wireGuard: WireGuardSettings {
+        get { features[] }
+        set { features[] = newValue }
     }
 }

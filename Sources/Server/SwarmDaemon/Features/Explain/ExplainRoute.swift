@@ -9,8 +9,16 @@ import SwarmCore
 import SwarmModel
 
 /// `GET /swarmd/explain/{name}`: why a service, a task or a node is in its state.
-enum ExplainRoute {
-    static func add(to router: inout Router, _ api: NodeAPI) {
+struct ExplainRoute: DaemonFeature {
+    private let node: NodeParts
+
+    init(_ node: NodeParts) { self.node = node }
+
+    func addCalls(to calls: ClusterCallServer) {
+        TaskEvidenceCall.addCalls(to: calls, node.driver, node.context.runtime)
+    }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/explain/{name}", access: .viewer, stacks: .filtered) { request in
             let (kind, lines, listsAll) = (try kind(request), try lines(request), try listsAll(request))
             let store = try await api.read()
@@ -23,7 +31,7 @@ enum ExplainRoute {
             var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
                 .explain(request.capture("name"), kind: kind)
             if explanation.kind == .service, let service = store.services[explanation.id],
-                let status = await api.node.autoscaling.statuses(of: [service]).first
+                let status = await api.node.feature(AutoscaleDriver.self)?.statuses(of: [service]).first
             {
                 explanation.add(status, at: api.now())
             }
@@ -39,7 +47,7 @@ enum ExplainRoute {
         }
     }
 
-    private static func kind(_ request: Request) throws(SwarmError) -> Explanation.Kind? {
+    private nonisolated func kind(_ request: Request) throws(SwarmError) -> Explanation.Kind? {
         guard let text = request.value("type"), !text.isEmpty else { return nil }
         guard let kind = Explanation.Kind(rawValue: text) else {
             throw SwarmError(.invalidArgument, "invalid type \(text.debugDescription): use service, task or node")
@@ -47,7 +55,7 @@ enum ExplainRoute {
         return kind
     }
 
-    private static func lines(_ request: Request) throws(SwarmError) -> Int {
+    private nonisolated func lines(_ request: Request) throws(SwarmError) -> Int {
         guard let text = request.value("tail") else { return Explanation.logLines.standard }
         let maximum = Explanation.logLines.maximum
         guard let count = Int(text), (0...maximum).contains(count) else {
@@ -57,7 +65,7 @@ enum ExplainRoute {
         return count
     }
 
-    private static func listsAll(_ request: Request) throws(SwarmError) -> Bool {
+    private nonisolated func listsAll(_ request: Request) throws(SwarmError) -> Bool {
         switch request.value("all") ?? "" {
         case "1", "true": return true
         case "", "0", "false": return false

@@ -7,7 +7,7 @@ import SwarmNode
 
 /// Fetches tasks' health results and last log lines from their nodes.
 enum TaskEvidenceCall {
-    private static let call = NodeCall<Request, TaskEvidence>("explain.task")
+    private static let call = NodeCall<AnyManager, Request, TaskEvidence>("nodes.explain.task", since: .security)
     private static let timeout: Duration = .seconds(3)
     /// Holds the most lines that can be asked for, at the 16 KiB that a log record can have.
     private static let maximumLogBytes = 2 << 20
@@ -17,8 +17,8 @@ enum TaskEvidenceCall {
         var lines: Int
     }
 
-    @NodeLoop static func answer(_ calls: NodeCalls, _ driver: NodeDriver, from runtime: any NodeRuntime) {
-        calls.register(call) { [weak driver] request throws(SwarmError) in
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ driver: NodeDriver, _ runtime: any NodeRuntime) {
+        calls.on(call) { [weak driver] request, _ throws(SwarmError) in
             guard let container = await driver?.machine?.agent.containerID(ofTask: request.task) else {
                 throw SwarmError(.notFound, "task \(request.task) has no container on this node")
             }

@@ -9,7 +9,7 @@ import SwarmModel
 /// `GET /swarmd/services/{id}/external`: the state of a service's outside addresses on each node that probes them.
 ///
 /// Each node decides for itself, so the verdicts are not in the store and the manager queries the nodes.
-enum ExternalEndpointsRoute {
+struct ExternalEndpointsRoute: DaemonFeature {
     /// One node's verdict on one address.
     struct Verdict: Codable, Sendable, Equatable {
         var address: String
@@ -33,13 +33,18 @@ enum ExternalEndpointsRoute {
         enum CodingKeys: String, CodingKey { case verdicts = "Verdicts", silentNodes = "SilentNodes" }
     }
 
-    private static let call = NodeCall<Query, [Verdict]>("external.verdicts")
+    private nonisolated static let call = NodeCall<AnyManager, Query, [Verdict]>(
+        "nodes.external.verdicts", since: .balancing)
 
-    @NodeLoop static func answer(_ calls: NodeCalls, from monitor: ReadinessMonitor) {
-        calls.register(call) { query throws(SwarmError) in await monitor.externalVerdicts(of: query.serviceID) }
+    private let monitor: ReadinessMonitor
+
+    init(_ node: NodeParts) { monitor = node.readiness }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { query, _ throws(SwarmError) in await monitor.externalVerdicts(of: query.serviceID) }
     }
 
-    static func add(to router: inout Router, _ api: NodeAPI) {
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/services/{id}/external", access: .viewer, stacks: .filtered) { request in
             let store = try await api.read()
             let service = try Visibility(request.principal, store).service(request.capture("id"))
@@ -47,7 +52,7 @@ enum ExternalEndpointsRoute {
             let nodes: [Node] = isProbed ? store.nodes.sorted.filter { $0.status.state != "down" } : []
             let query = Query(serviceID: service.id)
             let results = await api.node.nodeCalls.callAll(
-                call, on: nodes.map(\.id), timeout: .seconds(2), totalTimeout: .seconds(5)
+                Self.call, on: nodes.map(\.id), timeout: .seconds(2), totalTimeout: .seconds(5)
             ) { _ in query }
             var report = Report()
             for node in nodes {

@@ -2,12 +2,11 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Transport
 
 /// Loads and saves the files of `persist.file` in the swarm's store. A worker calls a manager for that.
 @NodeLoop
 struct PersistedFileCalls {
-    nonisolated static let name: String = "task.file"
+    private static let call = NodeCall<StoredNode, Query, Response>("task.file", since: .automation)
     private static let timeout: Duration = .seconds(5)
 
     private struct Query: Codable, Sendable {
@@ -30,9 +29,10 @@ struct PersistedFileCalls {
         _ = try await send(Query(task: task, file: file))
     }
 
-    /// `node` is the name in the caller's certificate.
-    func answer(_ body: [UInt8], from node: ObjectID, in store: ObjectStore) async throws(SwarmError) -> [UInt8] {
-        try ClusterCall.encode(await perform(ClusterCall.decode(Query.self, body), for: node, in: store))
+    func add(to calls: ClusterCallServer) {
+        calls.on(Self.call) { query, caller throws(SwarmError) in
+            try await perform(query, for: caller.node.id, in: caller.store)
+        }
     }
 
     /// Does nothing except on the leader.
@@ -47,9 +47,7 @@ struct PersistedFileCalls {
         if driver.isManager, let node = driver.machine?.nodeID {
             return try await perform(query, for: node, in: driver.read())
         }
-        let body: [UInt8] = try await ManagerClient(driver: driver).call(
-            Self.name, body: ClusterCall.encode(query), timeout: Self.timeout)
-        return try ClusterCall.decode(Response.self, body)
+        return try await ManagerClient(driver: driver).call(Self.call, query, timeout: Self.timeout)
     }
 
     private func perform(_ query: Query, for node: ObjectID, in store: ObjectStore) async throws(SwarmError) -> Response

@@ -4,14 +4,13 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Transport
 
 /// Applies the image policies to standalone containers.
 ///
 /// A worker has no policies and must not get a scanner's token, so a manager checks the image for it.
 @NodeLoop
 final class ContainerImageGate {
-    private nonisolated static let call = "images.check"
+    private nonisolated static let call = NodeCall<StoredNode, Query, Response>("images.check", since: .security)
     /// A local image has several digests if it was pulled under several.
     private nonisolated static let maximumDigests = 4
 
@@ -61,20 +60,13 @@ final class ContainerImageGate {
         return request
     }
 
-    /// Answers a worker's call. Returns nil for calls that are not about images.
-    func answer(_ call: PeerCall, in store: ObjectStore) async throws(SwarmError) -> [UInt8]? {
-        switch call.name {
-        case ImagePolicyPresence.call: return try ClusterCall.encode(ImagePolicyPresence.hasPolicies(in: store))
-        case Self.call: return try ClusterCall.encode(await check(ClusterCall.decode(Query.self, call.body), in: store))
-        default: return nil
-        }
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { query, caller throws(SwarmError) in await self.check(query, in: caller.store) }
     }
 
     private func send(_ query: Query) async throws(SwarmError) -> Response {
         if driver.isManager { return try await check(query, in: driver.read()) }
-        let body = try await ManagerClient(driver: driver).call(
-            Self.call, body: ClusterCall.encode(query), timeout: ImageVerifier.maximumDuration)
-        return try ClusterCall.decode(Response.self, body)
+        return try await ManagerClient(driver: driver).call(Self.call, query, timeout: ImageVerifier.maximumDuration)
     }
 
     private nonisolated func check(_ query: Query, in store: ObjectStore) async -> Response {

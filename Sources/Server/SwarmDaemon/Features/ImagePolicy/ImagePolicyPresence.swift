@@ -14,9 +14,10 @@ import SwarmNode
 @NodeLoop
 final class ImagePolicyPresence {
     /// A node's query to a manager.
-    nonisolated static let call = "images.policies"
+    private static let call = NodeCall<StoredNode, Void, Bool>(
+        "images.policies", since: .security, request: .empty, response: .json)
     /// A manager's notification to a node.
-    private static let changed = NodeCall<Bool, Bool>("image-policies")
+    private static let changed = NodeCall<AnyManager, Bool, Bool>("nodes.image-policies", since: .security)
     private nonisolated static let timeout: Duration = .seconds(2)
     private static let notificationTimeout: Duration = .seconds(5)
     private static let checkInterval: Duration = .seconds(2)
@@ -30,8 +31,12 @@ final class ImagePolicyPresence {
     init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls) {
         (self.context, self.driver, self.nodeCalls) = (context, driver, nodeCalls)
         path = context.paths.directory + "/has-image-policy"
-        nodeCalls.register(Self.changed) { [weak self] exists throws(SwarmError) in
-            await self?.record(exists)
+    }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { _, caller throws(SwarmError) in Self.hasPolicies(in: caller.store) }
+        calls.on(Self.changed) { exists, _ throws(SwarmError) in
+            await self.record(exists)
             return exists
         }
     }
@@ -74,7 +79,7 @@ final class ImagePolicyPresence {
 
     private func query() async throws(SwarmError) -> Bool {
         if driver.isManager { return Self.hasPolicies(in: try await driver.read()) }
-        do { return try ClusterCall.decode(Bool.self, await ManagerClient(driver: driver).call(Self.call)) } catch {
+        do { return try await ManagerClient(driver: driver).call(Self.call, ()) } catch {
             // A swarm with a manager of an older release cannot have a policy.
             guard error.code == .unimplemented else { throw error }
             return false

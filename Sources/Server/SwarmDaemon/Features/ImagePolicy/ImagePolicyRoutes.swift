@@ -10,22 +10,26 @@ import SwarmModel
 import SwarmNode
 
 /// The routes of image policies. Without a stack in the path, a change is to the swarm's policy.
-enum ImagePolicyRoutes {
+struct ImagePolicyRoutes: Sendable {
     private static let maximumSpecBytes = 8 << 20
 
-    static func add(to router: inout Router, _ api: NodeAPI) {
+    let api: NodeAPI
+    let services: ServiceImageGate
+    let presence: ImagePolicyPresence
+
+    func add(to router: inout Router) {
         let path = "/swarmd/image-policies"
-        router.on(.GET, path, access: .viewer, stacks: .filtered) { try await list($0, api) }
-        router.on(.POST, path, access: .admin) { try await set($0, stack: nil, api) }
-        router.on(.POST, path + "/{stack}", access: .admin) { try await set($0, stack: $0.capture("stack"), api) }
-        router.on(.DELETE, path, access: .admin) { try await remove($0, stack: nil, api) }
-        router.on(.DELETE, path + "/{stack}", access: .admin) { try await remove($0, stack: $0.capture("stack"), api) }
-        router.on(.POST, "/swarmd/image-review", access: .deployer, stacks: .filtered) { try await review($0, api) }
+        router.on(.GET, path, access: .viewer, stacks: .filtered) { try await list($0) }
+        router.on(.POST, path, access: .admin) { try await set($0, stack: nil) }
+        router.on(.POST, path + "/{stack}", access: .admin) { try await set($0, stack: $0.capture("stack")) }
+        router.on(.DELETE, path, access: .admin) { try await remove($0, stack: nil) }
+        router.on(.DELETE, path + "/{stack}", access: .admin) { try await remove($0, stack: $0.capture("stack")) }
+        router.on(.POST, "/swarmd/image-review", access: .deployer, stacks: .filtered) { try await review($0) }
     }
 
     /// Checks the image of a service's spec, and changes nothing.
-    private static func review(_ request: Request, _ api: NodeAPI) async throws -> Response {
-        let body = try await request.body.collect(upTo: maximumSpecBytes)
+    private func review(_ request: Request) async throws -> Response {
+        let body = try await request.body.collect(upTo: Self.maximumSpecBytes)
         guard let spec = try? JSONDecoder().decode(ServiceSpec.self, from: Data(body.readableBytesView)) else {
             throw SwarmError(.invalidArgument, "cannot review the image: the body must be a service's spec in JSON")
         }
@@ -34,11 +38,11 @@ enum ImagePolicyRoutes {
         if !request.principal.covers(stack: spec.labels?[StackLabel.namespace]) {
             try request.requireAllStacks(to: "review the image of a service outside its stacks")
         }
-        try await api.node.serviceImages.review(spec, registryAuth: request.head.headers.first(name: "x-registry-auth"))
+        try await services.review(spec, registryAuth: request.head.headers.first(name: "x-registry-auth"))
         return Response(.noContent)
     }
 
-    private static func list(_ request: Request, _ api: NodeAPI) async throws -> Response {
+    private func list(_ request: Request) async throws -> Response {
         var listings: [ImagePolicyListing] = []
         for resource in try await api.read().resources(ofKind: ImagePolicy.kind) {
             let stored = try StoredImagePolicy(resource)
@@ -52,7 +56,7 @@ enum ImagePolicyRoutes {
     }
 
     /// Replaces the whole policy.
-    private static func set(_ request: Request, stack: String?, _ api: NodeAPI) async throws -> Response {
+    private func set(_ request: Request, stack: String?) async throws -> Response {
         let body = try await request.body.collect(upTo: ImagePolicyDocument.maximumBytes)
         let policy = try ImagePolicyDocument.parse(Array(body.readableBytesView))
         let name = StoredImagePolicy.resourceName(stack: stack)
@@ -66,20 +70,20 @@ enum ImagePolicyRoutes {
         } else {
             change = .create(try CustomResourceSpec(name: name, policy))
         }
-        return try await submit(change, request, api)
+        return try await submit(change, request)
     }
 
-    private static func remove(_ request: Request, stack: String?, _ api: NodeAPI) async throws -> Response {
+    private func remove(_ request: Request, stack: String?) async throws -> Response {
         let name = StoredImagePolicy.resourceName(stack: stack)
         guard let old = try await api.read().resource(ofKind: ImagePolicy.kind, named: name) else {
             throw SwarmError(.notFound, "\(stack.map { "stack \($0)" } ?? "the swarm") has no image policy")
         }
-        return try await submit(.remove(kind: ImagePolicy.kind, id: old.id), request, api)
+        return try await submit(.remove(kind: ImagePolicy.kind, id: old.id), request)
     }
 
-    private static func submit(_ change: ResourceRequest, _ request: Request, _ api: NodeAPI) async throws -> Response {
+    private func submit(_ change: ResourceRequest, _ request: Request) async throws -> Response {
         _ = try await api.submit(.resource(change), as: request.principal)
-        if let store = try? await api.read() { await api.node.containerImages.presence.notifyNodes(of: store) }
+        if let store = try? await api.read() { await presence.notifyNodes(of: store) }
         return Response(.noContent)
     }
 }

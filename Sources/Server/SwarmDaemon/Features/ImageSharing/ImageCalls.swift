@@ -1,22 +1,25 @@
 import Execution
 import SwarmCore
+import SwarmModel
 
 /// The calls with which nodes share images.
 enum ImageCalls {
     /// Any node to a manager: where is the image of one of my tasks?
-    static let locate: String = "images.locate"
+    static let locate = NodeCall<AnyNode, Locate, ImageLocation>("images.locate", since: .automation)
     /// A holder to a manager: may that node have this image?
-    static let authorize: String = "images.authorize"
+    static let authorize = NodeCall<AnyNode, Authorize, Void>(
+        "images.authorize", since: .automation, request: .json, response: .empty)
     /// Any node to a manager: must I keep these images?
-    static let removal: String = "images.removal"
+    static let removal = NodeCall<AnyNode, ImageRemovalQuery, [String: String]>("images.removal", since: .automation)
     /// Any node to a holder, or to a manager that relays it. The answer is the bytes themselves.
-    static let read: String = "images.read"
-    static let names: Set<String> = [locate, authorize, removal, read]
+    static let read = NodeCall<AnyNode, BlobRead, [UInt8]>(
+        "images.read", since: .automation, isSlow: true, request: .json, response: .bytes)
 
     /// A manager to any node: which images do you offer?
-    static let inventory: NodeCall<InventoryRequest, ImageInventory> = NodeCall("image-inventory")
+    static let inventory = NodeCall<AnyManager, InventoryRequest, ImageInventory>(
+        "nodes.image-inventory", since: .automation)
     /// The leader to any node: fetch this image. The answer is false while the fetch is in progress.
-    static let copy: NodeCall<String, Bool> = NodeCall("image-copy")
+    static let copy = NodeCall<AnyManager, String, Bool>("nodes.image-copy", since: .automation)
 
     struct Locate: Codable, Sendable {
         var image: String

@@ -9,21 +9,22 @@ import SwarmNode
 struct JobZones: Sendable {
     private static let refreshInterval: Duration = .seconds(3600)
 
-    let api: NodeAPI
+    let context: NodeContext
+    let driver: NodeDriver
 
     /// The principal with the rules for the job that the request creates or updates.
     func addingRules(to principal: Principal, for request: ControlRequest) async throws(SwarmError) -> Principal {
         let spec: ServiceSpec?
         switch request {
         case .updateService(let id, _, _, let options) where options.rollback:
-            spec = await api.snapshot().services[id]?.previousSpec
+            spec = await driver.store.services[id]?.previousSpec
         case .createService(let asked, _), .updateService(_, _, let asked, _): spec = asked
         default: spec = nil
         }
         var principal = principal
         principal.timeZone = nil
         if let name = spec?.options.cronTimezone, name != ZoneRules.utc.name,
-            let rules = try ZoneDatabase.rules(named: name, now: api.now())
+            let rules = try ZoneDatabase.rules(named: name, now: context.clock.timestamp())
         {
             principal.timeZone = try PackedValue(rules)
         }
@@ -31,11 +32,11 @@ struct JobZones: Sendable {
     }
 
     /// Lets an upgrade of tzdata on any manager reach the jobs that nobody updates.
-    func refreshPeriodically() async {
-        while await api.node.context.clock.sleep(for: Self.refreshInterval) { await refresh() }
+    func refreshPeriodically(_ api: NodeAPI) async {
+        while await context.clock.sleep(for: Self.refreshInterval) { await refresh(api) }
     }
 
-    private func refresh() async {
+    private func refresh(_ api: NodeAPI) async {
         let (store, now) = (await api.snapshot(), api.now())
         let jobs = store.services.sorted.lazy.filter { $0.spec.options.cronTimezone != ZoneRules.utc.name }
         for (name, services) in Dictionary(grouping: jobs, by: { $0.spec.options.cronTimezone }) {
@@ -50,7 +51,7 @@ struct JobZones: Sendable {
                     _ = try await api.submit(request, as: principal)
                 }
             } catch {
-                api.node.context.logger.warning(
+                context.logger.warning(
                     "cannot refresh the time zone of scheduled jobs",
                     metadata: ["zone": "\(name)", "error": "\(error)"])
             }

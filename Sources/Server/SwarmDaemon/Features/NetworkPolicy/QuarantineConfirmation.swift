@@ -6,13 +6,12 @@ import SwarmModel
 /// Asks the nodes of some tasks whether their kernels have followed a quarantine or its release.
 enum QuarantineConfirmation {
     /// By container: whether it should be cut off. The response says whether that came true in time.
-    private static let call = NodeCall<[String: Bool], Bool>("policy.quarantined")
+    private static let call = NodeCall<AnyManager, [String: Bool], Bool>("nodes.policy.quarantined", since: .security)
     private static let patience: Duration = .seconds(4)
     private static let pollInterval: Duration = .milliseconds(10)
 
-    @NodeLoop static func register(_ node: LocalNode, _ kernel: KernelNetwork) {
-        let clock = node.context.clock
-        node.nodeCalls.register(call) { wanted throws(SwarmError) in
+    @NodeLoop static func addCalls(to calls: ClusterCallServer, _ kernel: KernelNetwork, _ clock: any NodeClock) {
+        calls.on(call) { wanted, _ throws(SwarmError) in
             let deadline = clock.now() + patience
             while await !kernel.hasApplied(quarantines: wanted) {
                 guard clock.now() < deadline, await clock.sleep(for: pollInterval) else { return false }

@@ -2,11 +2,12 @@ import CoreMetrics
 import LinuxNetwork
 import Overlay
 import SwarmCore
+import SwarmModel
 import Telemetry
 
 /// Sums the packets that allow lists refuse on this node, for the metrics and for managers.
 actor RefusalMonitor {
-    static let call = NodeCall<Bool, [Refusal]>("policy.refusals")
+    static let call = NodeCall<AnyManager, Bool, [Refusal]>("nodes.policy.refusals", since: .security)
     /// The kernel counts by address, and an address soon has another owner.
     private static let interval: Duration = .seconds(10)
     private static let maximumLabelledPairs = 100
@@ -16,10 +17,7 @@ actor RefusalMonitor {
     private var ledger = RefusalLedger()
     private var labelledPairs: Set<[String]> = []
 
-    @NodeLoop init(_ node: LocalNode, _ kernel: KernelNetwork) {
-        (self.kernel, clock) = (kernel, node.context.clock)
-        node.nodeCalls.register(Self.call) { _ throws(SwarmError) in await self.refusals() }
-    }
+    init(_ kernel: KernelNetwork, _ clock: any NodeClock) { (self.kernel, self.clock) = (kernel, clock) }
 
     /// Returns when the task is cancelled.
     func run() async {

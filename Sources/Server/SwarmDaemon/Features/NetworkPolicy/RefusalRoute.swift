@@ -20,8 +20,8 @@ enum RefusalRoute {
         router.on(.GET, "/swarmd/refusals", access: .viewer, stacks: .filtered) { request in
             let store = try await api.read()
             // Below that level no service has had an allow list, and nodes may lack the call.
-            let nodes =
-                store.featureLevelInUse < .security ? [] : store.nodes.sorted.filter { $0.status.state != "down" }
+            let isInUse: Bool = store.featureLevelInUse >= RefusalMonitor.call.level
+            let nodes = isInUse ? store.nodes.sorted.filter { $0.status.state != "down" } : []
             let results = await api.node.nodeCalls.callAll(
                 RefusalMonitor.call, on: nodes.map(\.id), timeout: .seconds(3), totalTimeout: .seconds(10)
             ) { _ in true }

@@ -10,7 +10,8 @@ import SwarmNode
 @NodeLoop
 final class CatalogExchange {
     /// Any manager asks the leader for the health of the links, by the ID of the peer's record.
-    static let healthCall: NodeCall<Bool, [ObjectID: LinkHealth]> = NodeCall("peering.health")
+    static let healthCall = NodeCall<AnyManager, Bool, [ObjectID: LinkHealth]>(
+        "nodes.peering.health", since: .automation)
 
     private let context: NodeContext
     private let store: PeerStore
@@ -23,12 +24,12 @@ final class CatalogExchange {
     private var isNotifying: Bool = false
     private var isSavingSignature: Bool = false
 
-    init(
-        _ context: NodeContext, _ store: PeerStore, _ keeper: PeerDirectoryKeeper, _ dialer: PeerDialer,
-        _ nodeCalls: NodeCalls
-    ) {
+    init(_ context: NodeContext, _ store: PeerStore, _ keeper: PeerDirectoryKeeper, _ dialer: PeerDialer) {
         (self.context, self.store, self.keeper, self.dialer) = (context, store, keeper, dialer)
-        nodeCalls.register(Self.healthCall) { [weak self] _ throws(SwarmError) in await self?.health ?? [:] }
+    }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.healthCall) { _, _ throws(SwarmError) in await self.health }
     }
 
     /// Something that a catalog holds may have changed.

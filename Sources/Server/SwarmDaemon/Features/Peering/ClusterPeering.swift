@@ -1,7 +1,10 @@
 import Dispatching
+import EngineHTTP
 import Logging
+import NameService
 import PeerRelay
 import Peering
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
@@ -10,7 +13,7 @@ import Synchronization
 
 /// Creates the parts of cluster peering, and keeps the port open while the swarm has a peer or an unused token.
 @NodeLoop
-final class ClusterPeering {
+final class ClusterPeering: DaemonFeature {
     private static let busyInterval: Duration = .seconds(1)
     private static let idleInterval: Duration = .seconds(5)
     /// The least time between two passes.
@@ -22,7 +25,7 @@ final class ClusterPeering {
     nonisolated let importer: ImportRelay
     nonisolated let dialer: PeerDialer
     /// Why the port is not open although it should be.
-    private(set) var listenError: String?
+    private var listenError: String?
     private let context: NodeContext
     private let driver: NodeDriver
     private let networks: NetworkUpdater
@@ -33,13 +36,13 @@ final class ClusterPeering {
     private var listener: (host: String, server: RelayListener)?
     private var nextRepair: Instant = .zero
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls, _ networks: NetworkUpdater) {
-        (self.context, self.driver, self.networks) = (context, driver, networks)
+    init(_ node: NodeParts) {
+        (context, driver, networks) = (node.context, node.driver, node.networkUpdater)
         let store: PeerStore = PeerStore(driver, port: context.configuration.peerPort)
         dialer = PeerDialer(clock: context.clock)
-        keeper = PeerDirectoryKeeper(driver, nodeCalls)
+        keeper = PeerDirectoryKeeper(driver, node.nodeCalls)
         importer = ImportRelay(context.logger, driver, keeper, sessions, dialer)
-        exchange = CatalogExchange(context, store, keeper, dialer, nodeCalls)
+        exchange = CatalogExchange(context, store, keeper, dialer)
         gateway = PeerGateway(context, store, keeper, ExportRelay(store, keeper, sessions, importer, dialer))
         networks.imports = importer
         sessions.check = { [weak self] grant throws(SwarmError) in
@@ -54,6 +57,25 @@ final class ClusterPeering {
         !keeper.directory.peers.isEmpty || keeper.invitesUntil.map { context.clock.timestamp() < $0 } == true
     }
 
+    func addCalls(to calls: ClusterCallServer) {
+        keeper.addCalls(to: calls)
+        exchange.addCalls(to: calls)
+    }
+
+    func start(on host: DaemonHost) async {
+        importer.use(host.kernel)
+        keeper.inherit(host.inheritedNames.networks[ServiceDirectory.importsZone])
+    }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) { PeerRoutes.add(to: &router, api, self) }
+
+    func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
+        guard isInUse else { return [] }
+        state.peeringPorts = [HostPort(context.configuration.peerPort, "tcp")]
+        return await PeerStatus.findings(api, listenError: listenError)
+    }
+
+    func sessionClosed() { keeper.reset() }
     func didStep() { if keeper.needsQuery { wakeUps.continuation.yield() } }
 
     func didCommit(_ commit: Commit) {
@@ -71,7 +93,7 @@ final class ClusterPeering {
     }
 
     /// Runs until the task is cancelled.
-    func run() async {
+    func run(_ api: NodeAPI) async {
         var cancelTimer: CancelTimer?
         wakeUps.continuation.yield()
         for await _ in wakeUps.stream {

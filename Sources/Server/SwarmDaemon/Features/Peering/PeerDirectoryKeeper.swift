@@ -20,8 +20,9 @@ final class PeerDirectoryKeeper {
     }
 
     /// A worker's query to a manager.
-    nonisolated static let query: String = "peering.directory"
-    private static let notification: NodeCall<Update, Bool> = NodeCall("peering.directory")
+    private static let query = NodeCall<StoredNode, Void, Update>(
+        "peering.directory", since: .automation, request: .empty, response: .json)
+    private static let notification = NodeCall<AnyManager, Update, Bool>("nodes.peering.directory", since: .automation)
     private static let timeout: Duration = .seconds(3)
     private static let totalTimeout: Duration = .seconds(15)
 
@@ -42,11 +43,11 @@ final class PeerDirectoryKeeper {
     private var isQuerying: Bool = false
     private var credentialSource: [X509Certificate] = []
 
-    init(_ driver: NodeDriver, _ nodeCalls: NodeCalls) {
-        (self.driver, self.nodeCalls) = (driver, nodeCalls)
-        nodeCalls.register(Self.notification) { [weak self] update throws(SwarmError) in
-            await self?.receive(update) ?? false
-        }
+    init(_ driver: NodeDriver, _ nodeCalls: NodeCalls) { (self.driver, self.nodeCalls) = (driver, nodeCalls) }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.query) { _, caller throws(SwarmError) in await self.update(from: caller.store) }
+        calls.on(Self.notification) { update, _ throws(SwarmError) in await self.receive(update) }
     }
 
     /// Whether the node has a session with a leader in which it has not asked yet.
@@ -118,7 +119,7 @@ final class PeerDirectoryKeeper {
 
     private func ask() async throws(SwarmError) -> Update {
         if driver.isManager { return update(from: try await driver.read()) }
-        return try ClusterCall.decode(Update.self, await ManagerClient(driver: driver).call(Self.query))
+        return try await ManagerClient(driver: driver).call(Self.query, ())
     }
 
     private func receive(_ update: Update) async -> Bool {

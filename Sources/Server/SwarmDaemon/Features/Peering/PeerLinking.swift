@@ -16,11 +16,11 @@ struct PeerLinking: Sendable {
     private let dialer: PeerDialer
     private let clock: any NodeClock
 
-    init(_ api: NodeAPI, as principal: Principal) {
+    init(_ api: NodeAPI, _ peering: ClusterPeering, as principal: Principal) {
         store = PeerStore(api.node.driver, port: api.node.context.configuration.peerPort) {
             request throws(SwarmError) in try await api.submit(request, as: principal)
         }
-        (keeper, dialer, clock) = (api.node.peering.keeper, api.node.peering.dialer, api.node.context.clock)
+        (keeper, dialer, clock) = (peering.keeper, peering.dialer, api.node.context.clock)
     }
 
     /// Replaces the name's unused token, if it has one. An existing link stays.

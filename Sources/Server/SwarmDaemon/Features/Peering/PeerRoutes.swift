@@ -21,22 +21,22 @@ enum PeerRoutes {
         enum CodingKeys: String, CodingKey { case token = "Token", expires = "Expires", gateways = "Gateways" }
     }
 
-    static func add(to router: inout Router, _ api: NodeAPI) {
+    static func add(to router: inout Router, _ api: NodeAPI, _ peering: ClusterPeering) {
         router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try json(await PeerStatus.list(api)) }
         router.on(.POST, "/swarmd/peers/{id}/token", access: .admin) { request in
             let body: Body = try await body(of: request)
-            let token: PeerToken = try await PeerLinking(api, as: request.principal).makeToken(
+            let token: PeerToken = try await PeerLinking(api, peering, as: request.principal).makeToken(
                 for: request.capture("id"), lifetime: PeerToken.lifetime(body.expires), gateways: body.gateways ?? [])
             return try json(["Token": token.text(), "ExpiresAt": token.expiresAt.description], .created)
         }
         router.on(.POST, "/swarmd/peers/{id}", access: .admin) { request in
             let (name, body) = (request.capture("id"), try await body(of: request))
-            try await PeerLinking(api, as: request.principal)
+            try await PeerLinking(api, peering, as: request.principal)
                 .add(name, token: PeerToken(text: body.token ?? ""), gateways: body.gateways ?? [])
             return try json(["Name": name], .created)
         }
         router.on(.DELETE, "/swarmd/peers/{id}", access: .admin) { request in
-            try json(["Warnings": await PeerLinking(api, as: request.principal).remove(request.capture("id"))])
+            try json(["Warnings": await PeerLinking(api, peering, as: request.principal).remove(request.capture("id"))])
         }
     }
 

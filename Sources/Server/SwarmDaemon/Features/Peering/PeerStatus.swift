@@ -52,11 +52,10 @@ struct PeerStatus: Encodable, Sendable {
     }
 
     /// The part of `swarmctl doctor` that is about peers. Only managers know the state of the links.
-    @NodeLoop static func findings(_ api: NodeAPI) async -> [Finding] {
-        guard api.node.peering.isInUse else { return [] }
+    @NodeLoop static func findings(_ api: NodeAPI, listenError: String?) async -> [Finding] {
         let port: UInt16 = api.node.context.configuration.peerPort
         var findings: [Finding] = []
-        if let error = api.node.peering.listenError {
+        if let error = listenError {
             findings.append(
                 .problem(
                     .ports, "swarmd cannot listen on \(port)/tcp, which peering needs: \(error)",

@@ -1,21 +1,25 @@
 import EngineHTTP
 import SwarmCore
-import Transport
+import SwarmModel
 
 /// This node's streams to and from other nodes, carried by ``NodeCalls``.
-struct PeerStreams: Sendable {
-    /// Like every name with this prefix, only managers may call it.
-    static let call = NodeCalls.prefix + "stream"
+struct PeerStreams: DaemonFeature {
+    nonisolated static let call = NodeCall<AnyManager, [UInt8], [UInt8]>(
+        "nodes.stream", since: .security, isSlow: true, request: .bytes, response: .bytes)
 
-    let client: StreamClient
-    let server: StreamServer
+    nonisolated let client: StreamClient
+    nonisolated let server: StreamServer
 
-    @NodeLoop init(_ calls: NodeCalls, _ driver: NodeDriver) {
-        let network = CallNetwork(calls, driver)
-        let server = StreamServer(network)
-        (client, self.server) = (StreamClient(network), server)
-        calls.register(name: Self.call) { await server.answer($0) }
+    init(_ node: NodeParts) {
+        let network = CallNetwork(node.nodeCalls, node.driver)
+        (client, server) = (StreamClient(network), StreamServer(network))
     }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { frames, _ throws(SwarmError) in await server.answer(frames) }
+    }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) { RemoteTaskRoutes.add(to: &router, api, self) }
 }
 
 @NodeLoop
@@ -30,6 +34,6 @@ private final class CallNetwork: StreamNetwork {
     func call(_ body: [UInt8], on hop: String, timeout: Duration) async throws(SwarmError) -> [UInt8] {
         // Unavailable, so that the caller of a demoted relay tries another path.
         guard let calls, driver.isManager else { throw SwarmError(.unavailable, "this node is no longer a manager") }
-        return try await calls.sendDirectly(PeerCall(name: PeerStreams.call, body: body), to: hop, timeout: timeout)
+        return try await calls.sendDirectly(PeerStreams.call.encode(body), to: hop, timeout: timeout)
     }
 }

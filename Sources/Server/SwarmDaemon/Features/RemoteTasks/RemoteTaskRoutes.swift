@@ -14,12 +14,12 @@ enum RemoteTaskRoutes {
     ]
 
     /// Call this after Docker's routes have been added.
-    static func add(to router: inout Router, _ api: NodeAPI) {
+    static func add(to router: inout Router, _ api: NodeAPI, _ streams: PeerStreams) {
         TerminalRoute(api) { await (api.runtime as? ContainerdRuntimeService)?.hangUpExec($0) }.add(to: &router)
         PortForwardRoute(api) { try await LoopbackConnection.open(port: $0, in: $1) }.add(to: &router)
         let server = ForwardedRequestServer(router.keeping(where: RemoteContainerLookup.isForwarded))
-        api.node.streams.server.serve { try await server.serve($0) }
-        let (lookup, client) = (RemoteContainerLookup(api), api.node.streams.client)
+        streams.server.serve { try await server.serve($0) }
+        let (lookup, client) = (RemoteContainerLookup(api), streams.client)
         router.wrap(where: RemoteContainerLookup.isForwarded) { local in
             { request in
                 guard let container = await lookup.find(request) else { return try await local(request) }

@@ -10,7 +10,9 @@ import Telemetry
 
 /// Queues the cluster's events on every manager, and posts them while this one leads.
 @NodeLoop
-final class WebhookSender {
+final class WebhookSender: DaemonFeature {
+    nonisolated static let settings: [DaemonSetting] = WebhookSettings.rows
+
     private struct Progress: Codable, Sendable, Equatable {
         var epoch: UInt64
         var index: UInt64
@@ -21,8 +23,9 @@ final class WebhookSender {
         var position: Int
     }
 
-    private static let progress: NodeCall<Progress, Bool> = NodeCall("webhook-progress")
-    private static let backlog: NodeCall<Cursor, WebhookBacklog?> = NodeCall("webhook-backlog")
+    private static let progress = NodeCall<AnyManager, Progress, Bool>("nodes.webhook-progress", since: .automation)
+    private static let backlog = NodeCall<AnyManager, Cursor, WebhookBacklog?>(
+        "nodes.webhook-backlog", since: .automation)
     private static let backlogTimeout: Duration = .seconds(2)
     private static let idleInterval: Duration = .milliseconds(200)
     private static let reportInterval: Duration = .milliseconds(500)
@@ -39,23 +42,36 @@ final class WebhookSender {
     private var isInCommit: Bool = false
     /// Whether this node leads and has merged the other managers' queues.
     private var hasTakenOver: Bool = false
+    /// Nil if the webhook is off.
+    private var client: WebhookClient?
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls) {
-        (self.context, self.driver, self.nodeCalls) = (context, driver, nodeCalls)
-        nodeCalls.register(Self.progress) { [weak self] progress throws(SwarmError) in
-            await self?.follow(progress)
-            return true
-        }
-        nodeCalls.register(Self.backlog) { [weak self] cursor throws(SwarmError) in await self?.backlog(at: cursor) }
+    nonisolated static func checkBeforeStart(_ configuration: DaemonConfiguration, logger: Logger) throws(SwarmError) {
+        _ = try WebhookClient(configuration, logger: logger)
+    }
+
+    init(_ node: NodeParts) {
+        (context, driver, nodeCalls) = (node.context, node.driver, node.nodeCalls)
         guard context.configuration.webhook.url != nil else { return }
         context.events.observeClusterEvents { [weak self] event in NodeLoop.enter { self?.add(event) } }
     }
 
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.progress) { progress, _ throws(SwarmError) in
+            await self.follow(progress)
+            return true
+        }
+        calls.on(Self.backlog) { cursor, _ throws(SwarmError) in await self.backlog(at: cursor) }
+    }
+
+    func start(on host: DaemonHost) async throws(SwarmError) {
+        client = try WebhookClient(context.configuration, logger: context.logger)
+    }
+
     // MARK: Queueing
 
-    /// Events that are published until ``commitEnded()`` belong to this commit.
-    func commitBegan(_ commit: Commit) { (lastCommit, isInCommit) = (commit.index, true) }
-    func commitEnded() { isInCommit = false }
+    /// Events that are published until ``didCommit(_:)`` belong to this commit.
+    func willPublish(_ commit: Commit) { (lastCommit, isInCommit) = (commit.index, true) }
+    func didCommit(_ commit: Commit) { isInCommit = false }
 
     private func add(_ event: SwarmEvent) {
         let filters: [WebhookFilter] = context.configuration.webhook.filters
@@ -86,7 +102,7 @@ final class WebhookSender {
 
     // MARK: Sending
 
-    func run(_ client: WebhookClient?) async {
+    func run(_ api: NodeAPI) async {
         guard let client else { return }
         let reporter: Task<Void, Never> = Task { await reportProgress() }
         defer { reporter.cancel() }
@@ -140,7 +156,7 @@ final class WebhookSender {
         var managers: [ObjectID] = []
         driver.store.nodes.forEach { node in
             guard node.spec.role == "manager", node.status.state != "down", node.id != driver.machine?.nodeID,
-                node.description.featureLevel >= .automation
+                node.description.featureLevel >= Self.progress.level
             else { return }
             managers.append(node.id)
         }

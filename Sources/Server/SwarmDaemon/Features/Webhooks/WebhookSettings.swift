@@ -3,7 +3,7 @@ import FoundationEssentials
 import SwarmCore
 
 /// The daemon's settings for the event webhook.
-struct WebhookSettings: Sendable, Equatable {
+struct WebhookSettings: FeatureSettings {
     /// Nil turns the webhook off.
     var url: String?
     var secretFile: String?
@@ -63,5 +63,12 @@ struct WebhookSettings: Sendable, Equatable {
             let reason: String = (error as? SwarmError)?.message ?? "it is missing or cannot be read"
             throw SwarmError(.invalidArgument, "cannot use the webhook's secret file \(secretFile): \(reason)")
         }
+    }
+}
+
+extension DaemonConfiguration {
+    var webhook: WebhookSettings {
+        get { features[] }
+        set { features[] = newValue }
     }
 }

@@ -1,0 +1,50 @@
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Transport
+
+/// Calls one other node over this node's own connection to it.
+@NodeLoop
+struct DirectClient {
+    let driver: NodeDriver
+
+    /// With `needsManager`, only an answer under a manager's certificate is accepted.
+    nonisolated func call<Caller, Request, Response>(
+        _ call: NodeCall<Caller, Request, Response>, _ request: Request, to route: PeerRoute, needsManager: Bool,
+        timeout: Duration?
+    ) async throws(SwarmError) -> Response {
+        try call.response.decode(
+            await send(call.encode(request), since: call.level, to: route, needsManager: needsManager, timeout: timeout)
+        )
+    }
+
+    func send(
+        _ call: PeerCall, since level: FeatureLevel, to route: PeerRoute, needsManager: Bool, timeout: Duration?
+    ) async throws(SwarmError) -> [UInt8] {
+        guard let links = driver.session?.links else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        // An older node would log the call, and an older worker would refuse it as one that needs a manager.
+        guard supports(level, route.nodeID) || driver.store.isNodeDown(route.nodeID) else {
+            throw ClusterCallServer.unimplemented(call.name)
+        }
+        return try await links.call(call, to: route, needsManager: needsManager, timeout: timeout)
+    }
+
+    func route(to node: ObjectID) throws(SwarmError) -> PeerRoute {
+        guard let machine = driver.machine, let session = driver.session else {
+            throw SwarmError(.unavailable, SwarmText.notMember)
+        }
+        return session.complete(machine.route(to: node))
+    }
+
+    /// False only if the node is known to be below the level. Gossip tells of an upgrade before the store does.
+    func supports(_ level: FeatureLevel, _ node: ObjectID) -> Bool {
+        let stored: FeatureLevel? = driver.store.nodes[node]?.description.featureLevel
+        return stored ?? .base >= level || driver.machine?.advertisedLevels[node] ?? stored ?? .newest >= level
+    }
+}
+
+extension ObjectStore {
+    /// Also true for a node that is not in the store.
+    func isNodeDown(_ node: ObjectID) -> Bool { (nodes[node]?.status.state ?? "down") == "down" }
+}

@@ -1,0 +1,25 @@
+enum DaemonFeatures {
+    /// Every feature, in the order in which its routes are added and its hooks run.
+    static let all: [any DaemonFeature.Type] = [
+        // It copies Docker's routes for other managers, whose requests are audited where they arrive first.
+        PeerStreams.self,
+        // It must see a request before another feature can refuse it.
+        Audit.self,
+        WebhookSender.self,
+        JobFeature.self,
+        AutoscaleDriver.self,
+        ImagePolicyFeature.self,
+        ImageExchange.self,
+        BuildFeature.self,
+        PersistedFileFeature.self,
+        ExternalEndpointsRoute.self,
+        NetworkPolicyFeature.self,
+        EncryptionFeature.self,
+        ClusterPeering.self,
+        BackupFeature.self,
+        DoctorFeature.self,
+        ExplainRoute.self,
+        // Its map shows what the network policies refuse.
+        DashboardServer.self,
+    ]
+}
