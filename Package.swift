@@ -73,6 +73,8 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("SwarmModel", .pure, ["SwarmCore"]),
         Module("Jobs", .pure, ["SwarmModel"]),
         Module("Reports", .pure, ["SwarmCore"]),
+        // Bodies that the client and the daemon exchange and the simulator does not need
+        Module("APITypes", .pure, ["SwarmModel"]),
         // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
         Module("Ports", .pure, ["SwarmModel"]),
         Module("GoTemplate", .pure),
@@ -145,7 +147,9 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module(
             "Monitoring", .adapter, ["Events", "HostSystem", "Telemetry", "OTLPMessages"],
             nio + [nioHTTP, nioSSL, httpClient, logging, metrics, tracing, protobuf]),
-        Module("DockerAPI", .adapter, ["SwarmNode", "EngineHTTP", "LogDrivers", "Telemetry"], nio + [nioHTTP, metrics]),
+        Module(
+            "DockerAPI", .adapter, ["SwarmNode", "APITypes", "EngineHTTP", "LogDrivers", "Telemetry"],
+            nio + [nioHTTP, metrics]),
         Module("Dashboard", .adapter, ["DockerAPI"], nio + [nioHTTP]),
         Module("CDashboard", .c),
         Module(
@@ -159,7 +163,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
     ],
     .client: [
         Module("Compose", .pure, ["BuildPlanning"]),
-        Module("SwarmClient", .adapter, ["SwarmModel"], nio + [nioHTTP, nioSSL, httpClient]),
+        Module("SwarmClient", .adapter, ["APITypes"], nio + [nioHTTP, nioSSL, httpClient]),
         Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "HostSystem"], nio + [nioHTTP]),
         Module("swarmctl", .executable, ["SwarmCLI"]),
     ],
@@ -189,7 +193,7 @@ for module in modules {
 }
 
 /// Every other module has a test target of its name. These have no logic of their own, or are tested through their users.
-let untested: Set<String> = ["Ports", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient"]
+let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient"]
 /// What a module's tests import beyond what the module does.
 let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]
 

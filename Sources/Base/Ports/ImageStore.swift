@@ -87,10 +87,6 @@ package struct ImageConfiguration: Sendable, Codable, Equatable {
     }
 }
 
-package struct EmptyObject: Sendable, Codable, Equatable {
-    package init() {}
-}
-
 package struct ImageProgress: Sendable, Equatable {
     /// Docker's words: `Pulling fs layer`, `Downloading`, `Download complete`, `Extracting`, `Pull
     /// complete`, …

@@ -1,3 +1,4 @@
+package import APITypes
 package import SwarmCore
 package import SwarmModel
 
@@ -40,7 +41,7 @@ package struct NetworkSummary: Sendable, Decodable {
 
     package struct Addressing: Sendable, Decodable {
         package var driver: String?
-        package var config: [NetworkCreation.AddressRange]?
+        package var config: [NetworkBody.AddressRange]?
         enum CodingKeys: String, CodingKey { case driver = "Driver", config = "Config" }
     }
 
@@ -49,53 +50,6 @@ package struct NetworkSummary: Sendable, Decodable {
             "Ingress",
             ipv6 = "EnableIPv6", ipv4 = "EnableIPv4", created = "Created", labels = "Labels",
             attachable = "Attachable", options = "Options", ipam = "IPAM"
-    }
-}
-
-/// `POST /networks/create`'s body.
-package struct NetworkCreation: Sendable, Encodable {
-    package struct AddressRange: Sendable, Codable, Equatable {
-        package var Subnet: String?
-        package var IPRange: String?
-        package var Gateway: String?
-        package var AuxiliaryAddresses: [String: String]?
-
-        package init(
-            subnet: String? = nil, range: String? = nil, gateway: String? = nil,
-            auxiliary: [String: String]? = nil
-        ) {
-            (Subnet, IPRange, Gateway, AuxiliaryAddresses) = (subnet, range, gateway, auxiliary)
-        }
-    }
-    package struct Addressing: Sendable, Encodable {
-        package var Driver: String
-        package var Options: [String: String]
-        package var Config: [AddressRange]
-
-        package init(driver: String, options: [String: String], ranges: [AddressRange]) {
-            (Driver, Options, Config) = (driver, options, ranges)
-        }
-    }
-    package struct Source: Sendable, Encodable {
-        package var Network: String
-        package init(network: String) { Network = network }
-    }
-    package var Name: String
-    package var Driver: String
-    package var Scope = ""
-    package var IPAM: Addressing
-    package var Internal = false
-    package var Attachable = false
-    package var Ingress = false
-    package var ConfigOnly = false
-    package var ConfigFrom: Source?
-    package var Options: [String: String] = [:]
-    package var Labels: [String: String] = [:]
-    package var EnableIPv4: Bool?
-    package var EnableIPv6: Bool?
-
-    package init(name: String, driver: String, addressing: Addressing) {
-        (Name, Driver, IPAM) = (name, driver, addressing)
     }
 }
 
@@ -217,63 +171,6 @@ package struct EngineInfo: Sendable, Decodable {
     package var swarm: Swarm?
 
     enum CodingKeys: String, CodingKey { case name = "Name", swarm = "Swarm" }
-}
-
-/// `POST /swarm/init`'s body.
-package struct SwarmInitBody: Sendable, Encodable {
-    package var ListenAddr = "0.0.0.0:2377"
-    package var AdvertiseAddr = ""
-    package var DataPathAddr = ""
-    package var DataPathPort: UInt32 = 0
-    package var ForceNewCluster = false
-    package var AutoLockManagers = false
-    package var Availability = ""
-    package var DefaultAddrPool: [String] = []
-    package var SubnetSize: UInt32 = 24
-    package var Spec = ClusterSpec()
-
-    package init() {}
-}
-
-/// `POST /swarm/join`'s body.
-package struct SwarmJoinBody: Sendable, Encodable {
-    package var ListenAddr = "0.0.0.0:2377"
-    package var AdvertiseAddr = ""
-    package var DataPathAddr = ""
-    package var RemoteAddrs: [String] = []
-    package var JoinToken = ""
-    package var Availability = ""
-
-    package init() {}
-}
-
-/// `POST /containers/{id}/exec`'s body.
-package struct ExecCreation: Sendable, Encodable {
-    package var User = ""
-    package var Privileged = false
-    package var Tty = false
-    package var AttachStdin = false
-    package var AttachStdout = false
-    package var AttachStderr = false
-    package var Detach = false
-    package var DetachKeys = ""
-    package var Env: [String] = []
-    package var WorkingDir = ""
-    package var Cmd: [String] = []
-    package var ConsoleSize: [Int]?
-
-    package init() {}
-}
-
-/// `POST /exec/{id}/start`'s body.
-package struct ExecStart: Sendable, Encodable {
-    package var Detach: Bool
-    package var Tty: Bool
-    package var ConsoleSize: [Int]?
-
-    package init(detach: Bool, tty: Bool, consoleSize: [Int]?) {
-        (Detach, Tty, ConsoleSize) = (detach, tty, consoleSize)
-    }
 }
 
 /// `GET /exec/{id}/json`'s answer.

@@ -2,23 +2,7 @@ package import Store
 import SwarmCore
 package import SwarmModel
 
-/// The objects that a deployment is about to create or update. Services name their networks, secrets and configs.
-package struct DeploymentReview: Sendable, Decodable {
-    /// On a stack's revision that a caller limited to stacks has written.
-    package static let limitedLabel = "com.swarmd.stack.limited"
-
-    package var networks: [NetworkSpec]?
-    package var secrets: [SecretSpec]?
-    package var configs: [ConfigSpec]?
-    package var services: [ServiceSpec]?
-
-    package init(
-        networks: [NetworkSpec]? = nil, secrets: [SecretSpec]? = nil, configs: [ConfigSpec]? = nil,
-        services: [ServiceSpec]? = nil
-    ) {
-        (self.networks, self.secrets, self.configs, self.services) = (networks, secrets, configs, services)
-    }
-
+extension DeploymentReview {
     /// What the leader would decide about each object, and about each stack's quota. Nothing is changed.
     ///
     /// Requests may arrive in any order, so what one service frees of a quota does not count for another.
@@ -106,12 +90,5 @@ package struct DeploymentReview: Sendable, Decodable {
             return reference
         }
         return spec
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case networks = "Networks"
-        case secrets = "Secrets"
-        case configs = "Configs"
-        case services = "Services"
     }
 }

@@ -1,47 +1,17 @@
+package import Reports
 import Scheduling
 package import Store
 package import SwarmCore
 package import SwarmModel
 
-/// The response of `/swarmd/services/{id}/rebalance`: what rebalancing does now, and what it would do.
-package struct RebalanceReport: Sendable, Equatable, Encodable {
+extension RebalanceReport {
     /// The most planned moves that a report lists.
     package static let maximumMoves = 1000
-
-    package struct Move: Sendable, Equatable, Encodable {
-        /// The slot, such as `web.3`, and the names of the two nodes.
-        package var task: String
-        package var from: String
-        package var to: String
-        /// The new task; nil for a move that has not started.
-        package var id: ObjectID?
-        /// `planned`, or a ``TaskMove/State``.
-        package var state: String
-
-        enum CodingKeys: String, CodingKey {
-            case task = "Task"
-            case from = "From"
-            case to = "To"
-            case id = "ID"
-            case state = "State"
-        }
-    }
-
-    /// Whether a request is still being carried out.
-    package var isRequested: Bool
-    /// Why no task may move; nil if tasks may.
-    package var obstacle: String?
-    /// The moves that have started and whose tasks are still stored, oldest first.
-    package var moves: [Move]
-    package var planned: [Move] = []
-    /// One line for each node to which moves have failed.
-    package var failures: [String]
-    package var warnings: [String] = []
 
     /// Planning is the expensive part, which a client that follows the progress does not need.
     package init(of service: Service, in store: ObjectStore, at now: Timestamp, plans: Bool) {
         func name(_ node: ObjectID) -> String { store.nodes[node]?.description.hostname ?? node }
-        isRequested = service.placementState?.isRebalanceRequested == true
+        self.init(isRequested: service.placementState?.isRebalanceRequested == true)
         obstacle = RebalanceObstacle(of: service)?.reason
         var moved: [SwarmTask] = []
         store.forEachTask(ofService: service.id) { if $0.move != nil { moved.append($0) } }
@@ -68,15 +38,6 @@ package struct RebalanceReport: Sendable, Equatable, Encodable {
             "service \(spec.name) writes to \($0.target), which stays behind when a task moves to another node. "
                 + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
         }
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case isRequested = "Requested"
-        case obstacle = "Obstacle"
-        case moves = "Moves"
-        case planned = "Planned"
-        case failures = "Failures"
-        case warnings = "Warnings"
     }
 }
 

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmCore
 import SwarmModel
 

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import FoundationEssentials
 import NIOHTTP1
@@ -5,131 +6,6 @@ import Ports
 import SwarmCore
 import SwarmModel
 import SwarmNode
-
-/// `POST /containers/create`'s body, as far as it is carried out; what is asked for beyond it is refused by name.
-struct ContainerBody: Decodable {
-    struct Host: Decodable {
-        struct Binding: Decodable {
-            var HostIp: String?
-            var HostPort: String?
-        }
-        struct Rule: Decodable {
-            var Name: String?
-            var MaximumRetryCount: Int?
-        }
-        struct Log: Decodable {
-            var driver: String?
-            var options: [String: String]?
-
-            enum CodingKeys: String, CodingKey { case driver = "Type", options = "Config" }
-        }
-        struct Limit: Decodable {
-            var Name: String
-            var Hard: Int64
-            var Soft: Int64
-        }
-        struct Device: Decodable {
-            var PathOnHost: String?
-            var PathInContainer: String?
-            var CgroupPermissions: String?
-        }
-        var Binds: [String]?
-        var Mounts: [Mount]?
-        var Tmpfs: [String: String]?
-        var NetworkMode: String?
-        var PortBindings: [String: [Binding]?]?
-        var PublishAllPorts: Bool?
-        var RestartPolicy: Rule?
-        var AutoRemove: Bool?
-        var LogConfig: Log?
-        var CapAdd: [String]?
-        var CapDrop: [String]?
-        var Dns: [String]?
-        var DnsOptions: [String]?
-        var DnsSearch: [String]?
-        var ExtraHosts: [String]?
-        var GroupAdd: [String]?
-        var Privileged: Bool?
-        var ReadonlyRootfs: Bool?
-        var SecurityOpt: [String]?
-        var Sysctls: [String: String]?
-        var Ulimits: [Limit]?
-        var Init: Bool?
-        var OomScoreAdj: Int64?
-        var Memory: Int64?
-        var MemoryReservation: Int64?
-        var NanoCpus: Int64?
-        var CpuQuota: Int64?
-        var CpuPeriod: Int64?
-        var PidsLimit: Int64?
-        var MemorySwappiness: Int64?
-        var OomKillDisable: Bool?
-        var BlkioWeight: Int64?
-        var CgroupParent: String?
-        var StorageOpt: [String: String]?
-        var VolumesFrom: [String]?
-        var Devices: [Device]?
-        var PidMode: String?
-        var IpcMode: String?
-        var UTSMode: String?
-        var ShmSize: Int64?
-        var CpuShares: Int64?
-        var CpusetCpus: String?
-        var CpusetMems: String?
-        var MemorySwap: Int64?
-        var DeviceCgroupRules: [String]?
-        var DeviceRequests: [EmptyObject]?
-        var Links: [String]?
-        var MaskedPaths: [String]?
-        var ReadonlyPaths: [String]?
-        var Annotations: [String: String]?
-        var CgroupnsMode: String?
-        var ConsoleSize: [Int]?
-        var VolumeDriver: String?
-    }
-    struct Networking: Decodable {
-        struct Endpoint: Decodable {
-            struct Addresses: Decodable {
-                var IPv4Address: String?
-                var IPv6Address: String?
-                var LinkLocalIPs: [String]?
-            }
-            var Aliases: [String]?
-            var DriverOpts: [String: String]?
-            var IPAMConfig: Addresses?
-            var NetworkID: String?
-            var Links: [String]?
-            var MacAddress: String?
-        }
-        var EndpointsConfig: [String: Endpoint?]?
-    }
-    var Image: String?
-    var Cmd: [String]?
-    var Entrypoint: [String]?
-    var Env: [String]?
-    var Hostname: String?
-    var Domainname: String?
-    /// Of the first network; newer clients say it with the network's own settings.
-    var MacAddress: String?
-    var User: String?
-    var WorkingDir: String?
-    var Labels: [String: String]?
-    var Tty: Bool?
-    var OpenStdin: Bool?
-    var StdinOnce: Bool?
-    var AttachStdin: Bool?
-    var AttachStdout: Bool?
-    var AttachStderr: Bool?
-    var StopSignal: String?
-    var StopTimeout: Int?
-    var Healthcheck: HealthConfig?
-    var ExposedPorts: [String: EmptyObject]?
-    var Volumes: [String: EmptyObject]?
-    var HostConfig: Host?
-    var NetworkingConfig: Networking?
-
-    var host: Host { HostConfig ?? Host() }
-}
 
 /// From what a client asks to what the runtime makes.
 struct ContainerCreation {
@@ -354,7 +230,7 @@ struct ContainerCreation {
         return wishes
     }
 
-    static func restartRule(_ asked: ContainerBody.Host.Rule?) throws(SwarmError) -> RestartRule {
+    static func restartRule(_ asked: ContainerBody.RestartRule?) throws(SwarmError) -> RestartRule {
         let text = asked?.Name.flatMap { $0.isEmpty ? nil : $0 } ?? "no"
         guard let name = RestartRule.Name(rawValue: text) else {
             throw SwarmError(
@@ -404,7 +280,7 @@ struct ContainerCreation {
     }
 
     static func endpoint(
-        _ name: String, _ settings: ContainerBody.Networking.Endpoint?
+        _ name: String, _ settings: ContainerBody.Endpoint?
     ) throws(SwarmError) -> StandaloneEndpoint {
         var endpoint = StandaloneEndpoint(networkID: "", networkName: name, isOverlay: false)
         (endpoint.aliases, endpoint.driverOptions) = (settings?.Aliases ?? [], settings?.DriverOpts)

@@ -1,3 +1,4 @@
+import APITypes
 import Ports
 import SwarmCore
 import SwarmModel

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import FoundationEssentials
 import NIOCore
@@ -41,20 +42,20 @@ extension EngineRoutes {
     }
 
     private func createExec(_ request: Request) async throws -> Response {
-        let asked = try await request.decode(ExecCreation.self)
+        let asked = try await request.decode(ExecBody.self)
         let container = try await findStarted(request)
-        try await checkExec(in: container, isPrivileged: asked.privileged == true, request)
-        var exec = ExecRequest(command: asked.command ?? [])
-        exec.environment = asked.environment ?? []
-        exec.user = asked.user
-        exec.workingDirectory = asked.workingDirectory
-        exec.tty = asked.tty ?? false
-        exec.attachStdin = asked.attachStdin ?? false
-        exec.attachStdout = asked.attachStdout ?? false
-        exec.attachStderr = asked.attachStderr ?? false
-        exec.privileged = asked.privileged ?? false
-        exec.consoleSize = try Self.size(asked.consoleSize)
-        exec.detachKeys = try Self.detachKeys(asked.detachKeys, "escape")
+        try await checkExec(in: container, isPrivileged: asked.Privileged == true, request)
+        var exec = ExecRequest(command: asked.Cmd ?? [])
+        exec.environment = asked.Env ?? []
+        exec.user = asked.User
+        exec.workingDirectory = asked.WorkingDir
+        exec.tty = asked.Tty ?? false
+        exec.attachStdin = asked.AttachStdin ?? false
+        exec.attachStdout = asked.AttachStdout ?? false
+        exec.attachStderr = asked.AttachStderr ?? false
+        exec.privileged = asked.Privileged ?? false
+        exec.consoleSize = try Self.size(asked.ConsoleSize)
+        exec.detachKeys = try Self.detachKeys(asked.DetachKeys, "escape")
         guard container.state != .paused else {
             // Unlike its other refusals, Docker's has the client's own word for the container.
             throw SwarmError(
@@ -88,11 +89,11 @@ extension EngineRoutes {
         let asked = try await request.decode(ExecStartBody.self)
         let id = request.capture("id")
         let info = try await local(to: request).exec(id)
-        let isTTY = asked.tty ?? false
+        let isTTY = asked.Tty ?? false
         let options = ExecStart(
-            isDetached: asked.detach ?? false,
-            consoleSize: try Self.size(asked.consoleSize) ?? info.request.consoleSize)
-        let askedKeys = try Self.detachKeys(asked.detachKeys, "escape")
+            isDetached: asked.Detach ?? false,
+            consoleSize: try Self.size(asked.ConsoleSize) ?? info.request.consoleSize)
+        let askedKeys = try Self.detachKeys(asked.DetachKeys, "escape")
         let detachKeys = askedKeys.isEmpty ? info.request.detachKeys : askedKeys
         let started = "exec_start: " + Self.shown(info.request.command)
         let container = try? await local(to: request).container(info.containerID)
@@ -158,39 +159,6 @@ extension EngineRoutes {
             "DetachKeys": .string(Data(info.request.detachKeys).base64EncodedString()),
             "Pid": .integer(Int64(info.pid ?? 0)),
         ]
-    }
-}
-
-/// The body of `POST /containers/{id}/exec`.
-private struct ExecCreation: Decodable {
-    var user: String?
-    var privileged: Bool?
-    var tty: Bool?
-    var consoleSize: [Int]?
-    var attachStdin: Bool?
-    var attachStdout: Bool?
-    var attachStderr: Bool?
-    var environment: [String]?
-    var workingDirectory: String?
-    var command: [String]?
-    var detachKeys: String?
-
-    enum CodingKeys: String, CodingKey {
-        case user = "User", privileged = "Privileged", tty = "Tty", consoleSize = "ConsoleSize"
-        case attachStdin = "AttachStdin", attachStdout = "AttachStdout", attachStderr = "AttachStderr"
-        case environment = "Env", workingDirectory = "WorkingDir", command = "Cmd", detachKeys = "DetachKeys"
-    }
-}
-
-/// The body of `POST /exec/{id}/start`.
-private struct ExecStartBody: Decodable {
-    var detach: Bool?
-    var tty: Bool?
-    var consoleSize: [Int]?
-    var detachKeys: String?
-
-    enum CodingKeys: String, CodingKey {
-        case detach = "Detach", tty = "Tty", consoleSize = "ConsoleSize", detachKeys = "DetachKeys"
     }
 }
 

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOHTTP1
 import Ports
@@ -168,7 +169,7 @@ extension EngineRoutes {
 
     /// Takes over what a client says of its addresses; what it does not say stays open.
     private static func address(
-        _ network: inout LocalNetwork, by ranges: [NetworkBody.Addressing.Range]
+        _ network: inout LocalNetwork, by ranges: [NetworkBody.AddressRange]
     ) throws(SwarmError) {
         for range in ranges {
             let text = range.Subnet ?? ""
@@ -213,11 +214,4 @@ extension EngineRoutes {
             network.reserved = reserved.isEmpty ? nil : reserved
         }
     }
-}
-
-/// The body of `POST /networks/{id}/connect` and `…/disconnect`.
-private struct ConnectionBody: Decodable {
-    var Container: String?
-    var EndpointConfig: ContainerBody.Networking.Endpoint?
-    var Force: Bool?
 }

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOHTTP1
 import Ports

@@ -6,35 +6,6 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// `POST /networks/create`'s body.
-struct NetworkBody: Decodable {
-    struct Addressing: Decodable {
-        struct Range: Decodable {
-            var Subnet: String?
-            var IPRange: String?
-            var Gateway: String?
-            var AuxiliaryAddresses: [String: String]?
-        }
-        var Driver: String?
-        var Options: [String: String]?
-        var Config: [Range]?
-    }
-    struct Source: Decodable { var Network: String? }
-    var Name: String?
-    var Driver: String?
-    var Scope: String?
-    var Internal: Bool?
-    var Attachable: Bool?
-    var Ingress: Bool?
-    var IPAM: Addressing?
-    var Options: [String: String]?
-    var Labels: [String: String]?
-    var EnableIPv4: Bool?
-    var EnableIPv6: Bool?
-    var ConfigOnly: Bool?
-    var ConfigFrom: Source?
-}
-
 extension EngineRoutes {
     func addNetworks(_ router: inout Router) {
         router.on(.GET, "/networks", access: .viewer, stacks: .filtered) { try await listNetworks($0) }

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOHTTP1
 import Ports
@@ -67,12 +68,4 @@ extension EngineRoutes {
             "description": .string(image.description),
         ]
     }
-}
-
-/// The body of `POST /auth`, whose names are not written like others'.
-private struct LoginBody: Decodable {
-    var username: String?
-    var password: String?
-    var serveraddress: String?
-    var identitytoken: String?
 }

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOCore
 import NIOHTTP1

@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOCore
 import NIOHTTP1
@@ -5,35 +6,6 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-
-/// `POST /swarm/init`'s body.
-private struct InitBody: Decodable {
-    var ListenAddr: String?
-    var AdvertiseAddr: String?
-    var DataPathAddr: String?
-    var DataPathPort: UInt32?
-    var ForceNewCluster: Bool?
-    var AutoLockManagers: Bool?
-    var Availability: String?
-    var DefaultAddrPool: [String]?
-    var SubnetSize: UInt32?
-    var Spec: ClusterSpec?
-}
-
-/// `POST /swarm/unlock`'s body.
-private struct UnlockBody: Decodable {
-    var UnlockKey: String?
-}
-
-/// `POST /swarm/join`'s body.
-private struct JoinBody: Decodable {
-    var ListenAddr: String?
-    var AdvertiseAddr: String?
-    var DataPathAddr: String?
-    var RemoteAddrs: [String]?
-    var JoinToken: String?
-    var Availability: String?
-}
 
 extension EngineRoutes {
     func addSwarm(_ router: inout Router) {
@@ -63,7 +35,7 @@ extension EngineRoutes {
             try Self.json(["UnlockKey": .string(try await node.unlockKey())] as JSONDocument)
         }
         router.on(.POST, "/swarm/unlock", access: .admin) { request in
-            try await node.unlock(try await request.decode(UnlockBody.self).UnlockKey ?? "")
+            try await node.unlock(try await request.decode(SwarmUnlockBody.self).UnlockKey ?? "")
             return Response(.ok)
         }
         router.on(.GET, "/nodes", access: .viewer, stacks: .shared, mayBlock: false) { request in
@@ -113,7 +85,7 @@ extension EngineRoutes {
     }
 
     private func initialize(_ request: Request) async throws -> Response {
-        let body = try await request.decode(InitBody.self)
+        let body = try await request.decode(SwarmInitBody.self)
         let listen = body.ListenAddr ?? ""
         guard !listen.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid ListenAddr \"\": invalid empty address")
@@ -151,7 +123,7 @@ extension EngineRoutes {
     }
 
     private func join(_ request: Request) async throws -> Response {
-        let body = try await request.decode(JoinBody.self)
+        let body = try await request.decode(SwarmJoinBody.self)
         let listen = body.ListenAddr ?? ""
         guard !listen.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid ListenAddr \"\": invalid empty address")

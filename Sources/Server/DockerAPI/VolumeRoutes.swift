@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOHTTP1
 import Ports
@@ -110,11 +111,4 @@ extension EngineRoutes {
             "Options": volume.options.isEmpty ? nil : .labels(volume.options), "Scope": .string(volume.scope),
         ]
     }
-}
-
-private struct VolumeBody: Decodable {
-    var Name: String?
-    var Driver: String?
-    var DriverOpts: [String: String]?
-    var Labels: [String: String]?
 }

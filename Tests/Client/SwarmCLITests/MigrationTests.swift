@@ -1,3 +1,4 @@
+import APITypes
 import SwarmCLI
 import SwarmClient
 import SwarmCore
@@ -128,11 +129,11 @@ import Testing
             network("0", "0", ""), network("3", "c", "10.0.3.0/24", options: #""encrypted":"""#),
         ].joined(separator: ",")
         target.networks = network("9", "other", "10.0.1.0/25")
-        let bodies = try plan().items.compactMap { item -> NetworkCreation? in
+        let bodies = try plan().items.compactMap { item -> NetworkBody? in
             if case .copy(.createNetwork(let body)) = item.outcome { body } else { nil }
         }
         #expect(bodies.map(\.Name) == ["b", "c", "0", "a"])
-        #expect(bodies.map { $0.IPAM.Config.first?.Subnet } == ["10.0.2.0/24", "10.0.3.0/24", "", nil])
+        #expect(bodies.map { $0.IPAM?.Config?.first?.Subnet } == ["10.0.2.0/24", "10.0.3.0/24", "", nil])
         #expect(bodies.map(\.Options) == [[:], ["encrypted": ""], [:], [:]])
         target.networks = network("9", "c", "10.0.3.0/24")
         #expect(try lines().contains { $0.hasPrefix("skip    network c: a network of that name exists and is not") })

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmCLI
 import SwarmClient
 import SwarmCore
@@ -275,7 +276,7 @@ enum ServiceLine {
         ])
         let body = try NetworkOptions.creation(parsed, name: "n")
         #expect(
-            body.IPAM.Config == [
+            body.IPAM?.Config == [
                 .init(subnet: "10.1.0.0/16", range: "10.1.8.0/24"),
                 .init(subnet: "10.2.0.0/16", gateway: "10.2.0.1"),
             ])

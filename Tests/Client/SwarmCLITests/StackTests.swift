@@ -1,3 +1,4 @@
+import APITypes
 import Compose
 import Foundation
 import SwarmClient

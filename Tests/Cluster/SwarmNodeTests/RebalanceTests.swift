@@ -1,3 +1,4 @@
+import Reports
 import Scheduling
 import Store
 import SwarmCore

@@ -1,3 +1,4 @@
+package import APITypes
 import SwarmCore
 import SwarmModel
 
@@ -17,7 +18,8 @@ package struct ContainerCreation: Sendable {
 
     package func body() throws -> ContainerBody {
         try checkPull()
-        var body = ContainerBody(image: arguments.first ?? "")
+        var body = ContainerBody()
+        body.Image = arguments.first ?? ""
         let command = Array(arguments.dropFirst())
         body.Cmd = command.isEmpty ? nil : command
         body.Entrypoint = flags.text("entrypoint").map { [$0] }
@@ -29,7 +31,7 @@ package struct ContainerCreation: Sendable {
         let labels = try EnvironmentFile.read(flags.list("label-file")).filter { $0.keyAndValue.value != nil }
         body.Labels = ServiceCreation.pairs(labels + flags.list("label"))
         body.StopSignal = flags.text("stop-signal")
-        body.StopTimeout = try number("stop-timeout")
+        body.StopTimeout = try number("stop-timeout").map { Int($0) }
         body.Healthcheck = try healthcheck()
         attach(&body)
         body.HostConfig = try host()
@@ -51,12 +53,12 @@ package struct ContainerCreation: Sendable {
     private func attach(_ body: inout ContainerBody) {
         let isInteractive = flags.isOn("interactive")
         (body.Tty, body.OpenStdin) = (flags.isOn("tty"), isInteractive)
-        guard !flags.isOn("detach") else { return }
+        let isAttached = !flags.isOn("detach")
         let named = Set(flags.list("attach").map { $0.lowercased() })
-        body.AttachStdin = isInteractive || named.contains("stdin")
-        body.AttachStdout = named.isEmpty || named.contains("stdout")
-        body.AttachStderr = named.isEmpty || named.contains("stderr")
-        body.StdinOnce = isInteractive
+        body.AttachStdin = isAttached && (isInteractive || named.contains("stdin"))
+        body.AttachStdout = isAttached && (named.isEmpty || named.contains("stdout"))
+        body.AttachStderr = isAttached && (named.isEmpty || named.contains("stderr"))
+        body.StdinOnce = isAttached && isInteractive
     }
 
     private func healthcheck() throws(SwarmError) -> HealthConfig? {
@@ -74,8 +76,8 @@ package struct ContainerCreation: Sendable {
         (host.AutoRemove, host.Privileged) = (flags.isOn("rm"), flags.isOn("privileged"))
         host.ReadonlyRootfs = flags.isOn("read-only")
         host.Init = flags.isSet("init") ? flags.isOn("init") : nil
-        host.RestartPolicy = try flags.text("restart").map { try RestartRule($0) }
-        guard !host.AutoRemove || ["", "no"].contains(host.RestartPolicy?.Name ?? "") else {
+        host.RestartPolicy = try flags.text("restart").map { try ContainerBody.RestartRule($0) }
+        guard !flags.isOn("rm") || ["", "no"].contains(host.RestartPolicy?.Name ?? "") else {
             throw Self.refusal("conflicting options: cannot specify both --restart and --rm")
         }
         (host.Annotations, host.Sysctls) = (pairs("annotation"), pairs("sysctl"))
@@ -161,7 +163,7 @@ package struct ContainerCreation: Sendable {
         host.OomKillDisable = flags.isOn("oom-kill-disable") ? true : nil
         host.OomScoreAdj = try number("oom-score-adj")
         host.ShmSize = try size("shm-size")
-        host.Ulimits = try list("ulimit")?.map { try UlimitOption.parse($0) }
+        host.Ulimits = try list("ulimit")?.map { ContainerBody.Limit(try UlimitOption.parse($0)) }
     }
 
     private func number(_ name: String) throws(SwarmError) -> Int64? {
@@ -183,12 +185,12 @@ package struct ContainerCreation: Sendable {
     private func addVolumes(_ body: inout ContainerBody) {
         for text in flags.list("volume") {
             guard let colon = text.firstIndex(of: ":") else {
-                body.Volumes = (body.Volumes ?? [:]).merging([text: [:]]) { $1 }
+                body.Volumes = (body.Volumes ?? [:]).merging([text: EmptyObject()]) { $1 }
                 continue
             }
             let isRelative = text.hasPrefix(".")
             let bound = isRelative ? absolute(String(text[..<colon])) + String(text[colon...]) : text
-            body.HostConfig.Binds = (body.HostConfig.Binds ?? []) + [bound]
+            body.host.Binds = (body.host.Binds ?? []) + [bound]
         }
     }
 
@@ -203,16 +205,19 @@ package struct ContainerCreation: Sendable {
     }
 
     private func addPorts(_ body: inout ContainerBody) throws(SwarmError) {
+        var bindings: [String: [ContainerBody.Binding]] = [:]
+        var exposed: [String: EmptyObject] = [:]
         for text in flags.list("publish") {
             for (port, binding) in try ContainerOption.published(text) {
-                body.HostConfig.PortBindings[port, default: []].append(binding)
-                body.ExposedPorts[port] = [:]
+                bindings[port, default: []].append(binding)
+                exposed[port] = EmptyObject()
             }
         }
         for text in flags.list("expose") {
-            for port in try ContainerOption.exposed(text) { body.ExposedPorts[port] = [:] }
+            for port in try ContainerOption.exposed(text) { exposed[port] = EmptyObject() }
         }
-        body.HostConfig.PublishAllPorts = flags.isOn("publish-all") ? true : nil
+        (body.host.PortBindings, body.ExposedPorts) = (bindings, exposed)
+        body.host.PublishAllPorts = flags.isOn("publish-all") ? true : nil
     }
 
     /// The first network is the one that the flags beside `--network` speak of.
@@ -227,7 +232,7 @@ package struct ContainerCreation: Sendable {
         for (index, text) in texts.enumerated() {
             var (name, endpoint) = try Self.endpoint(text)
             if index == 0 {
-                body.HostConfig.NetworkMode = name
+                body.host.NetworkMode = name
                 try addOlderFlags(to: &endpoint, on: name)
             }
             guard Self.isUserDefined(name) || endpoint.Aliases == nil else {
@@ -244,7 +249,7 @@ package struct ContainerCreation: Sendable {
         }
         // One without wishes is the engine's to describe.
         guard endpoints.count > 1 || endpoints.values.first != ContainerBody.Endpoint() else { return }
-        body.NetworkingConfig = .init(EndpointsConfig: endpoints)
+        body.NetworkingConfig = .init(endpoints: endpoints)
     }
 
     private static func isUserDefined(_ network: String) -> Bool {
@@ -254,7 +259,7 @@ package struct ContainerCreation: Sendable {
     private static func endpoint(_ text: String) throws(SwarmError) -> (name: String, ContainerBody.Endpoint) {
         var addressing: [(key: String, value: String)] = []
         let option = try NetworkOption.parse(text, addressing: &addressing)
-        var endpoint = ContainerBody.Endpoint(Aliases: option.aliases, DriverOpts: option.driverOpts)
+        var endpoint = ContainerBody.Endpoint(aliases: option.aliases, options: option.driverOpts)
         for (key, value) in addressing {
             var addresses = endpoint.IPAMConfig ?? .init()
             switch key {

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmCore
 
 /// The flags of `run` and `create`, with Docker's names and words. Only those are here that swarmd heeds, or refuses.
@@ -25,7 +26,7 @@ package enum ContainerFlags {
         Flag("label-file", .list(), "Read in a line delimited file of labels").offering(.files),
         Flag("name", .string, "Assign a name to the container"),
         Flag("restart", .string, "Restart policy to apply when a container exits", default: "\"no\"")
-            .offering(.words(RestartRule.names)),
+            .offering(.words(ContainerBody.RestartRule.names)),
         Flag(
             "rm", .bool,
             "Automatically remove the container and its associated anonymous volumes when it exits"),

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -33,8 +34,7 @@ enum ContainerOption {
     /// `HOST-PATH[:CONTAINER-PATH][:ACCESS]`.
     static func device(_ text: String) throws(SwarmError) -> ContainerBody.Device {
         let device = try DeviceOption(text)
-        return .init(
-            PathOnHost: device.hostPath, PathInContainer: device.containerPath, CgroupPermissions: device.access)
+        return .init(hostPath: device.hostPath, containerPath: device.containerPath, access: device.access)
     }
 
     /// A system-call filter is a file here, which the engine may not have.
@@ -72,7 +72,7 @@ enum ContainerOption {
             let chosen = port.publishedPort.map { $0 == 0 ? "" : String($0) } ?? ""
             return (
                 port: "\(port.targetPort ?? 0)/\(port.proto ?? "tcp")",
-                binding: ContainerBody.Binding(HostIp: address, HostPort: chosen)
+                binding: ContainerBody.Binding(address: address, port: chosen)
             )
         }
     }

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -36,7 +37,7 @@ struct MigrationExecutor {
         switch request {
         case .addLabels(let nodeID, let labels): try await add(labels, to: nodeID)
         case .createNetwork(let body):
-            ids.networks[body.Name] = try await client.create("/networks/create", body: body).id
+            ids.networks[body.Name ?? ""] = try await client.create("/networks/create", body: body).id
         case .createConfig(let spec): ids.configs[spec.name] = try await client.create("/configs/create", body: spec).id
         case .createService(let named):
             let spec = try PortableService.resolved(named, with: ids)

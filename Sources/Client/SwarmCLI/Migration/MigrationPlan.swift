@@ -1,4 +1,5 @@
-package import SwarmClient
+package import APITypes
+import SwarmClient
 package import SwarmModel
 
 /// What a migration does with each object, and what it leaves to the user.
@@ -7,7 +8,7 @@ package struct MigrationPlan: Sendable {
 
     package enum Request: Sendable {
         case addLabels(nodeID: String, [String: String])
-        case createNetwork(NetworkCreation)
+        case createNetwork(NetworkBody)
         case createConfig(ConfigSpec)
         /// The specification is in the form of `PortableService`.
         case createService(ServiceSpec)

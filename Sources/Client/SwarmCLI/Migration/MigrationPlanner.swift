@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 package import SwarmCore
 import SwarmModel
@@ -177,8 +178,8 @@ package struct MigrationPlanner {
             }
             // Docker shows the queried node's configuration as if it were the network's own.
             (body.Options, body.Labels) = ([:], [:])
-            body.IPAM = NetworkCreation.Addressing(driver: "default", options: [:], ranges: [])
-            body.ConfigFrom = NetworkCreation.Source(network: configuration)
+            body.IPAM = NetworkBody.Addressing(driver: "default", options: [:], ranges: [])
+            body.ConfigFrom = NetworkBody.Source(network: configuration)
         }
         return .copy(.createNetwork(body))
     }

@@ -1,25 +1,10 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
 
-/// What `service ps` shows for a service with outside addresses: the body of `GET /swarmd/services/{id}/external`.
-struct ExternalEndpointReport: Decodable, Sendable {
-    struct Verdict: Decodable, Sendable {
-        var address: String
-        var node: String
-        var isReady: Bool
-        var reason: String?
-
-        enum CodingKeys: String, CodingKey {
-            case address = "Address", node = "Node", isReady = "Ready", reason = "Reason"
-        }
-    }
-
-    var verdicts: [Verdict]
-    var silentNodes: [String]
-
-    enum CodingKeys: String, CodingKey { case verdicts = "Verdicts", silentNodes = "SilentNodes" }
-
+/// What `service ps` shows for a service with outside addresses.
+extension ExternalEndpointReport {
     /// Writes to standard error, so that standard output stays a list of tasks.
     static func show(for services: [Service], _ invocation: Invocation) async throws(SwarmError) {
         guard !invocation.isOn("quiet"), invocation.flag("format") == nil else { return }

@@ -5,42 +5,6 @@ import SwarmModel
 
 /// Asks the daemon whether admission would accept a deployment, before anything is changed.
 enum StackAdmission {
-    /// The daemon sets it on a revision that a caller limited to stacks has written.
-    private static let limitedLabel = "com.swarmd.stack.limited"
-
-    /// The objects that a plan creates or updates, without the data of secrets and configs.
-    struct Review: Encodable, Sendable {
-        var networks: [NetworkSpec]
-        var secrets: [SecretSpec]
-        var configs: [ConfigSpec]
-        var services: [ServiceSpec]
-
-        init(_ specs: StackSpecs, _ plan: StackPlan) {
-            func names(_ kind: StackPlan.Kind) -> Set<String> {
-                let changes = plan.changes.filter { $0.kind == kind && $0.action != .keep && $0.action != .remove }
-                return Set(changes.map { $0.object ?? $0.name })
-            }
-            let (networkNames, secretNames, configNames) = (names(.network), names(.secret), names(.config))
-            networks = specs.networks.filter { networkNames.contains($0.name) }
-            secrets = specs.secrets.filter { secretNames.contains($0.name) }.map {
-                .init(name: $0.name, labels: $0.labels)
-            }
-            configs = specs.configs.filter { configNames.contains($0.name) }.map {
-                .init(name: $0.name, labels: $0.labels)
-            }
-            services = names(.service).sorted().compactMap { plan.services[$0] }
-        }
-
-        var isEmpty: Bool { networks.isEmpty && secrets.isEmpty && configs.isEmpty && services.isEmpty }
-
-        enum CodingKeys: String, CodingKey {
-            case networks = "Networks"
-            case secrets = "Secrets"
-            case configs = "Configs"
-            case services = "Services"
-        }
-    }
-
     /// Returns the refusals. Warnings are printed only for a plan, because a deployment gets them with each object.
     static func errors(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
         let answer: JSONValue
@@ -63,7 +27,7 @@ enum StackAdmission {
     static func checkRevision(
         _ record: RevisionRecord, of stack: String, _ intent: StackIntent, _ client: EngineClient
     ) async throws {
-        guard record.config.spec.labels?[limitedLabel] != nil else { return }
+        guard record.config.spec.labels?[DeploymentReview.limitedLabel] != nil else { return }
         var errors = texts(try await review(intent, ["stack": stack], client)["Errors"])
         if intent.specs.namespace != stack { errors.append("it describes another stack") }
         guard !errors.isEmpty else { return }
@@ -75,10 +39,30 @@ enum StackAdmission {
     private static func review(
         _ intent: StackIntent, _ query: Query, _ client: EngineClient
     ) async throws(SwarmError) -> JSONValue {
-        let review = Review(intent.specs, intent.plan)
+        let review = DeploymentReview(intent.specs, intent.plan)
         guard !review.isEmpty else { return .null }
         return try JSONValue(parsing: try await client.post("/swarmd/admission/review", query, body: review))
     }
 
     private static func texts(_ list: JSONValue?) -> [String] { list?.elements.compactMap(\.text) ?? [] }
+}
+
+extension DeploymentReview {
+    /// The objects that a plan creates or updates, without the data of secrets and configs.
+    init(_ specs: StackSpecs, _ plan: StackPlan) {
+        func names(_ kind: StackPlan.Kind) -> Set<String> {
+            let changes = plan.changes.filter { $0.kind == kind && $0.action != .keep && $0.action != .remove }
+            return Set(changes.map { $0.object ?? $0.name })
+        }
+        let (networkNames, secretNames, configNames) = (names(.network), names(.secret), names(.config))
+        self.init()
+        networks = specs.networks.filter { networkNames.contains($0.name) }
+        secrets = specs.secrets.filter { secretNames.contains($0.name) }.map { .init(name: $0.name, labels: $0.labels) }
+        configs = specs.configs.filter { configNames.contains($0.name) }.map { .init(name: $0.name, labels: $0.labels) }
+        services = names(.service).sorted().compactMap { plan.services[$0] }
+    }
+
+    fileprivate var isEmpty: Bool {
+        (networks ?? []).isEmpty && (secrets ?? []).isEmpty && (configs ?? []).isEmpty && (services ?? []).isEmpty
+    }
 }

@@ -8,7 +8,7 @@ enum StackImageReview {
     /// Returns the refusals.
     static func errors(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
         let client = invocation.client
-        let services = StackAdmission.Review(intent.specs, intent.plan).services
+        let services = DeploymentReview(intent.specs, intent.plan).services ?? []
         // Docker Engine and older releases lack the route. The leader decides in any case.
         guard !services.isEmpty, let policies: [ImagePolicyListing] = try? await client.get("/swarmd/image-policies"),
             !policies.isEmpty, await mayDeploy(invocation)

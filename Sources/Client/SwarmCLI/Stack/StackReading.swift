@@ -1,3 +1,4 @@
+import APITypes
 package import Compose
 import FoundationEssentials
 import SwarmClient
@@ -80,15 +81,15 @@ extension NetworkSummary {
 
 extension NetworkSpec {
     /// The request that makes this network.
-    var creation: NetworkCreation {
+    var creation: NetworkBody {
         let pools = (ipamOptions?.configs ?? []).map {
-            NetworkCreation.AddressRange(
+            NetworkBody.AddressRange(
                 subnet: $0.subnet, range: $0.range, gateway: $0.gateway, auxiliary: $0.auxiliaryAddresses)
         }
-        let addressing = NetworkCreation.Addressing(
+        let addressing = NetworkBody.Addressing(
             driver: ipamOptions?.driver?.name.flatMap { $0.isEmpty ? nil : $0 } ?? "default",
             options: ipamOptions?.driver?.options ?? [:], ranges: pools)
-        var body = NetworkCreation(
+        var body = NetworkBody(
             name: name, driver: driverConfiguration?.name ?? "overlay", addressing: addressing)
         body.Options = driverConfiguration?.options ?? [:]
         body.Labels = labels ?? [:]

@@ -1,22 +1,10 @@
+import APITypes
 import SwarmCore
 import SwarmModel
 
-/// The body of `POST /swarmd/tokens`.
-struct TokenRequest: Decodable {
+/// A grant as the request for a token.
+extension RoleGrant {
     private static let lifetimes: ClosedRange<Duration> = .seconds(1)...(.seconds(10 * 365 * 24 * 3600))
-
-    var name: String
-    var role: String
-    var stacks: [String]?
-    /// A duration such as `24h`, so that the client's clock does not matter.
-    var expires: String?
-
-    enum CodingKeys: String, CodingKey, CaseIterable {
-        case name = "Name"
-        case role = "Role"
-        case stacks = "Stacks"
-        case expires = "Expires"
-    }
 
     func token(_ secret: TokenSecret, at now: Timestamp) throws(SwarmError) -> AccessToken {
         var token = AccessToken(secret, role: try Role(parsing: role), stacks: stacks.map { Set($0).sorted() })
@@ -63,22 +51,13 @@ struct TokenDescription: Encodable {
     }
 }
 
-/// A certificate's role in requests and responses.
-struct CertificateRoleDescription: Codable {
+/// A grant as a certificate's role, which does not expire.
+extension RoleGrant {
+    static let certificateFields: [CodingKeys] = [.name, .role, .stacks]
     private static let noRole = "none"
 
-    var name: String
-    var role: String
-    var stacks: [String]?
-
-    enum CodingKeys: String, CodingKey, CaseIterable {
-        case name = "Name"
-        case role = "Role"
-        case stacks = "Stacks"
-    }
-
     init(_ entry: ClientCertificateRole) {
-        (name, role, stacks) = (entry.commonName, entry.role?.rawValue ?? Self.noRole, entry.stacks)
+        self.init(name: entry.commonName, role: entry.role?.rawValue ?? Self.noRole, stacks: entry.stacks)
     }
 
     func entry() throws(SwarmError) -> ClientCertificateRole {

@@ -1,3 +1,4 @@
+import APITypes
 package import EngineHTTP
 import FoundationEssentials
 import NIOCore
@@ -32,7 +33,7 @@ package struct AccessRoutes: Sendable {
             try Self.json(TokenDescription(await findToken(request.capture("id")), at: node.now()))
         }
         router.on(.POST, "/swarmd/tokens", access: .admin) { request in
-            let asked = try await Self.decode(TokenRequest.self, request, fields: TokenRequest.CodingKeys.allCases)
+            let asked = try await Self.decode(RoleGrant.self, request, fields: RoleGrant.CodingKeys.allCases)
             let secret = TokenSecret()
             var token = try asked.token(secret, at: node.now())
             token.createdBy = request.principal.description
@@ -56,12 +57,10 @@ package struct AccessRoutes: Sendable {
     private func addCertificateRoles(to router: inout Router) {
         router.on(.GET, "/swarmd/certificate-roles", access: .admin) { _ in
             let entries = AccessTable(try await node.read()).contents.certificates
-            return try Self.json(entries.map(CertificateRoleDescription.init).sorted { $0.name < $1.name })
+            return try Self.json(entries.map(RoleGrant.init).sorted { $0.name < $1.name })
         }
         router.on(.POST, "/swarmd/certificate-roles", access: .admin) { request in
-            let entry = try await Self.decode(
-                CertificateRoleDescription.self, request, fields: CertificateRoleDescription.CodingKeys.allCases
-            ).entry()
+            let entry = try await Self.decode(RoleGrant.self, request, fields: RoleGrant.certificateFields).entry()
             let name = ClientCertificateRole.resourceName(of: entry.commonName)
             let spec = try CustomResourceSpec(name: name, entry)
             if var old = try await node.read().resource(ofKind: ClientCertificateRole.kind, named: name) {

@@ -1,3 +1,4 @@
+import APITypes
 import CoreMetrics
 import Execution
 import Logging
@@ -33,7 +34,7 @@ final class ReadinessMonitor {
         for id in machine.targetIDs { apply(.remove(id: id)) }
     }
 
-    func externalVerdicts(of service: ObjectID) -> [ExternalEndpointsRoute.Verdict] {
+    func externalVerdicts(of service: ObjectID) -> [ExternalEndpointReport.Verdict] {
         machine.externalVerdicts(of: service).map {
             .init(address: $0.address.description, isReady: $0.isReady, reason: $0.reason)
         }

@@ -1,20 +1,9 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 
-/// A name with `--role` and `--stack`: the request that creates a token or gives a certificate its role.
-struct RoleGrant: Encodable, Sendable {
-    var name: String
-    var role: String
-    var stacks: [String]?
-    var expires: String?
-
-    enum CodingKeys: String, CodingKey {
-        case name = "Name"
-        case role = "Role"
-        case stacks = "Stacks"
-        case expires = "Expires"
-    }
-
+/// A grant on the command line: a name with `--role` and `--stack`.
+extension RoleGrant {
     static func flags(roles: [String]) -> [Flag] {
         [
             Flag("role", .string, "Role to give: \(roles.joined(separator: ", "))").offering(.words(roles)),
@@ -31,10 +20,9 @@ struct RoleGrant: Encodable, Sendable {
 
     /// Takes only the stacks from the command line.
     init(name: String, role: String, _ invocation: Invocation) {
-        (self.name, self.role) = (name, role)
         // Empty names are kept for the daemon to refuse: `--stack "$UNSET"` must not mean the whole swarm.
         let named = invocation.list("stack").flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }
-        stacks = named.isEmpty ? nil : named.map(String.init)
+        self.init(name: name, role: role, stacks: named.isEmpty ? nil : named.map(String.init))
     }
 
     @discardableResult

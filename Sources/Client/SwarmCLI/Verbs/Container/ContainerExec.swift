@@ -1,3 +1,4 @@
+import APITypes
 import NIOCore
 import SwarmClient
 import SwarmCore
@@ -31,7 +32,7 @@ extension ContainerVerbs {
         if wantsTerminal && isInteractive && !console.isInputTerminal {
             throw CommandFailure("the input device is not a TTY")
         }
-        var body = ExecCreation()
+        var body = ExecBody()
         body.Cmd = Array(invocation.arguments.dropFirst())
         body.User = invocation.flag("user") ?? ""
         body.WorkingDir = invocation.flag("workdir") ?? ""
@@ -47,7 +48,7 @@ extension ContainerVerbs {
 
         let container = try await containerID(invocation.arguments[0], invocation)
         let id = try await client.create("/containers/\(container)/exec", body: body).id
-        let start = ExecStart(detach: isDetached, tty: wantsTerminal, consoleSize: body.ConsoleSize)
+        let start = ExecStartBody(detach: isDetached, tty: wantsTerminal, consoleSize: body.ConsoleSize)
         guard !isDetached else {
             try await client.post("/exec/\(id)/start", body: start)
             return

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -24,12 +25,14 @@ extension ContainerVerbs {
         guard !invocation.isOn("detach") || !invocation.flags.isSet("attach") else {
             throw CommandFailure("conflicting options: cannot specify both --attach and --detach")
         }
-        if body.Tty && body.AttachStdin && !invocation.console.isInputTerminal {
+        let (hasTerminal, sendsInput) = (body.Tty == true, body.AttachStdin == true)
+        let (showsOutput, showsErrors) = (body.AttachStdout == true, body.AttachStderr == true)
+        if hasTerminal && sendsInput && !invocation.console.isInputTerminal {
             throw CommandFailure("the input device is not a TTY")
         }
         // Whoever sees nothing of it is told which it is.
-        let isSeen = body.AttachStdout || body.AttachStderr
-        let isAttached = isSeen || body.AttachStdin
+        let isSeen = showsOutput || showsErrors
+        let isAttached = isSeen || sendsInput
         let id: String
         do {
             id = try await make(body, invocation)
@@ -42,8 +45,8 @@ extension ContainerVerbs {
         if !isSeen { invocation.console.print(id) }
         guard isAttached else { return }
         let view = Attachment(
-            id: id, hasTerminal: body.Tty, sendsInput: body.AttachStdin, isRemoved: body.HostConfig.AutoRemove,
-            starts: true, showsOutput: body.AttachStdout, showsErrors: body.AttachStderr,
+            id: id, hasTerminal: hasTerminal, sendsInput: sendsInput, isRemoved: body.host.AutoRemove == true,
+            starts: true, showsOutput: showsOutput, showsErrors: showsErrors,
             passesSignals: SignalProxy.isWanted(invocation))
         do {
             try await follow(view, invocation)
@@ -104,7 +107,7 @@ extension ContainerVerbs {
             let creation = ContainerCreation(
                 flags: invocation.flags, arguments: invocation.arguments, environment: invocation.environment)
             var body = try creation.body()
-            if body.Tty { body.HostConfig.ConsoleSize = invocation.console.size() }
+            if body.Tty == true { body.host.ConsoleSize = invocation.console.size() }
             return body
         } catch let error as SwarmError {
             throw refusal(error.description, of: verb, status: CommandFailure.usageStatus)
@@ -151,16 +154,17 @@ extension ContainerVerbs {
             try JSONValue(parsing: try await invocation.client.post("/containers/create", asked, body: body))
         }
         let policy = invocation.flag("pull") ?? "missing"
-        if policy == "always" { try await pull(body.Image, invocation) }
+        let image = body.Image ?? ""
+        if policy == "always" { try await pull(image, invocation) }
         do {
             return try await post()
         } catch {
             guard error.reason == .noSuchImage, policy != "never" else { throw error }
             if !invocation.isOn("quiet") {
-                let name = ImageReference(body.Image)?.familiar ?? body.Image
+                let name = ImageReference(image)?.familiar ?? image
                 invocation.console.complain("Unable to find image '\(name)' locally")
             }
-            try await pull(body.Image, invocation)
+            try await pull(image, invocation)
             return try await post()
         }
     }

@@ -1,3 +1,4 @@
+package import APITypes
 package import SwarmClient
 package import SwarmCore
 import SwarmModel
@@ -124,9 +125,9 @@ enum Confirmation {
 
 /// `network create`'s body and `network ls`.
 package enum NetworkOptions {
-    package static func creation(_ flags: ParsedFlags, name: String) throws(SwarmError) -> NetworkCreation {
+    package static func creation(_ flags: ParsedFlags, name: String) throws(SwarmError) -> NetworkBody {
         let ranges = try addressRanges(flags)
-        var body = NetworkCreation(
+        var body = NetworkBody(
             name: name, driver: flags.text("driver") ?? "bridge",
             addressing: .init(
                 driver: flags.text("ipam-driver") ?? "default",
@@ -144,9 +145,7 @@ package enum NetworkOptions {
         return body
     }
 
-    private static func addressRanges(_ flags: ParsedFlags) throws(SwarmError) -> [NetworkCreation
-        .AddressRange]
-    {
+    private static func addressRanges(_ flags: ParsedFlags) throws(SwarmError) -> [NetworkBody.AddressRange] {
         func values(_ name: String) -> [String] {
             flags.list(name).flatMap { $0.split(separator: ",").map(String.init) }
         }
@@ -154,7 +153,7 @@ package enum NetworkOptions {
         guard subnets.count >= ranges.count, subnets.count >= gateways.count else {
             throw SwarmError(.invalidArgument, "every ip-range or gateway must have a corresponding subnet")
         }
-        var result: [NetworkCreation.AddressRange] = []
+        var result: [NetworkBody.AddressRange] = []
         for text in subnets {
             guard let subnet = IPv4Subnet(text) else {
                 guard text.contains(":") else {
@@ -245,23 +244,6 @@ package enum NetworkOptions {
 
 /// `swarmctl network connect` and `disconnect`.
 extension NetworkVerbs {
-    private struct Connection: Encodable, Sendable {
-        struct Endpoint: Encodable, Sendable {
-            struct Addresses: Encodable, Sendable {
-                var IPv4Address: String?
-                var IPv6Address: String?
-                var LinkLocalIPs: [String]?
-            }
-            var Aliases: [String]
-            var Links: [String]?
-            var DriverOpts: [String: String]?
-            var IPAMConfig: Addresses?
-        }
-        var Container: String
-        var EndpointConfig: Endpoint?
-        var Force: Bool?
-    }
-
     static let connect = Command(
         "connect", "Connect a container to a network", usage: "[OPTIONS] NETWORK CONTAINER",
         arguments: .exactly(2),
@@ -275,16 +257,15 @@ extension NetworkVerbs {
         ]
     ) { invocation in
         let (links, options) = (invocation.list("link"), invocation.list("driver-opt"))
-        var endpoint = Connection.Endpoint(Aliases: invocation.list("alias"))
+        var endpoint = ContainerBody.Endpoint(aliases: invocation.list("alias"))
         if !links.isEmpty { endpoint.Links = links }
         if !options.isEmpty { endpoint.DriverOpts = ServiceCreation.pairs(options) }
         let local = invocation.list("link-local-ip")
         if invocation.flag("ip") != nil || invocation.flag("ip6") != nil || !local.isEmpty {
             endpoint.IPAMConfig = .init(
-                IPv4Address: invocation.flag("ip"), IPv6Address: invocation.flag("ip6"),
-                LinkLocalIPs: local.isEmpty ? nil : local)
+                ipv4: invocation.flag("ip"), ipv6: invocation.flag("ip6"), linkLocal: local.isEmpty ? nil : local)
         }
-        let body = Connection(Container: invocation.arguments[1], EndpointConfig: endpoint)
+        let body = ConnectionBody(container: invocation.arguments[1], endpoint: endpoint)
         _ = try await invocation.client.post("/networks/\(invocation.arguments[0])/connect", body: body)
     }
 
@@ -293,7 +274,7 @@ extension NetworkVerbs {
         arguments: .exactly(2),
         flags: [Flag("force", short: "f", .bool, "Force the container to disconnect from a network")]
     ) { invocation in
-        let body = Connection(Container: invocation.arguments[1], Force: invocation.isOn("force"))
+        let body = ConnectionBody(container: invocation.arguments[1], force: invocation.isOn("force"))
         _ = try await invocation.client.post("/networks/\(invocation.arguments[0])/disconnect", body: body)
     }
 }

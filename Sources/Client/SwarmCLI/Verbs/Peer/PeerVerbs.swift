@@ -1,17 +1,10 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
 
 /// `swarmctl peer …`.
 enum PeerVerbs {
-    private struct Body: Encodable, Sendable {
-        var token: String?
-        var expires: String?
-        var gateways: [String]
-
-        enum CodingKeys: String, CodingKey { case token = "Token", expires = "Expires", gateways = "Gateways" }
-    }
-
     private static let path: String = "/swarmd/peers"
     private static let maximumTokenLength: Int = 32 << 10
     private static let gatewayFlag: Flag = Flag(
@@ -28,7 +21,7 @@ enum PeerVerbs {
         ]
     ) { invocation in
         let name: String = invocation.arguments[0]
-        let body: Body = Body(expires: invocation.flag("expires"), gateways: invocation.list("gateway"))
+        let body = PeerRequest(expires: invocation.flag("expires"), gateways: invocation.list("gateway"))
         let created: JSONValue = try JSONValue(
             parsing: try await invocation.client.post(path(of: name) + "/token", body: body))
         guard let token = created["Token"]?.text else { throw CommandFailure("the daemon's answer has no token") }
@@ -48,7 +41,7 @@ enum PeerVerbs {
         if token == "-" {
             token = String(decoding: try StackDisk().read("-", atMost: maximumTokenLength), as: UTF8.self)
         }
-        let body: Body = Body(token: token.filter { !$0.isWhitespace }, gateways: invocation.list("gateway"))
+        let body = PeerRequest(token: token.filter { !$0.isWhitespace }, gateways: invocation.list("gateway"))
         try await invocation.client.post(target, body: body)
         invocation.console.print(name)
     }

@@ -1,3 +1,4 @@
+import APITypes
 import HostSystem
 import SwarmClient
 import SwarmCore
@@ -46,7 +47,7 @@ enum RegistryVerbs {
             guard !password.isEmpty else { throw CommandFailure("Error: Password Required") }
         }
         let server = LoginFile.server(invocation.arguments.first)
-        let body = LoginRequest(username: username, password: password, serveraddress: server)
+        let body = LoginBody(username: username, password: password, server: server)
         let answer = try JSONValue(parsing: try await invocation.client.post("/auth", body: body))
         let file = LoginFile(environment: invocation.environment)
         let token = answer["IdentityToken"]?.text ?? ""
@@ -77,12 +78,6 @@ enum RegistryVerbs {
             // Docker's client exits with 0 too: some helpers fail for a login that they do not have.
             invocation.console.complain("WARNING: could not erase credentials: \(error)")
         }
-    }
-
-    private struct LoginRequest: Encodable, Sendable {
-        var username: String
-        var password: String
-        var serveraddress: String
     }
 
     /// The longest description that is shown without `--no-trunc`.

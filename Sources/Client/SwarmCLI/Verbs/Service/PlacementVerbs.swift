@@ -9,42 +9,6 @@ enum PlacementVerbs {
     /// The command gives up after this many failed polls in a row, which outlast an election.
     private static let maximumFailedPolls = 20
 
-    private struct Report: Decodable {
-        struct Move: Decodable {
-            var task: String
-            var from: String
-            var to: String
-            var id: String?
-            var state: String
-
-            var text: String { "\(task): \(from) -> \(to)" }
-
-            enum CodingKeys: String, CodingKey {
-                case task = "Task"
-                case from = "From"
-                case to = "To"
-                case id = "ID"
-                case state = "State"
-            }
-        }
-
-        var isRequested: Bool
-        var obstacle: String?
-        var moves: [Move]
-        var planned: [Move]
-        var failures: [String]
-        var warnings: [String]
-
-        enum CodingKeys: String, CodingKey {
-            case isRequested = "Requested"
-            case obstacle = "Obstacle"
-            case moves = "Moves"
-            case planned = "Planned"
-            case failures = "Failures"
-            case warnings = "Warnings"
-        }
-    }
-
     static let rebalance = Command(
         "rebalance", "Move a service's tasks until they are spread evenly", usage: "[OPTIONS] SERVICE",
         arguments: .exactly(1),
@@ -57,7 +21,7 @@ enum PlacementVerbs {
         let service = try await client.service(invocation.arguments[0])
         let (name, path) = (service.spec.name, "/swarmd/services/\(service.id)/rebalance")
         let report = try await supported("service rebalance") { () throws(SwarmError) in
-            try await client.get(path, as: Report.self)
+            try await client.get(path, as: RebalanceReport.self)
         }
         for warning in report.warnings { console.complain("WARNING: \(warning)") }
         if invocation.isOn("dry-run"), let obstacle = report.obstacle {
@@ -96,7 +60,7 @@ enum PlacementVerbs {
     }
 
     /// Prints each move as it starts and ends, until the leader has finished the request.
-    private static func follow(_ path: String, of name: String, after first: Report, _ invocation: Invocation)
+    private static func follow(_ path: String, of name: String, after first: RebalanceReport, _ invocation: Invocation)
         async throws
     {
         var states = Dictionary(first.moves.map { ($0.id, $0.state) }) { old, _ in old }
@@ -105,9 +69,9 @@ enum PlacementVerbs {
         var watch: WaitWatch = WaitWatch(invocation.client)
         while true {
             try await Task.sleep(for: pollInterval)
-            let report: Report
+            let report: RebalanceReport
             do throws(SwarmError) {
-                report = try await invocation.client.get(path, ["plan": "false"], as: Report.self)
+                report = try await invocation.client.get(path, ["plan": "false"], as: RebalanceReport.self)
                 failedPolls = 0
             } catch {
                 failedPolls += 1
@@ -140,4 +104,8 @@ enum PlacementVerbs {
             throw CommandFailure("this daemon does not support \(command): connect to a current release of swarmd")
         }
     }
+}
+
+extension RebalanceReport.Move {
+    fileprivate var text: String { "\(task): \(from) -> \(to)" }
 }

@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel

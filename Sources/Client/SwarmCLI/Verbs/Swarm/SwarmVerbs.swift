@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 package import SwarmCore
 package import SwarmModel
@@ -190,7 +191,7 @@ enum SwarmVerbs {
         default: throw CommandFailure("Error: swarm is not locked")
         }
         let key = SecretLine.read("Enter unlock key: ", invocation.console)
-        try await invocation.client.post("/swarm/unlock", body: ["UnlockKey": key])
+        try await invocation.client.post("/swarm/unlock", body: SwarmUnlockBody(key: key))
     }
 
     static let unlockKey = Command(

@@ -1,16 +1,10 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 
 /// `swarmctl volume …`.
 enum VolumeVerbs {
     static let command = Command("volume", "Manage volumes", children: [create, inspect, list, prune, remove])
-
-    private struct Creation: Encodable, Sendable {
-        var Name: String?
-        var Driver: String
-        var DriverOpts: [String: String]
-        var Labels: [String: String]
-    }
 
     static let create = Command(
         "create", "Create a volume", usage: "[OPTIONS] [VOLUME]", arguments: .atMost(1),
@@ -20,10 +14,10 @@ enum VolumeVerbs {
             Flag("opt", short: "o", .list("map"), "Set driver specific options", default: "map[]"),
         ]
     ) { invocation in
-        let body = Creation(
-            Name: invocation.arguments.first, Driver: invocation.flag("driver") ?? "local",
-            DriverOpts: ServiceCreation.pairs(invocation.list("opt")),
-            Labels: ServiceCreation.pairs(invocation.list("label")))
+        let body = VolumeBody(
+            name: invocation.arguments.first, driver: invocation.flag("driver") ?? "local",
+            options: ServiceCreation.pairs(invocation.list("opt")),
+            labels: ServiceCreation.pairs(invocation.list("label")))
         let answer = try JSONValue(parsing: try await invocation.client.post("/volumes/create", body: body))
         invocation.console.print(answer["Name"]?.text ?? "")
     }

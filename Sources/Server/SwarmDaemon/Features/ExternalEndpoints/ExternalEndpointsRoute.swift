@@ -1,3 +1,4 @@
+import APITypes
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
@@ -10,30 +11,9 @@ import SwarmModel
 ///
 /// Each node decides for itself, so the verdicts are not in the store and the manager queries the nodes.
 struct ExternalEndpointsRoute: DaemonFeature {
-    /// One node's verdict on one address.
-    struct Verdict: Codable, Sendable, Equatable {
-        var address: String
-        /// The node's host name; the manager fills it in.
-        var node: String = ""
-        var isReady: Bool
-        var reason: String?
-
-        enum CodingKeys: String, CodingKey {
-            case address = "Address", node = "Node", isReady = "Ready", reason = "Reason"
-        }
-    }
-
     private struct Query: Codable, Sendable { var serviceID: ObjectID }
 
-    private struct Report: Encodable {
-        var verdicts: [Verdict] = []
-        /// The host names of nodes that are up but did not respond.
-        var silentNodes: [String] = []
-
-        enum CodingKeys: String, CodingKey { case verdicts = "Verdicts", silentNodes = "SilentNodes" }
-    }
-
-    private nonisolated static let call = NodeCall<AnyManager, Query, [Verdict]>(
+    private nonisolated static let call = NodeCall<AnyManager, Query, [ExternalEndpointReport.Verdict]>(
         "nodes.external.verdicts", since: .balancing)
 
     private let monitor: ReadinessMonitor
@@ -54,7 +34,7 @@ struct ExternalEndpointsRoute: DaemonFeature {
             let results = await api.node.nodeCalls.callAll(
                 Self.call, on: nodes.map(\.id), timeout: .seconds(2), totalTimeout: .seconds(5)
             ) { _ in query }
-            var report = Report()
+            var report = ExternalEndpointReport()
             for node in nodes {
                 let name: String = node.description.hostname ?? node.id
                 guard case .success(let verdicts)? = results[node.id] else {

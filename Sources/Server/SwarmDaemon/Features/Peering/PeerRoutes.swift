@@ -1,3 +1,4 @@
+import APITypes
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
@@ -13,18 +14,10 @@ import SwarmNode
 enum PeerRoutes {
     private static let maximumBodySize: Int = 64 << 10
 
-    private struct Body: Decodable {
-        var token: String?
-        var expires: String?
-        var gateways: [String]?
-
-        enum CodingKeys: String, CodingKey { case token = "Token", expires = "Expires", gateways = "Gateways" }
-    }
-
     static func add(to router: inout Router, _ api: NodeAPI, _ peering: ClusterPeering) {
         router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try json(await PeerStatus.list(api)) }
         router.on(.POST, "/swarmd/peers/{id}/token", access: .admin) { request in
-            let body: Body = try await body(of: request)
+            let body: PeerRequest = try await body(of: request)
             let token: PeerToken = try await PeerLinking(api, peering, as: request.principal).makeToken(
                 for: request.capture("id"), lifetime: PeerToken.lifetime(body.expires), gateways: body.gateways ?? [])
             return try json(["Token": token.text(), "ExpiresAt": token.expiresAt.description], .created)
@@ -40,10 +33,10 @@ enum PeerRoutes {
         }
     }
 
-    private static func body(of request: Request) async throws -> Body {
+    private static func body(of request: Request) async throws -> PeerRequest {
         let buffer: ByteBuffer = try await request.body.collect(upTo: maximumBodySize)
-        guard buffer.readableBytes > 0 else { return Body() }
-        guard let body = try? JSONDecoder().decode(Body.self, from: Data(buffer.readableBytesView)) else {
+        guard buffer.readableBytes > 0 else { return PeerRequest() }
+        guard let body = try? JSONDecoder().decode(PeerRequest.self, from: Data(buffer.readableBytesView)) else {
             throw SwarmError(
                 .invalidArgument, "the body must be a JSON object: Token and Expires are strings, Gateways is a list")
         }

@@ -1,0 +1,4 @@
+/// JSON's `{}`. Docker writes a set as an object whose members have no content.
+package struct EmptyObject: Sendable, Codable, Equatable {
+    package init() {}
+}
