@@ -77,7 +77,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("APITypes", .pure, ["SwarmModel"]),
         // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
         Module("Ports", .pure, ["SwarmModel"]),
-        Module("GoTemplate", .pure),
+        Module("GoTemplate", .pure, ["SwarmCore"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
     ],

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// The lexical rules that several instructions share.
 extension StringProtocol {
     var trimmed: String {
@@ -53,19 +55,7 @@ extension StringProtocol {
         return elements
     }
 
-    var jsonQuoted: String {
-        var result = "\""
-        for scalar in unicodeScalars {
-            switch scalar {
-            case "\"", "\\": result += "\\" + String(scalar)
-            case "\n": result += "\\n"
-            case _ where scalar.value < 0x20:
-                result += (scalar.value < 0x10 ? "\\u000" : "\\u00") + String(scalar.value, radix: 16)
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result + "\""
-    }
+    var jsonQuoted: String { JSONString.quoted(String(self), style: .init(lettered: "\n")) }
 
     /// In double quotes, so that `ENV` and `LABEL` take it literally.
     var literal: String { "\"" + map { "\"\\$".contains($0) ? "\\\($0)" : String($0) }.joined() + "\"" }

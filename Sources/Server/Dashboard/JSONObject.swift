@@ -1,4 +1,3 @@
-import EngineHTTP
 import SwarmCore
 
 /// A value that can write itself as JSON. The dashboard's answers are joined from parts that were written earlier.
@@ -35,7 +34,7 @@ struct RawJSON: JSONWritable, Sendable, Equatable {
 }
 
 extension String: JSONWritable {
-    var json: String { JSONText.quoted(self) }
+    var json: String { JSONString.quoted(self) }
 }
 
 extension Int: JSONWritable {

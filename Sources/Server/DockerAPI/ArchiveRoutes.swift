@@ -60,9 +60,9 @@ extension EngineRoutes {
         }
         router.on(.GET, "/containers/{id}/changes", access: .exec, stacks: .filtered) { request in
             let changes = try await node.runtime.changes(try await findContainer(request).id)
-            let list = changes.map { ["Path": .string($0.path), "Kind": .integer($0.kind.rawValue)] as JSONDocument }
+            let list = changes.map { ["Path": .string($0.path), "Kind": .integer($0.kind.rawValue)] as JSONValue }
             // Go has null for a list that nobody made.
-            return try Self.json(list.isEmpty ? JSONDocument.null : .array(list))
+            return try Self.json(list.isEmpty ? JSONValue.null : .array(list))
         }
     }
 
@@ -110,7 +110,7 @@ extension EngineRoutes {
         case .symbolicLink: mode |= 1 << 27
         case .other: mode |= 1 << 26
         }
-        let document: JSONDocument = [
+        let document: JSONValue = [
             "name": .string(status.name), "size": .integer(status.size), "mode": .integer(Int64(mode)),
             "mtime": .time(status.modified), "linkTarget": .string(status.target),
         ]
@@ -125,7 +125,7 @@ extension EngineRoutes {
             func wants(_ type: String) -> Bool { types.isEmpty || types.contains(type) }
             let visible = local(to: request)
             let containers = try await visible.containers().shown(to: request.principal)
-            var answer: JSONMembers = [:]
+            var answer: JSONValue = [:]
             if wants("image") {
                 let images = try await visible.images()
                 answer["LayersSize"] = .integer(
@@ -143,7 +143,7 @@ extension EngineRoutes {
         }
     }
 
-    private static func usage(of image: ImageInfo, by containers: [ContainerInfo]) -> JSONDocument {
+    private static func usage(of image: ImageInfo, by containers: [ContainerInfo]) -> JSONValue {
         [
             "Id": .string(image.id), "ParentId": .string(image.parentID), "RepoTags": .strings(image.repoTags),
             "RepoDigests": .strings(image.repoDigests), "Created": .integer(image.created.seconds),
@@ -153,12 +153,12 @@ extension EngineRoutes {
         ]
     }
 
-    private func usage(of containers: [ContainerInfo]) async -> [JSONDocument] {
+    private func usage(of containers: [ContainerInfo]) async -> [JSONValue] {
         await documents(containers, sized: true).map(\.summary)
     }
 
-    private func usage(of volumes: [VolumeInfo]) async -> [JSONDocument] {
-        var result: [JSONDocument] = []
+    private func usage(of volumes: [VolumeInfo]) async -> [JSONValue] {
+        var result: [JSONValue] = []
         for volume in volumes where volume.driver == "local" {
             let users = await node.volumes.volumeUsers(volume.name)
             let size = await Self.bytes(under: volume.mountpoint)

@@ -16,11 +16,11 @@ struct BaselineRoutes: Sendable {
             let mark: String? = try await baseline(request).mark()
             // A new mark must differ from every earlier one, also if the stack was removed in between.
             let value: String = mark ?? Hexadecimal.encode(SecureRandom.bytes(16))
-            let outputs: JSONDocument = [
+            let outputs: JSONValue = [
                 "mark": ["type": "string", "value": .string(value)],
                 "drifted": ["type": "bool", "value": .bool(mark == nil)],
             ]
-            let state: JSONDocument = [
+            let state: JSONValue = [
                 "version": 4, "terraform_version": "1.4.0", "serial": 1, "lineage": "swarmd", "outputs": outputs,
                 "resources": [],
             ]

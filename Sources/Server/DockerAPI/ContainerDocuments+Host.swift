@@ -13,12 +13,12 @@ extension ContainerDocuments {
     }
 
     /// In Docker's order, which clients print.
-    var hostConfiguration: JSONDocument {
+    var hostConfiguration: JSONValue {
         let isPrivileged = info.request?.isPrivileged ?? false
         let memory = host.sharedMemoryBytes > 0 ? host.sharedMemoryBytes : HostSettings.sharedMemoryBytesDefault
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Binds": binds, "ContainerIDFile": "", "LogConfig": logConfiguration,
-            "NetworkMode": .string(networkMode), "PortBindings": .object(portBindings),
+            "NetworkMode": .string(networkMode), "PortBindings": portBindings,
             "RestartPolicy": restartPolicy, "AutoRemove": .bool(standalone?.removesItself ?? false),
             "VolumeDriver": .string(host.volumeDriver ?? ""), "VolumesFrom": Self.list(host.volumesFrom),
             "CapAdd": .strings(spec?.capabilityAdd), "CapDrop": .strings(spec?.capabilityDrop),
@@ -46,21 +46,21 @@ extension ContainerDocuments {
         if let annotations = host.annotations { members["Annotations"] = .labels(annotations) }
         // Absent, it was left to the daemon.
         if let runsInit = spec?.initProcess { members["Init"] = .bool(runsInit) }
-        return .object(members)
+        return members
     }
 
-    private var resources: [(String, JSONDocument)] {
+    private var resources: [(String, JSONValue)] {
         let limits = info.request?.limits
         let (memory, swap) = (limits?.memoryBytes ?? 0, info.request?.swapBytes ?? 0)
         // Null was never limited, 0 is so no more.
         let pids = limits?.pids ?? 0
-        let pidsLimit: JSONDocument = pids == 0 ? .null : .integer(max(pids, 0))
-        let ulimits = (spec?.ulimits ?? []).map { limit -> JSONDocument in
+        let pidsLimit: JSONValue = pids == 0 ? .null : .integer(max(pids, 0))
+        let ulimits = (spec?.ulimits ?? []).map { limit -> JSONValue in
             ["Name": .string(limit.name), "Hard": .integer(limit.hard), "Soft": .integer(limit.soft)]
         }
         let (weight, period, quota) = (host.blockWeight ?? 0, host.cpuPeriod ?? 0, host.cpuQuota ?? 0)
         let (parent, isKept) = (host.controlGroupParent ?? "", host.isKeptWithoutMemory ?? false)
-        let swappiness: JSONDocument = host.swappiness.map { .integer($0) } ?? .null
+        let swappiness: JSONValue = host.swappiness.map { .integer($0) } ?? .null
         return [
             ("CpuShares", .integer(host.cpuShares)), ("Memory", .integer(memory)),
             ("NanoCpus", .integer(limits?.nanoCPUs ?? 0)), ("CgroupParent", .string(parent)),
@@ -80,11 +80,11 @@ extension ContainerDocuments {
     }
 
     /// Docker has null for what nobody asked for.
-    private static func list(_ texts: [String]) -> JSONDocument { texts.isEmpty ? .null : .strings(texts) }
+    private static func list(_ texts: [String]) -> JSONValue { texts.isEmpty ? .null : .strings(texts) }
 
     private var host: HostSettings { info.request?.host ?? HostSettings() }
 
-    private var devices: JSONDocument {
+    private var devices: JSONValue {
         guard !host.devices.isEmpty else { return .null }
         return .array(
             host.devices.map { device in
@@ -95,7 +95,7 @@ extension ContainerDocuments {
             })
     }
 
-    private var logConfiguration: JSONDocument {
+    private var logConfiguration: JSONValue {
         let driver = info.request?.logDriver ?? ""
         return [
             "Type": .string(driver.isEmpty ? "json-file" : driver),
@@ -103,7 +103,7 @@ extension ContainerDocuments {
         ]
     }
 
-    private var restartPolicy: JSONDocument {
+    private var restartPolicy: JSONValue {
         let rule = standalone?.restart
         return [
             "Name": .string(rule?.name.rawValue ?? ""),
@@ -111,15 +111,15 @@ extension ContainerDocuments {
         ]
     }
 
-    private var binds: JSONDocument {
+    private var binds: JSONValue {
         guard let binds = standalone?.binds, !binds.isEmpty else { return .null }
         return .strings(binds)
     }
 
-    private var portBindings: JSONMembers {
-        var members = JSONMembers()
+    private var portBindings: JSONValue {
+        var members: [String: JSONValue] = [:]
         let ports = standalone?.ports ?? []
-        for key in Set(ports.map(\.name)).sorted() {
+        for key in Set(ports.map(\.name)) {
             members[key] = .array(
                 ports.filter { $0.name == key }.map { port in
                     [
@@ -128,6 +128,6 @@ extension ContainerDocuments {
                     ]
                 })
         }
-        return members
+        return JSONValue(sorted: members)
     }
 }

@@ -26,23 +26,23 @@ struct ContainerDocuments {
 
     // MARK: docker ps
 
-    var summary: JSONDocument {
-        var host: JSONMembers = ["NetworkMode": .string(networkMode)]
+    var summary: JSONValue {
+        var host: JSONValue = ["NetworkMode": .string(networkMode)]
         if let annotations = standalone?.host?.annotations { host["Annotations"] = .labels(annotations) }
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Id": .string(info.id), "Names": [.string("/" + info.name)], "Image": .string(info.image),
             "ImageID": .string(info.imageID), "Command": .string(commandLine),
             "Created": .integer(info.createdAt.seconds), "Ports": .array(portList),
             "Labels": .labels(info.shownLabels),
             "State": .string(isRestarting ? "restarting" : info.state.rawValue), "Status": .string(status),
-            "HostConfig": .object(host),
-            "NetworkSettings": ["Networks": .object(networks)], "Mounts": .array(shownMounts),
+            "HostConfig": host,
+            "NetworkSettings": ["Networks": networks], "Mounts": .array(shownMounts),
         ]
         if let sizeBytes {
             members["SizeRw"] = .integer(sizeBytes.written)
             members["SizeRootFs"] = .integer(sizeBytes.written + min(sizeBytes.image, .max - sizeBytes.written))
         }
-        return .object(members)
+        return members
     }
 
     /// Words with spaces in them in quotation marks, as Docker prints a command.
@@ -86,12 +86,12 @@ struct ContainerDocuments {
     // MARK: docker inspect
 
     /// - Parameter dataDirectory: swarmd's; the container's own files are under it.
-    func detail(dataDirectory: String) -> JSONDocument {
+    func detail(dataDirectory: String) -> JSONValue {
         let files = "\(dataDirectory)/containers/\(info.id)"
         let writesJSON = LogDriver(name: info.request?.logDriver ?? "") == .jsonFile
         let logPath = writesJSON ? files + "/" + LogDriver.jsonFileName(containerID: info.id) : ""
-        let execs: JSONDocument = info.execIDs.isEmpty ? .null : .strings(info.execIDs)
-        var members: JSONMembers = [
+        let execs: JSONValue = info.execIDs.isEmpty ? .null : .strings(info.execIDs)
+        var members: JSONValue = [
             "Id": .string(info.id), "Created": .time(info.createdAt),
             "Path": .string(info.arguments.first ?? ""),
             "Args": .strings(Array(info.arguments.dropFirst())), "State": state,
@@ -110,12 +110,12 @@ struct ContainerDocuments {
         members["Mounts"] = .array(shownMounts)
         members["Config"] = configuration
         members["NetworkSettings"] = networkSettings
-        return .object(members)
+        return members
     }
 
-    private var state: JSONDocument {
+    private var state: JSONValue {
         let isUp = info.state == .running || info.state == .paused
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Status": .string(isRestarting ? "restarting" : info.state.rawValue),
             "Running": .bool(isUp || isRestarting),
             "Paused": .bool(info.state == .paused), "Restarting": .bool(isRestarting),
@@ -126,7 +126,7 @@ struct ContainerDocuments {
             "FinishedAt": .time(info.finishedAt),
         ]
         if info.health != .none {
-            let log = info.healthChecks.map { check -> JSONDocument in
+            let log = info.healthChecks.map { check -> JSONValue in
                 [
                     "Start": .time(check.start), "End": .time(check.end),
                     "ExitCode": .integer(Int64(check.exitCode)), "Output": .string(check.output),
@@ -137,11 +137,11 @@ struct ContainerDocuments {
                 "Log": .array(log),
             ]
         }
-        return .object(members)
+        return members
     }
 
-    private var configuration: JSONDocument {
-        var members: JSONMembers = [
+    private var configuration: JSONValue {
+        var members: JSONValue = [
             "Hostname": .string(spec?.hostname ?? String(info.id.prefix(12))),
             "Domainname": .string(standalone?.domainname ?? ""),
             "User": .string(spec?.user ?? ""), "AttachStdin": .bool(standalone?.attachesStdin ?? false),
@@ -149,7 +149,7 @@ struct ContainerDocuments {
             "AttachStderr": .bool(standalone?.attachesStderr ?? false),
         ]
         if !declaredPorts.isEmpty {
-            members["ExposedPorts"] = .object(JSONMembers(declaredPorts.map { ($0, [:] as JSONDocument) }))
+            members["ExposedPorts"] = JSONValue(declaredPorts.map { ($0, [:] as JSONValue) })
         }
         members["Tty"] = .bool(spec?.tty ?? false)
         members["OpenStdin"] = .bool(spec?.openStdin ?? false)
@@ -159,7 +159,7 @@ struct ContainerDocuments {
         if let check = spec?.healthcheck { members["Healthcheck"] = .value(check) }
         members["Image"] = .string(info.image)
         let volumes = standalone?.volumes ?? []
-        members["Volumes"] = volumes.isEmpty ? .null : .object(JSONMembers(volumes.map { ($0, [:] as JSONDocument) }))
+        members["Volumes"] = volumes.isEmpty ? .null : JSONValue(volumes.map { ($0, [:] as JSONValue) })
         members["WorkingDir"] = .string(info.workingDirectory)
         members["Entrypoint"] = .strings(spec?.command)
         if let mac = standalone?.host?.wantedMAC { members["MacAddress"] = .string(mac.description) }
@@ -167,7 +167,7 @@ struct ContainerDocuments {
         members["Labels"] = .labels(info.shownLabels)
         if let signal = spec?.stopSignal, !signal.isEmpty { members["StopSignal"] = .string(signal) }
         if let timeout = standalone?.stopTimeout { members["StopTimeout"] = .integer(Int64(timeout)) }
-        return .object(members)
+        return members
     }
 
     /// What was asked for and then what the image adds, without what every process is given.
@@ -178,14 +178,14 @@ struct ContainerDocuments {
     }
 
     /// Docker leaves out those of `--tmpfs`, which the host's configuration has.
-    private var shownMounts: [JSONDocument] {
+    private var shownMounts: [JSONValue] {
         let temporary = Set((standalone?.host?.tmpfs ?? [:]).keys.map(ContainerPath.normalized))
         return info.mounts.filter { $0.type != "tmpfs" || !temporary.contains($0.destination) }.map(mount)
     }
 
-    private func mount(_ mount: ContainerMount) -> JSONDocument {
+    private func mount(_ mount: ContainerMount) -> JSONValue {
         let isVolume = mount.type == "volume"
-        var members: JSONMembers = ["Type": .string(mount.type)]
+        var members: JSONValue = ["Type": .string(mount.type)]
         if isVolume { members["Name"] = .string(mount.name) }
         members["Source"] = .string(mount.source)
         members["Destination"] = .string(mount.destination)
@@ -193,7 +193,7 @@ struct ContainerDocuments {
         members["Mode"] = .string(isVolume ? "z" : "")
         members["RW"] = .bool(mount.isWritable)
         members["Propagation"] = .string(mount.propagation)
-        return .object(members)
+        return members
     }
 
     // MARK: Network
@@ -207,8 +207,8 @@ struct ContainerDocuments {
         }
     }
 
-    private var networks: JSONMembers {
-        var result: JSONMembers = JSONMembers()
+    private var networks: JSONValue {
+        var result: JSONValue = [:]
         if let standalone {
             if case .host? = info.request?.network {
                 result["host"] = self.endpoint(nil, name: "host")
@@ -255,7 +255,7 @@ struct ContainerDocuments {
 
     private func endpoint(
         _ endpoint: StandaloneEndpoint?, name: String, at given: IPv4Subnet? = nil
-    ) -> JSONDocument {
+    ) -> JSONValue {
         let isUp = info.state == .running || info.state == .paused
         let address = isUp ? given ?? endpoint?.address : nil
         var aliases: [String]?
@@ -264,14 +264,14 @@ struct ContainerDocuments {
             let own = info.startedAt == nil ? [] : [String(info.id.prefix(12))]
             aliases = own.isEmpty && endpoint.aliases.isEmpty ? nil : endpoint.aliases + own
         }
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "IPAMConfig": .null, "Links": .strings(endpoint?.links), "Aliases": .strings(aliases),
         ]
-        var addressing = JSONMembers()
+        var addressing: JSONValue = [:]
         if let wanted = endpoint?.wantedAddress { addressing["IPv4Address"] = .string(wanted.description) }
         if let wanted = endpoint?.wantedIPv6Address { addressing["IPv6Address"] = .string(wanted.description) }
         if let others = endpoint?.linkLocalAddresses { addressing["LinkLocalIPs"] = .strings(others) }
-        if addressing.count > 0 { members["IPAMConfig"] = .object(addressing) }
+        if !addressing.members.isEmpty { members["IPAMConfig"] = addressing }
         let mac = endpoint?.wantedMAC ?? address.map { MACAddress(derivedFrom: $0.address) }
         members["MacAddress"] = .string(mac?.description ?? "")
         members["DriverOpts"] = endpoint?.driverOptions.map { .labels($0) } ?? .null
@@ -289,7 +289,7 @@ struct ContainerDocuments {
         members["GlobalIPv6Address"] = .string(ipv6?.address.description ?? "")
         members["GlobalIPv6PrefixLen"] = .integer(Int64(ipv6?.prefixLength ?? 0))
         members["DNSNames"] = .strings(aliases.map { [info.name] + $0 })
-        return .object(members)
+        return members
     }
 
     /// Whether it runs on a network where ports count: not on an internal one, and not on a LAN of its own.
@@ -318,22 +318,20 @@ struct ContainerDocuments {
     /// Those of them that others can reach; the ones that are open on this node, too.
     private var exposedPorts: [String] { hasPorts ? declaredPorts : [] }
 
-    private var networkSettings: JSONDocument {
-        var ports = JSONMembers()
-        for name in exposedPorts { ports[name] = .null }
+    private var networkSettings: JSONValue {
+        var ports: [(String, JSONValue)] = exposedPorts.map { ($0, .null) }
         for key in Set(standalonePorts.map(\.name)).sorted() {
-            ports[key] = .array(
-                standalonePorts.filter { $0.name == key }.map { port in
-                    [
-                        "HostIp": .string(port.openAddress.isEmpty ? "0.0.0.0" : port.openAddress),
-                        "HostPort": .string(String(port.assignedPort ?? 0)),
-                    ]
-                })
+            let bindings: [JSONValue] = standalonePorts.filter { $0.name == key }.map { port in
+                [
+                    "HostIp": .string(port.openAddress.isEmpty ? "0.0.0.0" : port.openAddress),
+                    "HostPort": .string(String(port.assignedPort ?? 0)),
+                ]
+            }
+            ports.append((key, .array(bindings)))
         }
         for port in hostPorts {
-            ports[Self.name(port)] = [
-                ["HostIp": "0.0.0.0", "HostPort": .string(String(port.publishedPort ?? 0))]
-            ]
+            let binding: JSONValue = ["HostIp": "0.0.0.0", "HostPort": .string(String(port.publishedPort ?? 0))]
+            ports.append((Self.name(port), [binding]))
         }
         var path = ""
         if case .namespace(let namespace)? = info.request?.network { path = namespace }
@@ -343,12 +341,12 @@ struct ContainerDocuments {
         let isUp = info.state == .running || info.state == .paused
         return [
             "Bridge": "", "SandboxID": .string(isUp ? info.id : ""), "HairpinMode": false,
-            "LinkLocalIPv6Address": "", "LinkLocalIPv6PrefixLen": 0, "Ports": .object(ports),
+            "LinkLocalIPv6Address": "", "LinkLocalIPv6PrefixLen": 0, "Ports": JSONValue(ports),
             "SandboxKey": .string(path), "SecondaryIPAddresses": .null, "SecondaryIPv6Addresses": .null,
             "EndpointID": .string(bridge == nil ? "" : info.id), "Gateway": .string(gateway ?? ""),
             "GlobalIPv6Address": "", "GlobalIPv6PrefixLen": 0, "IPAddress": .string(address?.description ?? ""),
             "IPPrefixLen": .integer(Int64(bridge?.prefixLength ?? 0)), "IPv6Gateway": "",
-            "MacAddress": .string(mac ?? ""), "Networks": .object(networks),
+            "MacAddress": .string(mac ?? ""), "Networks": networks,
         ]
     }
 
@@ -370,21 +368,21 @@ struct ContainerDocuments {
 
     private static func name(_ port: PortConfig) -> String { "\(port.targetPort ?? 0)/\(port.effectiveProtocol)" }
 
-    private var portList: [JSONDocument] {
+    private var portList: [JSONValue] {
         let open = Set(standalonePorts.map(\.name) + hostPorts.map(Self.name))
-        let closed = exposedPorts.filter { !open.contains($0) }.compactMap { name -> JSONDocument? in
+        let closed = exposedPorts.filter { !open.contains($0) }.compactMap { name -> JSONValue? in
             let parts = name.split(separator: "/")
             guard parts.count == 2, let number = Int64(parts[0]) else { return nil }
             return ["PrivatePort": .integer(number), "Type": .string(String(parts[1]))]
         }
-        let published = standalonePorts.map { port -> JSONDocument in
+        let published = standalonePorts.map { port -> JSONValue in
             [
                 "IP": .string(port.openAddress.isEmpty ? "0.0.0.0" : port.openAddress),
                 "PrivatePort": .integer(Int64(port.containerPort)),
                 "PublicPort": .integer(Int64(port.assignedPort ?? 0)), "Type": .string(port.transport),
             ]
         }
-        let ofTask = hostPorts.map { port -> JSONDocument in
+        let ofTask = hostPorts.map { port -> JSONValue in
             [
                 "IP": "0.0.0.0", "PrivatePort": .integer(Int64(port.targetPort ?? 0)),
                 "PublicPort": .integer(Int64(port.publishedPort ?? 0)),

@@ -90,7 +90,7 @@ extension EngineRoutes {
         router.on(.GET, "/containers/{id}/top", access: .exec, stacks: .filtered) { request in
             let info = try await findStarted(request)
             let arguments = (request.value("ps_args") ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
-            let answer: JSONDocument
+            let answer: JSONValue
             if arguments.isEmpty || arguments == ["-ef"] {
                 answer = Self.top(try await node.runtime.processes(info.id))
             } else {
@@ -185,7 +185,7 @@ extension EngineRoutes {
             }
         }
         if let strange = filters["exited"]?.sorted().first(where: { Int($0) == nil }) {
-            throw SwarmError(.invalidArgument, "strconv.Atoi: parsing \(JSONText.quoted(strange)): invalid syntax")
+            throw SwarmError(.invalidArgument, "strconv.Atoi: parsing \(JSONString.quoted(strange)): invalid syntax")
         }
     }
 
@@ -285,8 +285,8 @@ extension EngineRoutes {
         return .seconds(seconds < 0 ? Int(Int32.max) : min(seconds, Int(Int32.max)))
     }
 
-    private static func top(_ processes: [ProcessInfo]) -> JSONDocument {
-        let rows = processes.map { process -> JSONDocument in
+    private static func top(_ processes: [ProcessInfo]) -> JSONValue {
+        let rows = processes.map { process -> JSONValue in
             .strings([
                 process.uid == 0 ? "root" : String(process.uid), String(process.pid), String(process.ppid),
                 String(process.processorShare), process.startTime, process.tty, process.cpuTime,
@@ -343,7 +343,7 @@ extension EngineRoutes {
             .ok, headers: ["Content-Type": "application/json"],
             body: .stream { writer in
                 let code = try await runtime.wait(info.id, for: condition)
-                var answer: JSONMembers = ["StatusCode": .integer(Int64(code))]
+                var answer: JSONValue = ["StatusCode": .integer(Int64(code))]
                 // Of one that is gone nobody knows any more, and whoever started it was told.
                 let failure = (try? await runtime.inspect(info.id))?.request?.standalone?.startFailure ?? ""
                 if !failure.isEmpty { answer["Error"] = ["Message": .string(failure)] }

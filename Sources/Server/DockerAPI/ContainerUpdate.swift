@@ -82,6 +82,6 @@ extension EngineRoutes {
         if change != LimitChange() { warnings = try await node.runtime.changeLimits(info.id, change) }
         if let rule { try await node.setRestartRule(info.id, rule) }
         await tell("update", info)
-        return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONDocument)
+        return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONValue)
     }
 }

@@ -86,10 +86,10 @@ package struct EngineRoutes: Sendable {
         router.on(.GET, "/plugins", access: .viewer, stacks: .shared) { _ in try Self.json([String]()) }
     }
 
-    private func version() -> JSONDocument {
+    private func version() -> JSONValue {
         let facts = node.facts
-        let architecture = JSONDocument.string(MachineArchitecture.imageName)
-        let details: JSONDocument = [
+        let architecture = JSONValue.string(MachineArchitecture.imageName)
+        let details: JSONValue = [
             "ApiVersion": .string(Self.maximumVersion.description), "Arch": architecture,
             "BuildTime": .string(facts.buildTime),
             "Experimental": "false", "GitCommit": .string(facts.gitCommit), "GoVersion": "",
@@ -107,25 +107,25 @@ package struct EngineRoutes: Sendable {
         ]
     }
 
-    private func info(for principal: Principal) async throws -> JSONDocument {
+    private func info(for principal: Principal) async throws -> JSONValue {
         let facts = node.facts
         let containers = (try? await LocalVisibility(principal, node).containers()) ?? []
         let images = (try? await LocalVisibility(principal, node).images().count) ?? 0
         let volumeDrivers = ["local"] + (await node.volumes.volumePlugins())
-        func count(_ state: ContainerState) -> JSONDocument {
+        func count(_ state: ContainerState) -> JSONValue {
             .integer(Int64(containers.filter { $0.state == state }.count))
         }
         // As in Docker, those that never ran are among them.
         let stopped = containers.filter { $0.state == .exited || $0.state == .created }.count
         let security = (facts.hasAppArmor ? ["name=apparmor"] : []) + ["name=seccomp,profile=builtin"]
-        let answer: JSONMembers = [
+        let answer: JSONValue = [
             "ID": .string((await node.localState()).nodeID), "Name": .string(facts.hostname),
             "Containers": .integer(Int64(containers.count)), "ContainersRunning": count(.running),
             "ContainersPaused": count(.paused), "ContainersStopped": .integer(Int64(stopped)),
             "Images": .integer(Int64(images)), "Driver": "overlayfs", "DriverStatus": [],
             "Plugins": [
                 "Volume": .strings(volumeDrivers),
-                "Network": ["bridge", "host", "macvlan", "null", "overlay"], "Authorization": nil,
+                "Network": ["bridge", "host", "macvlan", "null", "overlay"], "Authorization": .null,
                 "Log": .strings(LogDriver.allCases.map(\.rawValue)),
             ],
             // What containers can be limited in; older clients warn of what is not said to be there.
@@ -145,18 +145,18 @@ package struct EngineRoutes: Sendable {
             "ExperimentalBuild": false,
             "ServerVersion": .string(facts.version), "Runtimes": ["runc": ["path": "runc"]],
             "DefaultRuntime": "runc",
-            "GenericResources": facts.genericResources.isEmpty ? nil : .value(facts.genericResources),
+            "GenericResources": facts.genericResources.isEmpty ? .null : .value(facts.genericResources),
             "InitBinary": "tini", "SecurityOptions": .strings(security),
             "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "",
             "Swarm": await swarmInfo(for: principal),
         ]
-        return .object(answer)
+        return answer
     }
 
     /// What is wrong with this swarm at a look, in Docker's words; null when nothing is.
-    private func warnings() async -> JSONDocument {
+    private func warnings() async -> JSONValue {
         let managers = await node.snapshot().nodes.sorted.filter { $0.spec.role == "manager" }
-        guard managers.count == 2 else { return nil }
+        guard managers.count == 2 else { return .null }
         return [
             """
             WARNING: Running Swarm in a two-manager configuration. This configuration provides
@@ -167,25 +167,25 @@ package struct EngineRoutes: Sendable {
         ]
     }
 
-    private func swarmInfo(for principal: Principal) async -> JSONDocument {
+    private func swarmInfo(for principal: Principal) async -> JSONValue {
         let state = await node.localState()
         let store = await node.snapshot()
-        var swarm: JSONMembers = [
+        var swarm: JSONValue = [
             "NodeID": .string(state.nodeID), "NodeAddr": .string(state.nodeAddress),
             "LocalNodeState": .string(state.state.rawValue), "ControlAvailable": .bool(state.isManager),
-            "Error": .string(state.error), "RemoteManagers": nil,
+            "Error": .string(state.error), "RemoteManagers": .null,
         ]
         if state.state != .inactive {
             swarm["RemoteManagers"] = .array(
                 state.remoteManagers.map { ["NodeID": .string($0.nodeID), "Addr": .string($0.address)] })
         }
-        guard var cluster = store.cluster?.shown(to: principal) else { return .object(swarm) }
+        guard var cluster = store.cluster?.shown(to: principal) else { return swarm }
         // Their URLs and options may hold credentials.
         if !principal.hasHostAccess { cluster.spec.caConfig?.externalCAs = nil }
         swarm["Nodes"] = .integer(Int64(store.nodes.count))
         swarm["Managers"] = .integer(Int64(store.nodes.sorted.filter { $0.spec.role == "manager" }.count))
         swarm["Cluster"] = .value(cluster)
-        return .object(swarm)
+        return swarm
     }
 
     private func events(_ request: Request) async throws -> Response {
@@ -262,7 +262,7 @@ private final class EventLines: Sendable {
     }
 
     private static func encode(_ event: SwarmEvent) throws -> ByteBuffer {
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Type": .string(event.type), "Action": .string(event.action),
             "Actor": ["ID": .string(event.actorID), "Attributes": .labels(event.attributes)],
             "scope": .string(event.scope),

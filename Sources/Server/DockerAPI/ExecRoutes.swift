@@ -64,7 +64,7 @@ extension EngineRoutes {
         }
         let id = try await node.runtime.exec(container.id, exec)
         await tell("exec_create: " + Self.shown(exec.command), container, ["execID": id])
-        return try Self.json(["Id": .string(id)] as JSONDocument, .created)
+        return try Self.json(["Id": .string(id)] as JSONValue, .created)
     }
 
     func checkExec(in container: ContainerInfo, isPrivileged: Bool, _ request: Request) async throws {
@@ -143,8 +143,8 @@ extension EngineRoutes {
             })
     }
 
-    private func describe(_ info: ExecInfo) -> JSONDocument {
-        var process: JSONMembers = [
+    private func describe(_ info: ExecInfo) -> JSONValue {
+        var process: JSONValue = [
             "tty": .bool(info.request.tty), "entrypoint": .string(info.request.command.first ?? ""),
             "arguments": .strings(Array(info.request.command.dropFirst())),
             "privileged": .bool(info.request.privileged),
@@ -153,7 +153,7 @@ extension EngineRoutes {
         return [
             "ID": .string(info.id), "Running": .bool(info.isRunning),
             "ExitCode": info.exitCode.map { .integer(Int64($0)) } ?? .null,
-            "ProcessConfig": .object(process), "OpenStdin": .bool(info.request.attachStdin),
+            "ProcessConfig": process, "OpenStdin": .bool(info.request.attachStdin),
             "OpenStderr": .bool(info.request.attachStderr), "OpenStdout": .bool(info.request.attachStdout),
             "CanRemove": false, "ContainerID": .string(info.containerID),
             "DetachKeys": .string(Data(info.request.detachKeys).base64EncodedString()),

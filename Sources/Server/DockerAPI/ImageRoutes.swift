@@ -61,7 +61,7 @@ extension EngineRoutes {
         router.on(.GET, "/distribution/{name...}/json", access: .deployer, stacks: .shared) { request in
             let auth = request.head.headers.first(name: "x-registry-auth")
             let found = try await node.images.distribution(request.capture("name"), registryAuth: auth)
-            let platforms = found.platforms.map { platform -> JSONDocument in
+            let platforms = found.platforms.map { platform -> JSONValue in
                 ["architecture": .string(platform.architecture ?? ""), "os": .string(platform.os ?? "")]
             }
             return try Self.json(
@@ -70,7 +70,7 @@ extension EngineRoutes {
                         "mediaType": .string(found.mediaType), "digest": .string(found.digest),
                         "size": .integer(found.sizeBytes),
                     ], "Platforms": .array(platforms),
-                ] as JSONDocument)
+                ] as JSONValue)
         }
     }
 
@@ -118,8 +118,8 @@ extension EngineRoutes {
         return try await local(to: request).image(name).created
     }
 
-    private static func summary(_ image: ImageInfo, isOld: Bool) -> JSONDocument {
-        var members: JSONMembers = [
+    private static func summary(_ image: ImageInfo, isOld: Bool) -> JSONValue {
+        var members: JSONValue = [
             "Containers": -1, "Created": .integer(image.created.seconds), "Id": .string(image.id),
             "Labels": .labels(image.configuration.labels), "ParentId": .string(image.parentID),
             "RepoDigests": .strings(image.repoDigests), "RepoTags": .strings(image.repoTags),
@@ -127,11 +127,11 @@ extension EngineRoutes {
             "Size": .integer(image.sizeBytes),
         ]
         if isOld { members["VirtualSize"] = .integer(image.sizeBytes) }
-        return .object(members)
+        return members
     }
 
     /// - Parameter comment: of its last step.
-    private static func detail(_ image: ImageInfo, comment: String) -> JSONDocument {
+    private static func detail(_ image: ImageInfo, comment: String) -> JSONValue {
         [
             "Id": .string(image.id), "RepoTags": .strings(image.repoTags),
             "RepoDigests": .strings(image.repoDigests),
@@ -147,12 +147,12 @@ extension EngineRoutes {
     }
 
     /// With the members of a container's configuration, which clients expect in an image's, too.
-    private static func configuration(of image: ImageInfo) -> JSONDocument {
+    private static func configuration(of image: ImageInfo) -> JSONValue {
         let found = image.configuration
-        func object(_ keys: [String: EmptyObject]?) -> JSONDocument {
-            keys.map { .object(JSONMembers(sorted: $0.mapValues { _ in [:] })) } ?? .null
+        func object(_ keys: [String: EmptyObject]?) -> JSONValue {
+            keys.map { JSONValue(sorted: $0.mapValues { _ in [:] }) } ?? .null
         }
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Hostname": "", "Domainname": "", "User": .string(found.user ?? ""), "AttachStdin": false,
             "AttachStdout": false, "AttachStderr": false,
         ]
@@ -170,19 +170,19 @@ extension EngineRoutes {
         members["OnBuild"] = .null
         members["Labels"] = found.labels.map { .labels($0) } ?? .null
         if let signal = found.stopSignal, !signal.isEmpty { members["StopSignal"] = .string(signal) }
-        return .object(members)
+        return members
     }
 
-    private static func step(_ step: ImageHistoryStep) -> JSONDocument {
+    private static func step(_ step: ImageHistoryStep) -> JSONValue {
         [
             "Id": .string(step.id), "Created": .integer(step.created.seconds),
             "CreatedBy": .string(step.createdBy),
-            "Tags": step.tags.isEmpty ? nil : .strings(step.tags), "Size": .integer(step.sizeBytes),
+            "Tags": step.tags.isEmpty ? .null : .strings(step.tags), "Size": .integer(step.sizeBytes),
             "Comment": .string(step.comment),
         ]
     }
 
-    private static func removal(_ removal: ImageRemoval) -> JSONDocument {
+    private static func removal(_ removal: ImageRemoval) -> JSONValue {
         switch removal {
         case .untagged(let name): ["Untagged": .string(name)]
         case .deleted(let id): ["Deleted": .string(id)]
@@ -197,9 +197,9 @@ extension EngineRoutes {
             all: all, where: { chosen.match($0.configuration.labels, createdAt: $0.created) })
         return try Self.json(
             [
-                "ImagesDeleted": removed.isEmpty ? nil : .array(removed.map(Self.removal)),
+                "ImagesDeleted": removed.isEmpty ? .null : .array(removed.map(Self.removal)),
                 "SpaceReclaimed": .integer(bytes),
-            ] as JSONDocument)
+            ] as JSONValue)
     }
 
     // MARK: Archives
@@ -212,7 +212,7 @@ extension EngineRoutes {
             Self.bytes(of: request.body), reference: name, changes: changes)
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
-            body: .bytes(ByteBuffer(string: "{\"status\":\(JSONText.quoted(id))}\r\n")))
+            body: .bytes(ByteBuffer(string: "{\"status\":\(JSONString.quoted(id))}\r\n")))
     }
 
     private func loadImages(_ request: Request) async throws -> Response {
@@ -220,7 +220,7 @@ extension EngineRoutes {
         RequestNotes.note("image", name: names.joined(separator: " "), labels: [:])
         let lines = names.map { name in
             let kind = name.hasPrefix("sha256:") ? "Loaded image ID" : "Loaded image"
-            return "{\"stream\":\(JSONText.quoted("\(kind): \(name)\n"))}\r\n"
+            return "{\"stream\":\(JSONString.quoted("\(kind): \(name)\n"))}\r\n"
         }
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
@@ -298,7 +298,7 @@ extension EngineRoutes {
                     await done()
                 } catch {
                     RequestNotes.current?.change { $0.hasFailed = true }
-                    let text = JSONText.quoted((error as? SwarmError)?.description ?? "\(error)")
+                    let text = JSONString.quoted((error as? SwarmError)?.description ?? "\(error)")
                     try await writer.write("{\"errorDetail\":{\"message\":\(text)},\"error\":\(text)}\r\n")
                 }
             })
@@ -306,15 +306,15 @@ extension EngineRoutes {
 
     private static func line(_ step: ImageProgress) -> String {
         if let pushed = step.pushed {
-            let names = "\"Tag\":\(JSONText.quoted(pushed.tag)),\"Digest\":\(JSONText.quoted(pushed.digest))"
+            let names = "\"Tag\":\(JSONString.quoted(pushed.tag)),\"Digest\":\(JSONString.quoted(pushed.digest))"
             return "{\"progressDetail\":{},\"aux\":{\(names),\"Size\":\(pushed.sizeBytes)}}\r\n"
         }
-        var text = "{\"status\":\(JSONText.quoted(step.status))"
+        var text = "{\"status\":\(JSONString.quoted(step.status))"
         if let current = step.current {
             let total = step.total.map { ",\"total\":\($0)" } ?? ""
             text += ",\"progressDetail\":{\"current\":\(current)\(total)}"
         }
-        if let id = step.id { text += ",\"id\":\(JSONText.quoted(id))" }
+        if let id = step.id { text += ",\"id\":\(JSONString.quoted(id))" }
         return text + "}\r\n"
     }
 }

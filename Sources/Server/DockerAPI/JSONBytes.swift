@@ -29,41 +29,8 @@ struct JSONBytes {
         bytes.append(UInt8(ascii: ":"))
     }
 
-    mutating func write(_ string: String) {
-        bytes.append(UInt8(ascii: "\""))
-        if Self.isPlain(string.utf8Span.span) {
-            bytes.append(contentsOf: string.utf8)
-        } else {
-            for byte in string.utf8 { writeEscaped(byte) }
-        }
-        bytes.append(UInt8(ascii: "\""))
-    }
-
-    /// Hardly a string has anything to escape; one look at all its bytes is quicker than a look at each.
-    private static func isPlain(_ text: Span<UInt8>) -> Bool {
-        var special: UInt8 = 0
-        for index in text.indices {
-            let byte = text[index]
-            special |= byte < 32 ? 1 : 0
-            special |= byte == UInt8(ascii: "\"") ? 1 : 0
-            special |= byte == UInt8(ascii: "\\") ? 1 : 0
-        }
-        return special == 0
-    }
-
-    private mutating func writeEscaped(_ byte: UInt8) {
-        switch byte {
-        case UInt8(ascii: "\""), UInt8(ascii: "\\"): bytes += [UInt8(ascii: "\\"), byte]
-        case 10: bytes += #"\n"#.utf8
-        case 13: bytes += #"\r"#.utf8
-        case 9: bytes += #"\t"#.utf8
-        case 0..<32:
-            let digits = Array("0123456789abcdef".utf8)
-            bytes += #"\u00"#.utf8
-            bytes += [digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-        default: bytes.append(byte)
-        }
-    }
+    mutating func write(_ string: String) { JSONString.append(string, to: &bytes) }
+    mutating func write(json value: JSONValue) { value.write(to: &bytes) }
 
     mutating func write(_ number: some BinaryInteger) {
         guard let natural = UInt64(exactly: number) else { return bytes.append(contentsOf: "\(number)".utf8) }

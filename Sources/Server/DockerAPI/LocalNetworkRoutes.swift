@@ -79,8 +79,8 @@ extension EngineRoutes {
         }
     }
 
-    func localDocument(_ network: LocalNetwork) async -> JSONDocument {
-        var containers = JSONMembers()
+    func localDocument(_ network: LocalNetwork) async -> JSONValue {
+        var containers: JSONValue = [:]
         for info in (try? await node.runtime.containers()) ?? []
         where info.state == .running || info.state == .paused {
             let endpoints = info.request?.standalone?.endpoints ?? []
@@ -98,13 +98,13 @@ extension EngineRoutes {
                 "IPv6Address": .string(endpoint?.ipv6Address?.description ?? ""),
             ]
         }
-        var range: JSONMembers = ["Subnet": .string(network.subnet.description)]
+        var range: JSONValue = ["Subnet": .string(network.subnet.description)]
         if let part = network.range { range["IPRange"] = .string(part.description) }
         if network.gateway != LocalNetwork.noAddress { range["Gateway"] = .string(network.gateway.description) }
         if let reserved = network.reserved {
             range["AuxiliaryAddresses"] = .labels(reserved.mapValues(\.description))
         }
-        var ranges: [JSONDocument] = network.hasSubnet ? [.object(range)] : []
+        var ranges: [JSONValue] = network.hasSubnet ? [range] : []
         if let mapping = network.ipv6Mapping {
             let gateway = mapping.address(for: network.gateway)
             ranges.append(["Subnet": .string(mapping.ipv6.description), "Gateway": .string(gateway.description)])
@@ -120,7 +120,7 @@ extension EngineRoutes {
             "Internal": .bool(network.isInternal), "Attachable": .bool(network.isAttachable),
             "Ingress": false,
             "ConfigFrom": ["Network": .string(network.configuration ?? "")],
-            "ConfigOnly": .bool(network.isConfiguration), "Containers": .object(containers),
+            "ConfigOnly": .bool(network.isConfiguration), "Containers": containers,
             "Options": .labels(network.options), "Labels": .labels(network.labels),
         ]
     }

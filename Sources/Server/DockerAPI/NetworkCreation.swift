@@ -181,7 +181,7 @@ extension NetworkBody {
         throw SwarmError(.invalidArgument, "invalid MTU \(mtu): a network with IPv6 needs at least \(smallest)")
     }
 
-    func response(id: String, hasIPv6: Bool, warnings: [String] = []) -> JSONDocument {
+    func response(id: String, hasIPv6: Bool, warnings: [String] = []) -> JSONValue {
         let isIgnored = EnableIPv6 == true && !hasIPv6
         let own = isIgnored ? ["--ipv6 has no effect: only overlay and bridge networks can have IPv6"] : []
         return ["Id": .string(id), "Warning": .string((own + warnings).joined(separator: "\n"))]

@@ -32,23 +32,23 @@ struct NetworkInsight {
     }
 
     /// Containers by identifier and, as Docker has it, this node's balancer, which has the gateway's address here.
-    var containers: JSONDocument {
-        var result = JSONMembers()
-        for member in members {
-            let id = member.task.status.containerStatus?.containerID ?? ""
-            result[id] = endpoint(member.task.containerName, id, member.address)
-        }
+    var containers: JSONValue {
+        var result = JSONValue(
+            members.map { member in
+                let id = member.task.status.containerStatus?.containerID ?? ""
+                return (id, endpoint(member.task.containerName, id, member.address))
+            })
         let isIngress = network.spec.ingress == true
-        guard network.spec.isOverlay, isIngress || result.count > 0, let subnet = network.subnet,
+        guard network.spec.isOverlay, isIngress || !members.isEmpty, let subnet = network.subnet,
             let gateway = network.ipam?.configs?.first?.gateway.flatMap({ IPv4Address($0) })
-        else { return .object(result) }
+        else { return result }
         let name = network.spec.name
         result[isIngress ? "ingress-sbox" : "lb-" + name] = endpoint(
             name + "-endpoint", network.id, IPv4Subnet(gateway, prefixLength: subnet.prefixLength))
-        return .object(result)
+        return result
     }
 
-    private func endpoint(_ name: String, _ id: String, _ address: IPv4Subnet) -> JSONDocument {
+    private func endpoint(_ name: String, _ id: String, _ address: IPv4Subnet) -> JSONValue {
         [
             "Name": .string(name), "EndpointID": .string(id),
             "MacAddress": .string(MACAddress(derivedFrom: address.address).description),
@@ -58,7 +58,7 @@ struct NetworkInsight {
     }
 
     /// The nodes that are in it: all that are up for the ingress network, else those with tasks there.
-    var peers: [JSONDocument] {
+    var peers: [JSONValue] {
         guard network.spec.isOverlay else { return [] }
         let taking = Set(members.compactMap(\.task.nodeID))
         return store.nodes.sorted.compactMap { node in
@@ -70,8 +70,8 @@ struct NetworkInsight {
     }
 
     /// Each service's virtual address, ports of the routing mesh, and the tasks behind them; nil when there are none.
-    var services: JSONDocument? {
-        var result: [String: JSONDocument] = [:]
+    var services: JSONValue? {
+        var result: [String: JSONValue] = [:]
         let running = Dictionary(grouping: members) { $0.task.serviceID ?? "" }
         for (id, members) in running {
             guard let service = store.services[id] else { continue }
@@ -87,10 +87,10 @@ struct NetworkInsight {
                 "Tasks": .array(members.map(task)),
             ]
         }
-        return result.isEmpty ? nil : .object(JSONMembers(sorted: result))
+        return result.isEmpty ? nil : JSONValue(sorted: result)
     }
 
-    private func task(_ member: Member) -> JSONDocument {
+    private func task(_ member: Member) -> JSONValue {
         let host = member.task.nodeID.flatMap { store.nodes[$0]?.status.addr } ?? ""
         return [
             "Name": .string(member.task.containerName),

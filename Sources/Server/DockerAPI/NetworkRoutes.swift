@@ -81,7 +81,7 @@ extension EngineRoutes {
     private func pruneNetworks(_ request: Request) async throws -> Response {
         let filters = try AgeAndLabels(try request.filters(AgeAndLabels.known), now: node.now())
         let store = await current()
-        var removed: [JSONDocument] = []
+        var removed: [JSONValue] = []
         for network in store.networks.sorted where network.spec.ingress != true {
             guard filters.match(network.spec.labels, createdAt: network.createdAt) else { continue }
             if try await remove(network, as: request.principal) { removed.append(.string(network.spec.name)) }
@@ -91,7 +91,7 @@ extension EngineRoutes {
             do throws(SwarmError) { try await node.removeLocalNetwork(network.id) } catch { continue }
             removed.append(.string(network.name))
         }
-        return try Self.json(["NetworksDeleted": removed.isEmpty ? nil : .array(removed)] as JSONDocument)
+        return try Self.json(["NetworksDeleted": removed.isEmpty ? .null : .array(removed)] as JSONValue)
     }
 
     /// False when the network is in use, or gone meanwhile.
@@ -136,7 +136,7 @@ extension EngineRoutes {
         let wantsBuiltin = filters["type"]?.contains("builtin") != false && dangling == nil
         let wantsCustom = filters["type"]?.contains("custom") != false
         let wantsLocal = !request.principal.isLimited && filters["scope"]?.contains("local") != false
-        var answer: [JSONDocument] = []
+        var answer: [JSONValue] = []
         for network in await sharedNetworks(visible) where wantsSwarm && wantsCustom {
             if let dangling, dangling == (store.cluster == nil || isUsed(network, store)) { continue }
             let driver = network.spec.driverName
@@ -173,13 +173,13 @@ extension EngineRoutes {
             || store.services.sorted.contains { $0.networkTargets.contains(network.id) }
     }
 
-    private static func local(_ name: String) -> JSONDocument {
+    private static func local(_ name: String) -> JSONValue {
         [
             "Name": .string(name), "Id": .string(PredefinedNetwork.identifier(of: name)),
             "Created": .time(nil),
             "Scope": "local",
             "Driver": .string(name == "none" ? "null" : name), "EnableIPv4": true, "EnableIPv6": false,
-            "IPAM": ["Driver": "default", "Options": nil, "Config": []], "Internal": false,
+            "IPAM": ["Driver": "default", "Options": .null, "Config": []], "Internal": false,
             "Attachable": false,
             "Ingress": false, "ConfigFrom": ["Network": ""], "ConfigOnly": false, "Containers": [:],
             "Options": [:],
@@ -189,14 +189,14 @@ extension EngineRoutes {
 
     private static func document(
         _ network: Network, tasks visible: Visibility, own: [SwarmTask] = [], isVerbose: Bool = false
-    ) -> JSONDocument {
+    ) -> JSONValue {
         let spec = network.spec
         let ranges = (network.ipam?.configs ?? spec.ipamOptions?.configs ?? []).map {
-            config -> JSONDocument in
-            var members: JSONMembers = ["Subnet": .string(config.subnet ?? "")]
+            config -> JSONValue in
+            var members: JSONValue = ["Subnet": .string(config.subnet ?? "")]
             if let range = config.range { members["IPRange"] = .string(range) }
             if let gateway = config.gateway { members["Gateway"] = .string(gateway) }
-            return .object(members)
+            return members
         }
         let insight = NetworkInsight(network: network, visible: visible, own: own)
         let options = (spec.driverConfiguration?.options ?? [:]).merging(network.driverState?.options ?? [:])
@@ -204,7 +204,7 @@ extension EngineRoutes {
         // Beside a user's options Docker's allocator leaves one of its own.
         var addressing = spec.ipamOptions?.driver?.options ?? [:]
         if !addressing.isEmpty { addressing["com.docker.network.ipam.serial"] = "true" }
-        var members: JSONMembers = [
+        var members: JSONValue = [
             "Name": .string(spec.name), "Id": .string(network.id), "Created": .time(network.createdAt),
             "Scope": "swarm", "Driver": .string(spec.driverName),
             "EnableIPv4": true, "EnableIPv6": .bool(spec.ipv6Enabled ?? false),
@@ -220,7 +220,7 @@ extension EngineRoutes {
         let peers = insight.peers
         if !peers.isEmpty { members["Peers"] = .array(peers) }
         if isVerbose, let services = insight.services { members["Services"] = services }
-        return .object(members)
+        return members
     }
 
     // MARK: Secrets and configs
@@ -258,7 +258,7 @@ extension EngineRoutes {
         router.on(.POST, "/secrets/{id}/matches", access: .deployer, stacks: .filtered) { request in
             let found = try await ownSecret(request)
             let asked = try await request.decode(SecretSpec.self)
-            return try Self.json(["Matches": .bool(found.spec.data == asked.data)] as JSONDocument)
+            return try Self.json(["Matches": .bool(found.spec.data == asked.data)] as JSONValue)
         }
         addConfigs(&router)
     }

@@ -34,6 +34,7 @@ final class OrderedJSON {
         if Value.self == [String].self, let list = value as? [String] { return text.write(list) }
         if Value.self == [String: String].self, let map = value as? [String: String] { return text.write(map) }
         if Value.self == Bool.self, let value = value as? Bool { return text.write(value) }
+        if Value.self == JSONValue.self, let value = value as? JSONValue { return text.write(json: value) }
         var members: Set<String>?
         switch kind(of: Value.self) {
         case .number:

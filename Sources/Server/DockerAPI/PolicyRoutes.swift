@@ -107,15 +107,11 @@ struct PolicyRoutes: Sendable {
 
 /// A policy as a client sends it. An unknown field is refused: a misspelled one would leave a stack unprotected.
 private struct PolicyBody: Decodable {
-    private struct AnyValue: Decodable {
-        init(from decoder: any Decoder) {}
-    }
-
     let policy: StackPolicy
 
     init(from decoder: any Decoder) throws {
         let known = StackPolicy.CodingKeys.allCases.map(\.rawValue)
-        let fields = try [String: AnyValue](from: decoder).keys.sorted()
+        let fields = try [String: WellFormed](from: decoder).keys.sorted()
         if let field = fields.first(where: { !known.contains($0) }) {
             let shown = String(field.prefix(64)).debugDescription
             throw SwarmError(

@@ -36,7 +36,7 @@ package struct PortForwardRoute: Sendable {
             let container = try await routes.findToEnter(request)
             let text = request.value("port") ?? ""
             guard let port = UInt16(text), port > 0 else {
-                throw SwarmError(.invalidArgument, "invalid port \(JSONText.quoted(text)): must be from 1 to 65535")
+                throw SwarmError(.invalidArgument, "invalid port \(JSONString.quoted(text)): must be from 1 to 65535")
             }
             let connection = try await open(port, of: container)
             let isUpgrade = request.head.headers.contains(name: "upgrade")

@@ -3,10 +3,10 @@ import SwarmNode
 
 /// `RegistryConfig` in the response of `GET /info`.
 enum RegistryInfo {
-    static func document(_ facts: NodeFacts) -> JSONDocument {
+    static func document(_ facts: NodeFacts) -> JSONValue {
         let networks = facts.insecureRegistries.filter { IPv4Subnet($0) != nil }
         let insecure = facts.insecureRegistries.filter { IPv4Subnet($0) == nil }
-        var indexes: [String: JSONDocument] = [:]
+        var indexes: [String: JSONValue] = [:]
         for name in ["docker.io"] + insecure + facts.registryMirrors.keys {
             indexes[name] = [
                 "Name": .string(name), "Mirrors": .strings(facts.registryMirrors[name] ?? []),
@@ -16,7 +16,7 @@ enum RegistryInfo {
         return [
             "InsecureRegistryCIDRs": .strings(networks + ["127.0.0.0/8"]),
             "Mirrors": .strings(facts.registryMirrors["docker.io"] ?? []),
-            "IndexConfigs": .object(JSONMembers(sorted: indexes)),
+            "IndexConfigs": JSONValue(sorted: indexes),
         ]
     }
 }

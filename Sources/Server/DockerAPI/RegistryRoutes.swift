@@ -13,7 +13,7 @@ extension EngineRoutes {
             let login = RegistryIdentity(
                 username: body.username ?? "", password: body.password ?? "", identityToken: body.identitytoken ?? "")
             try await node.images.logIn(body.serveraddress ?? "", login)
-            return try Self.json(["Status": "Login Succeeded", "IdentityToken": ""] as JSONDocument)
+            return try Self.json(["Status": "Login Succeeded", "IdentityToken": ""] as JSONValue)
         }
         router.on(.GET, "/images/search", access: .deployer, stacks: .shared) { request in
             let filters = try request.filters(["is-automated", "is-official", "stars"])
@@ -43,7 +43,7 @@ extension EngineRoutes {
     private static func searchLimit(_ request: Request) throws(SwarmError) -> Int {
         guard let text = request.value("limit"), !text.isEmpty else { return searchStandard }
         guard let limit = Int(text) else {
-            throw SwarmError(.invalidArgument, "strconv.Atoi: parsing \(JSONText.quoted(text)): invalid syntax")
+            throw SwarmError(.invalidArgument, "strconv.Atoi: parsing \(JSONString.quoted(text)): invalid syntax")
         }
         guard limit != 0 else { return searchStandard }
         guard (1...searchMax).contains(limit) else {
@@ -61,7 +61,7 @@ extension EngineRoutes {
         return truth
     }
 
-    private static func finding(_ image: ImageFinding) -> JSONDocument {
+    private static func finding(_ image: ImageFinding) -> JSONValue {
         [
             "star_count": .integer(Int64(image.stars)), "is_official": .bool(image.isOfficial),
             "name": .string(image.name), "is_automated": .bool(image.isAutomated),

@@ -26,7 +26,7 @@ extension Request {
         do {
             let decoder = JSONDecoder()
             decoder.keyDecodingStrategy = .custom { path in
-                FieldName(stringValue: GoFieldNames.declaredName(of: path.last?.stringValue ?? ""))
+                AnyKey(stringValue: GoFieldNames.declaredName(of: path.last?.stringValue ?? ""))
             }
             return try decoder.decode(Value.self, from: Data(bytes))
         } catch let error as DecodingError {
@@ -81,16 +81,8 @@ extension Request {
     }
 }
 
-/// A field of a request's body.
-private struct FieldName: CodingKey {
-    var stringValue: String
-    var intValue: Int? { nil }
-    init(stringValue: String) { self.stringValue = stringValue }
-    init?(intValue: Int) { nil }
-}
-
 /// Any JSON text: only the decoder's reading of it counts.
-private struct WellFormed: Decodable {
+struct WellFormed: Decodable {
     init(from decoder: any Decoder) throws {}
 }
 

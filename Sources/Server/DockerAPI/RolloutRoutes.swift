@@ -69,7 +69,7 @@ struct RolloutRoutes: Sendable {
             do {
                 let response: ControlResponse = try await node.submit(change, as: request.principal)
                 guard case .created(_, let warnings) = response, !warnings.isEmpty else { return Response(.noContent) }
-                return try EngineRoutes.json(["Warnings": .strings(warnings)] as JSONDocument)
+                return try EngineRoutes.json(["Warnings": .strings(warnings)] as JSONValue)
             } catch let error as SwarmError {
                 guard error.code == .outdatedVersion else { throw error }
             }

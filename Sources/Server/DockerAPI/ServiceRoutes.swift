@@ -25,9 +25,9 @@ extension EngineRoutes {
                 case .created(let id, let warnings) = try await node.submit(
                     .createService(spec, registryAuth: auth), as: request.principal)
             else { return Response(.internalServerError) }
-            var answer: JSONMembers = ["ID": .string(id)]
+            var answer: JSONValue = ["ID": .string(id)]
             if !warnings.isEmpty { answer["Warnings"] = .strings(warnings) }
-            return try Self.json(JSONDocument.object(answer), .created)
+            return try Self.json(answer, .created)
         }
         router.on(.POST, "/services/{id}/update", access: .deployer, stacks: .filtered, mayBlock: false) {
             try await updateService($0)
@@ -113,7 +113,7 @@ extension EngineRoutes {
         let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]
         var warnings = updated.flatMap(CanaryNotice.warning).map { [$0] } ?? []
         if case .created(_, let others) = response { warnings += others }
-        return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONDocument)
+        return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONValue)
     }
 
     /// Every task's lines on one stream, wherever it runs; those of one task in order.

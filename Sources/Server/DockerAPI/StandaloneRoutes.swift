@@ -61,7 +61,7 @@ extension EngineRoutes {
         if let body = try await request.decode(ContainerBody?.self) { wish.configuration = body.imageConfiguration }
         let id = try await node.runtime.commit(info.id, wish)
         await tell("commit", info, ["comment": wish.comment, "imageID": id, "imageRef": wish.reference ?? ""])
-        return try Self.json(["Id": .string(id)] as JSONDocument, .created)
+        return try Self.json(["Id": .string(id)] as JSONValue, .created)
     }
 
     private func createContainer(_ request: Request) async throws -> Response {
@@ -93,7 +93,7 @@ extension EngineRoutes {
         }
         try await node.createContainer(asked)
         let warnings = await node.runtime.warnings(about: asked)
-        return try Self.json(["Id": .string(creation.id), "Warnings": .strings(warnings)] as JSONDocument, .created)
+        return try Self.json(["Id": .string(creation.id), "Warnings": .strings(warnings)] as JSONValue, .created)
     }
 
     /// How often a name is drawn before a number is put after it.
@@ -111,7 +111,7 @@ extension EngineRoutes {
 
     private func pruneContainers(_ request: Request) async throws -> Response {
         let filters = try AgeAndLabels(try request.filters(AgeAndLabels.known), now: node.now())
-        var (removed, bytes): ([JSONDocument], Int64) = ([], 0)
+        var (removed, bytes): ([JSONValue], Int64) = ([], 0)
         for info in try await node.runtime.containers() {
             guard info.request?.standalone != nil, info.state == .exited || info.state == .created,
                 filters.match(info.labels, createdAt: info.createdAt), !(await node.isRestarting(info))
@@ -125,8 +125,8 @@ extension EngineRoutes {
         }
         return try Self.json(
             [
-                "ContainersDeleted": removed.isEmpty ? nil : .array(removed), "SpaceReclaimed": .integer(bytes),
-            ] as JSONDocument)
+                "ContainersDeleted": removed.isEmpty ? .null : .array(removed), "SpaceReclaimed": .integer(bytes),
+            ] as JSONValue)
     }
 
     // MARK: Attach

@@ -32,7 +32,7 @@ extension EngineRoutes {
             return Response(.ok)
         }
         router.on(.GET, "/swarm/unlockkey", access: .admin) { _ in
-            try Self.json(["UnlockKey": .string(try await node.unlockKey())] as JSONDocument)
+            try Self.json(["UnlockKey": .string(try await node.unlockKey())] as JSONValue)
         }
         router.on(.POST, "/swarm/unlock", access: .admin) { request in
             try await node.unlock(try await request.decode(SwarmUnlockBody.self).UnlockKey ?? "")
@@ -119,7 +119,7 @@ extension EngineRoutes {
         guard case .created(let id, _) = try await node.submit(.initializeSwarm(asked), as: request.principal) else {
             return Response(.ok)
         }
-        return .json(.ok, JSONText.quoted(id))
+        return .json(.ok, JSONString.quoted(id))
     }
 
     private func join(_ request: Request) async throws -> Response {

@@ -40,7 +40,7 @@ package struct TerminalRoute: Sendable {
             let options = ExecStart(isDetached: false, consoleSize: exec.request.consoleSize)
             streams = try await routes.node.runtime.startExec(exec.id, options)
         } catch {
-            return try await send(.result, Array("{\"Error\":\(JSONText.quoted(error.description))}".utf8), socket)
+            return try await send(.result, Array("{\"Error\":\(JSONString.quoted(error.description))}".utf8), socket)
         }
         defer {
             streams.detach()

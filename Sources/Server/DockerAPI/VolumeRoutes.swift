@@ -12,7 +12,7 @@ extension EngineRoutes {
             let filters = try request.filters(["name", "driver", "label", "dangling"])
             let found = try await matching(filters, request).shown(to: request.principal)
             return try Self.json(
-                ["Volumes": .array(found.map(Self.document)), "Warnings": nil] as JSONDocument)
+                ["Volumes": .array(found.map(Self.document)), "Warnings": .null] as JSONValue)
         }
         router.on(.GET, "/volumes/{name}", access: .viewer, stacks: .filtered) { request in
             let volume = try await local(to: request).volume(request.capture("name"))
@@ -92,8 +92,8 @@ extension EngineRoutes {
         }
         return try Self.json(
             [
-                "VolumesDeleted": removed.isEmpty ? nil : .strings(removed), "SpaceReclaimed": .integer(bytes),
-            ] as JSONDocument)
+                "VolumesDeleted": removed.isEmpty ? .null : .strings(removed), "SpaceReclaimed": .integer(bytes),
+            ] as JSONValue)
     }
 
     private func publish(_ action: String, _ name: String, driver: String) async {
@@ -103,12 +103,12 @@ extension EngineRoutes {
                 time: node.now()))
     }
 
-    private static func document(_ volume: VolumeInfo) -> JSONDocument {
+    private static func document(_ volume: VolumeInfo) -> JSONValue {
         [
             "CreatedAt": .time(volume.createdAt), "Driver": .string(volume.driver),
-            "Labels": volume.labels.isEmpty ? nil : .labels(volume.labels),
+            "Labels": volume.labels.isEmpty ? .null : .labels(volume.labels),
             "Mountpoint": .string(volume.mountpoint), "Name": .string(volume.name),
-            "Options": volume.options.isEmpty ? nil : .labels(volume.options), "Scope": .string(volume.scope),
+            "Options": volume.options.isEmpty ? .null : .labels(volume.options), "Scope": .string(volume.scope),
         ]
     }
 }

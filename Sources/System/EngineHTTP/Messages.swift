@@ -1,5 +1,6 @@
 package import NIOCore
 package import NIOHTTP1
+import SwarmCore
 package import SwarmModel
 
 /// Who is at the other end.
@@ -81,7 +82,7 @@ package struct Response: Sendable {
     package static let jsonHeaders: HTTPHeaders = ["Content-Type": "application/json"]
 
     package static func error(_ status: HTTPResponseStatus, _ message: String) -> Response {
-        .json(status, "{\"message\":\(JSONText.quoted(message))}")
+        .json(status, "{\"message\":\(JSONString.quoted(message))}")
     }
 }
 
@@ -153,26 +154,4 @@ package struct RawConnection: Sendable {
     package let output: BodyWriter
 
     package init(input: RequestBody, output: BodyWriter) { (self.input, self.output) = (input, output) }
-}
-
-/// JSON strings, for the few bodies that are written by hand.
-package enum JSONText {
-    /// The text in quotation marks, escaped as RFC 8259 §7 demands and no further, as Go without HTML escaping does.
-    package static func quoted(_ text: String) -> String {
-        var result = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": result += "\\\""
-            case "\\": result += "\\\\"
-            case "\n": result += "\\n"
-            case "\r": result += "\\r"
-            case "\t": result += "\\t"
-            case _ where scalar.value < 0x20:
-                let digits = String(scalar.value, radix: 16)
-                result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result + "\""
-    }
 }

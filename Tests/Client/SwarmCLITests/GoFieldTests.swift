@@ -1,5 +1,6 @@
 import SwarmCLI
 import SwarmClient
+import SwarmCore
 import Testing
 
 @Suite struct GoFieldTests {

@@ -40,6 +40,7 @@ import Testing
     }
 
     @Test func `a stored object without a declaration cannot be encoded`() {
-        #expect(throws: SwarmError.self) { try OrderedJSON.encode(JSONDocument.value(Network(id: "n"))) }
+        #expect(throws: SwarmError.self) { try OrderedJSON.encode([Network(id: "n")]) }
+        #expect(JSONValue.value(Network(id: "n")) == .null)
     }
 }

@@ -7,7 +7,7 @@ import Testing
 
 /// What `docker ps` and `docker inspect` show of containers.
 @Suite struct ContainerDocumentsTests {
-    private static func text(_ document: JSONDocument) throws -> String {
+    private static func text(_ document: JSONValue) throws -> String {
         String(decoding: try OrderedJSON.encode(document), as: UTF8.self)
     }
 

@@ -23,15 +23,16 @@ struct GELFEncoder: MessageEncoder {
             "_created": envelope.createdAt.description,
         ]
         for (key, value) in envelope.attributes { fields[key.hasPrefix("_") ? key : "_" + key] = value }
-        head = Array(#"{"version":"1.1","host":\#(JSONString.quoted(envelope.hostname)),"short_message":""#.utf8)
-        tail = Array(",\(JSONString.members(fields))}".utf8)
+        let host: String = JSONString.quoted(envelope.hostname, style: .log)
+        head = Array(#"{"version":"1.1","host":\#(host),"short_message":""#.utf8)
+        tail = Array(",\(JSONString.members(fields, style: .log))}".utf8)
         salt = Int64(envelope.containerID.prefix(15), radix: 16) ?? 0
     }
 
     func encode(_ line: LogLine, fragment: FragmentCounter.Fragment?) -> CollectorMessage? {
         guard !line.text.isEmpty else { return nil }
         var message = head
-        JSONString.escape(line.text[...], to: &message)
+        JSONString.escape(line.text.span, style: .log, to: &message)
         message += #"","timestamp":\#(line.time.seconds)"#.utf8
         message.appendFraction(line.time.fraction / 1_000_000, digits: 3)
         message += #","level":\#(line.severity)"#.utf8

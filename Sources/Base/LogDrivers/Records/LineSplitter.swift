@@ -1,4 +1,5 @@
 package import Ports
+import SwarmCore
 
 /// Splits one output stream of a container into lines, and long lines into fragments.
 package struct LineSplitter: Sendable {
@@ -18,7 +19,7 @@ package struct LineSplitter: Sendable {
         var lines: [ArraySlice<UInt8>] = []
         while true {
             let window = rest.prefix(Self.fragmentBytesMax)
-            let newline = ByteWord.firstIndex(in: window, from: window.startIndex) { $0.equal(to: "\n") }
+            let newline = ByteWord.firstIndex(of: "\n", in: window)
             if newline < window.endIndex {
                 lines.append(rest[..<newline])
                 rest = rest[(newline + 1)...]

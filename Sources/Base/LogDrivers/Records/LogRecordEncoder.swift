@@ -23,7 +23,7 @@ package struct LogRecordEncoder: Sendable {
         switch format {
         case .text: (isJSON, attributes) = (false, "")
         case .json(let pairs):
-            (isJSON, attributes) = (true, pairs.isEmpty ? "" : #","attrs":{\#(JSONString.members(pairs))}"#)
+            (isJSON, attributes) = (true, pairs.isEmpty ? "" : #","attrs":{\#(JSONString.members(pairs, style: .log))}"#)
         }
     }
 
@@ -42,7 +42,7 @@ package struct LogRecordEncoder: Sendable {
             return output.append(UInt8(ascii: "\n"))
         }
         output.append(contentsOf: Self.head)
-        JSONString.escape(text, hasShortTab: false, to: &output)
+        JSONString.escape(text.span, style: .logFile, to: &output)
         output.append(contentsOf: middle)
         output.appendFraction(time.fraction, digits: 9)
         output.append(contentsOf: Self.tail)
@@ -80,4 +80,11 @@ extension [UInt8] {
         append(UInt8(ascii: "."))
         appendDecimal(rest, width: digits)
     }
+}
+
+extension JSONString.Style {
+    /// Docker's escapes in GELF messages and in what describes a log.
+    package static let log = Self(escapesMarkup: true, escapesSeparators: true)
+    /// In the text of a `json-file` record, Docker writes a tab as `\u0009`.
+    static let logFile = Self(lettered: "\n\r", escapesMarkup: true, escapesSeparators: true)
 }

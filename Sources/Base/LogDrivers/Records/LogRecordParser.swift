@@ -23,7 +23,9 @@ package struct LogRecordParser: Sendable {
 
     private mutating func parseJSON(_ members: ArraySlice<UInt8>) -> LogLine? {
         var rest = members
-        guard var text = JSONString.unescape(&rest), rest.suffix(Self.tail.count).elementsEqual(Self.tail) else {
+        var text: [UInt8] = []
+        text.reserveCapacity(rest.count)
+        guard JSONString.unescape(&rest, into: &text), rest.suffix(Self.tail.count).elementsEqual(Self.tail) else {
             return nil
         }
         let isOutput = rest.starts(with: Self.standardOutput)

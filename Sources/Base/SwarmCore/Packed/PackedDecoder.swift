@@ -323,7 +323,7 @@ private struct PackedMapReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
         try inner(key).unkeyedContainer()
     }
-    func superDecoder() throws -> any Decoder { try inner(PackedKey("super")) }
+    func superDecoder() throws -> any Decoder { try inner(AnyKey("super")) }
     func superDecoder(forKey key: Key) throws -> any Decoder { try inner(key) }
 }
 

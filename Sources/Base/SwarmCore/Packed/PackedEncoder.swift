@@ -240,7 +240,7 @@ private struct PackedMapWriter<Key: CodingKey>: KeyedEncodingContainerProtocol {
     mutating func nestedUnkeyedContainer(forKey key: Key) -> any UnkeyedEncodingContainer {
         nested(key).unkeyedContainer()
     }
-    mutating func superEncoder() -> any Encoder { nested(PackedKey("super")) }
+    mutating func superEncoder() -> any Encoder { nested(AnyKey("super")) }
     mutating func superEncoder(forKey key: Key) -> any Encoder { nested(key) }
 }
 
@@ -284,12 +284,4 @@ private struct PackedListWriter: UnkeyedEncodingContainer {
     }
     mutating func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { nested().unkeyedContainer() }
     mutating func superEncoder() -> any Encoder { nested() }
-}
-
-struct PackedKey: CodingKey {
-    let stringValue: String
-    init(_ text: String) { stringValue = text }
-    init?(stringValue: String) { self.stringValue = stringValue }
-    init?(intValue: Int) { stringValue = String(intValue) }
-    var intValue: Int? { Int(stringValue) }
 }

@@ -62,10 +62,8 @@ package struct DockerContext: Sendable, Equatable {
 extension JSONValue {
     /// This object with one member replaced, added or, for nil, removed.
     func setting(_ key: String, to value: JSONValue?) -> JSONValue {
-        var members = members
-        let index = members.firstIndex { $0.key == key } ?? members.count
-        members.removeAll { $0.key == key }
-        if let value { members.insert(JSONMember(key, value), at: index) }
-        return .object(members)
+        var object = self
+        object[key] = value
+        return object
     }
 }

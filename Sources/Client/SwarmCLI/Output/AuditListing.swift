@@ -1,4 +1,5 @@
 package import SwarmClient
+package import SwarmCore
 
 /// Prints audit records as they arrive: as a table, as JSON lines, or through a template.
 package struct AuditListing {

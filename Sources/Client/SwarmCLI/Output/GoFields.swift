@@ -1,5 +1,6 @@
 import GoTemplate
 import SwarmClient
+import SwarmCore
 
 /// Docker's client runs `--format` templates on Go structs, and ours run on JSON. These methods supply the struct
 /// fields that the JSON lacks. A template calls one only when the object has no member of that name.

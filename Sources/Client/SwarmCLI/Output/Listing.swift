@@ -1,6 +1,6 @@
 package import GoTemplate
 package import SwarmClient
-import SwarmCore
+package import SwarmCore
 
 /// One column of a list: the name that templates know and the title over it.
 package struct Column: Sendable {

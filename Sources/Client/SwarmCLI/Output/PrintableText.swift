@@ -1,4 +1,5 @@
 import SwarmClient
+import SwarmCore
 
 extension String {
     /// Spells out, as JSON does, the characters that would end a line, move the cursor or reverse the text.

@@ -1,5 +1,6 @@
 import GoTemplate
 import SwarmClient
+import SwarmCore
 
 /// `json` for a document: templates' maps have no order, so members are put back into the order that they had in it.
 struct MemberOrder: Sendable {

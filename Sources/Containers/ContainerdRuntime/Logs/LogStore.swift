@@ -95,8 +95,9 @@ struct LogStore {
         let container = JSONString.members([
             "ID": origin.containerID, "Name": "/" + origin.name, "Created": origin.createdAt.description,
             "Image": origin.imageID, "LogPath": logPath,
-        ])
-        let (image, labels) = (JSONString.quoted(origin.imageName), JSONString.members(origin.labels))
+        ], style: .log)
+        let image = JSONString.quoted(origin.imageName, style: .log)
+        let labels = JSONString.members(origin.labels, style: .log)
         let text = #"{"Config":{"Image":\#(image),"Labels":{\#(labels)}},\#(container)}"# + "\n"
         guard FileManager.default.contents(atPath: path) != Data(text.utf8) else { return }
         // On a full disk, the log itself is lost too.

@@ -25,23 +25,16 @@ package enum ImagePolicyDocument {
         return policy
     }
 
-    private struct FieldName: CodingKey {
-        var stringValue: String
-        var intValue: Int? { nil }
-        init(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
-    }
-
     private struct FieldCheck: Decodable {
         init(from decoder: any Decoder) throws {
-            let policy = try decoder.container(keyedBy: FieldName.self)
+            let policy = try decoder.container(keyedBy: AnyKey.self)
             try Self.check(policy.allKeys, known: ImagePolicy.CodingKeys.allCases.map(\.rawValue))
-            let key = FieldName(stringValue: ImagePolicy.CodingKeys.scanner.rawValue)
-            guard let scanner = try? policy.nestedContainer(keyedBy: FieldName.self, forKey: key) else { return }
+            let key = AnyKey(stringValue: ImagePolicy.CodingKeys.scanner.rawValue)
+            guard let scanner = try? policy.nestedContainer(keyedBy: AnyKey.self, forKey: key) else { return }
             try Self.check(scanner.allKeys, known: ImageScanner.CodingKeys.allCases.map(\.rawValue))
         }
 
-        private static func check(_ fields: [FieldName], known: [String]) throws(SwarmError) {
+        private static func check(_ fields: [AnyKey], known: [String]) throws(SwarmError) {
             guard let unknown = fields.map(\.stringValue).sorted().first(where: { !known.contains($0) }) else { return }
             throw ImagePolicy.invalid(
                 "unknown field \(String(unknown.prefix(64)).debugDescription): use \(known.joined(separator: ", "))")

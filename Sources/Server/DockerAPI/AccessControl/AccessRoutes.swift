@@ -106,7 +106,7 @@ package struct AccessRoutes: Sendable {
     ) async throws -> Body {
         let data = Data(try await request.body.collect(upTo: bodyBytesMax).readableBytesView)
         let names = fields.map(\.stringValue)
-        guard let given = try? JSONDecoder().decode([String: AnyValue].self, from: data),
+        guard let given = try? JSONDecoder().decode([String: WellFormed].self, from: data),
             given.keys.allSatisfy(names.contains), let body = try? JSONDecoder().decode(type, from: data)
         else {
             throw SwarmError(
@@ -115,10 +115,6 @@ package struct AccessRoutes: Sendable {
                     + "\(names.joined(separator: ", ")). Stacks is a list of strings, and the others are strings")
         }
         return body
-    }
-
-    private struct AnyValue: Decodable {
-        init(from decoder: any Decoder) {}
     }
 
     private static func json(_ value: some Encodable, _ status: HTTPResponseStatus = .ok) throws -> Response {

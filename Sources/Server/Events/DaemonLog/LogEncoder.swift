@@ -56,27 +56,17 @@ package struct LogEncoder: Sendable {
 
     /// JSON's escapes, which logfmt parsers also read.
     private static func escaped(_ text: String) -> String {
-        var result = ""
+        var result: [UInt8] = []
         for scalar in text.unicodeScalars {
-            let piece = escaped(scalar)
-            guard result.utf8.count + piece.utf8.count <= maximumValueBytes else { return result + "..." }
-            result += piece
+            let count: Int = result.count
+            switch scalar.value {
+            // Also control characters, Unicode's line separators, and the characters that change the direction of text.
+            case 0x22, 0x5C, 0..<0x20, 0x7F...0x9F, 0x061C, 0x200E, 0x200F, 0x2028...0x202E, 0x2066...0x2069:
+                JSONString.appendEscape(of: UInt16(scalar.value), to: &result)
+            default: UTF8.encode(scalar) { result.append($0) }
+            }
+            if result.count > maximumValueBytes { return String(decoding: result[..<count], as: UTF8.self) + "..." }
         }
-        return result
-    }
-
-    private static func escaped(_ scalar: Unicode.Scalar) -> String {
-        switch scalar.value {
-        case 0x22: return "\\\""
-        case 0x5C: return "\\\\"
-        case 0x09: return "\\t"
-        case 0x0A: return "\\n"
-        case 0x0D: return "\\r"
-        // Control characters, Unicode's line separators, and the characters that change the direction of text.
-        case 0..<0x20, 0x7F...0x9F, 0x061C, 0x200E, 0x200F, 0x2028...0x202E, 0x2066...0x2069:
-            let digits = String(scalar.value, radix: 16)
-            return "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-        default: return String(scalar)
-        }
+        return String(decoding: result, as: UTF8.self)
     }
 }

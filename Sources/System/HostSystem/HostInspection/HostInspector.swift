@@ -102,14 +102,11 @@ package enum HostInspector {
         let translated = saved.flatMap { IPTablesListing.parse($0, command: "iptables-nft") }
         if let translated { host.firewalls.append(translated) }
         guard let nft = SystemProgram("nft") else { return host.firewallErrors.append("nft is not installed") }
-        func decode(_ text: String?) -> NFTablesListing? {
-            text.flatMap { try? JSONDecoder().decode(NFTablesListing.self, from: Data($0.utf8)) }
-        }
-        guard let tables = decode(nft.output("--json", "list", "tables"))?.tables else {
+        guard let tables = nft.output("--json", "list", "tables").flatMap(NFTablesListing.init)?.tables else {
             return host.firewallErrors.append("`nft list tables` failed")
         }
         for (family, name) in tables {
-            guard let listing = decode(nft.output("--json", "list", "table", family, name)) else {
+            guard let listing = nft.output("--json", "list", "table", family, name).flatMap(NFTablesListing.init) else {
                 host.firewallErrors.append("`nft list table \(family) \(name)` failed")
                 continue
             }

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import SwarmCore
 
 /// Credentials for one registry.
 package struct Login: Sendable, Equatable {
@@ -41,15 +42,8 @@ package struct Login: Sendable, Equatable {
 struct StringFields: Decodable {
     private var values: [String: String] = [:]
 
-    private struct Name: CodingKey {
-        var stringValue: String
-        var intValue: Int? { nil }
-        init(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
-    }
-
     init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: Name.self)
+        let container = try decoder.container(keyedBy: AnyKey.self)
         for key in container.allKeys {
             values[key.stringValue.lowercased()] = try? container.decode(String.self, forKey: key)
         }

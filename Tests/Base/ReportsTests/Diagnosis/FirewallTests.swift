@@ -44,7 +44,7 @@ import Testing
             ].filter { !$0.isEmpty } + rules.map { #"{"rule": {"chain": "\#($0)", "expr": [\#($1)]}}"# }
         let text = #"{"nftables": [\#(items.joined(separator: ","))]}"#
         var node = SampleNode()
-        node.host.firewalls = [try #require(JSONDecoder().decode(NFTablesListing.self, from: Data(text.utf8)).firewall)]
+        node.host.firewalls = [try #require(NFTablesListing(text)?.firewall)]
         return node
     }
 

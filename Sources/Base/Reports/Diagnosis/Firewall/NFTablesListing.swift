@@ -1,8 +1,13 @@
 import SwarmCore
 
 /// The output of `nft --json list ...`, as described in libnftables-json(5).
-package struct NFTablesListing: Sendable, Decodable {
-    private var nftables: [Value]
+package struct NFTablesListing: Sendable {
+    private var nftables: [JSONValue]
+
+    package init?(_ text: String) {
+        guard case .array(let items)? = (try? JSONValue(parsing: Array(text.utf8)))?["nftables"] else { return nil }
+        nftables = items
+    }
 
     /// The family and name of each table that can filter IPv4 packets of the host, except swarmd's own.
     package var tables: [(family: String, name: String)] {
@@ -19,7 +24,7 @@ package struct NFTablesListing: Sendable, Decodable {
     package var firewall: Firewall? {
         guard let (family, table) = tables.first else { return nil }
         var firewall = Firewall(tool: .nftables(family: family, table: table))
-        var sets: [String: [Value]] = [:]
+        var sets: [String: [JSONValue]] = [:]
         for item in nftables {
             if let set = item["set"] ?? item["map"], let name = set["name"]?.text {
                 sets["@" + name] = set["elem"]?.items ?? []
@@ -36,8 +41,8 @@ package struct NFTablesListing: Sendable, Decodable {
     }
 
     /// One rule, or one for each entry of a verdict map.
-    private static func rules(_ statements: [Value], _ sets: [String: [Value]]) -> [Firewall.Rule] {
-        func elements(_ value: Value?) -> [Value] {
+    private static func rules(_ statements: [JSONValue], _ sets: [String: [JSONValue]]) -> [Firewall.Rule] {
+        func elements(_ value: JSONValue?) -> [JSONValue] {
             value?.text.flatMap { sets[$0] } ?? (value?["set"] ?? value)?.items ?? []
         }
         var conditions: [Firewall.Match] = []
@@ -60,7 +65,7 @@ package struct NFTablesListing: Sendable, Decodable {
         return []
     }
 
-    private static func verdict(_ statement: Value) -> Firewall.Verdict? {
+    private static func verdict(_ statement: JSONValue) -> Firewall.Verdict? {
         if statement["accept"] != nil || statement["queue"] != nil { return .accept }
         if statement["drop"] != nil || statement["reject"] != nil { return .drop }
         if statement["return"] != nil { return .return }
@@ -68,7 +73,7 @@ package struct NFTablesListing: Sendable, Decodable {
         return statement["goto"]?["target"]?.text.map { .goto($0) }
     }
 
-    private static func matches(_ left: Value?, _ elements: [Value], _ operation: String) -> [Firewall.Match] {
+    private static func matches(_ left: JSONValue?, _ elements: [JSONValue], _ operation: String) -> [Firewall.Match] {
         let header = left?["payload"]?["protocol"]?.text
         let field = left?["payload"]?["field"] ?? left?["meta"]?["key"] ?? left?["ct"]?["key"]
         let values = elements.map { $0["elem"]?["val"] ?? $0 }
@@ -95,43 +100,20 @@ package struct NFTablesListing: Sendable, Decodable {
         guard let header, !["ip", "th", "ether"].contains(header) else { return [compared] }
         return [.transport([header]), compared]
     }
+}
 
-    /// Any JSON value.
-    private enum Value: Sendable, Decodable {
-        case string(String)
-        case number(Int)
-        case array([Value])
-        case object([String: Value])
-        case other
+extension JSONValue {
+    /// The elements of an array; any other value stands for an array of itself.
+    fileprivate var items: [JSONValue] { if case .array(let items) = self { items } else { [self] } }
 
-        init(from decoder: any Decoder) throws {
-            let container = try decoder.singleValueContainer()
-            if let members = try? container.decode([String: Value].self) {
-                self = .object(members)
-            } else if let text = try? container.decode(String.self) {
-                self = .string(text)
-            } else if let items = try? container.decode([Value].self) {
-                self = .array(items)
-            } else {
-                self = (try? container.decode(Int.self)).map { .number($0) } ?? .other
-            }
-        }
+    fileprivate var ports: ClosedRange<UInt16>? {
+        let bounds = (self["range"] ?? self).items.compactMap { $0.integer.flatMap { UInt16(exactly: $0) } }
+        guard let first = bounds.first, let last = bounds.last, first <= last else { return nil }
+        return first...last
+    }
 
-        subscript(key: String) -> Value? { if case .object(let members) = self { members[key] } else { nil } }
-        var text: String? { if case .string(let text) = self { text } else { nil } }
-        var integer: Int? { if case .number(let number) = self { number } else { nil } }
-        /// The elements of an array; any other value stands for an array of itself.
-        var items: [Value] { if case .array(let items) = self { items } else { [self] } }
-
-        var ports: ClosedRange<UInt16>? {
-            let bounds = (self["range"] ?? self).items.compactMap { $0.integer.flatMap { UInt16(exactly: $0) } }
-            guard let first = bounds.first, let last = bounds.last, first <= last else { return nil }
-            return first...last
-        }
-
-        var subnet: IPv4Subnet? {
-            guard let address = (self["prefix"]?["addr"] ?? self).text else { return nil }
-            return IPv4Subnet("\(address)/\(self["prefix"]?["len"]?.integer ?? 32)")
-        }
+    fileprivate var subnet: IPv4Subnet? {
+        guard let address = (self["prefix"]?["addr"] ?? self).text else { return nil }
+        return IPv4Subnet("\(address)/\(self["prefix"]?["len"]?.integer ?? 32)")
     }
 }

@@ -1,5 +1,6 @@
 import APITypes
 import SwarmClient
+import SwarmCore
 import SwarmModel
 
 /// `swarmctl certificate-role …`.

@@ -1,5 +1,5 @@
 package import SwarmClient
-import SwarmCore
+package import SwarmCore
 import SwarmModel
 
 /// `swarmctl service stats`.

@@ -1,5 +1,5 @@
 package import SwarmClient
-import SwarmCore
+package import SwarmCore
 
 /// `swarmctl system …`.
 extension SystemVerbs {

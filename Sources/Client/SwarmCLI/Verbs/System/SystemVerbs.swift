@@ -1,6 +1,6 @@
 import GoTemplate
 package import SwarmClient
-import SwarmCore
+package import SwarmCore
 import SwarmModel
 
 /// `swarmctl version`, `info` and `events`.

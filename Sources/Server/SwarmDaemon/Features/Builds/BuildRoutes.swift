@@ -53,7 +53,7 @@ enum BuildRoutes {
                     try await announce(image, job.options, isQuiet: isQuiet, to: writer, api)
                 } catch let error as SwarmError {
                     RequestNotes.current?.change { $0.hasFailed = true }
-                    let text = JSONText.quoted(error.description)
+                    let text = JSONString.quoted(error.description)
                     try await writer.write("{\"errorDetail\":{\"message\":\(text)},\"error\":\(text)}\r\n")
                 }
             })

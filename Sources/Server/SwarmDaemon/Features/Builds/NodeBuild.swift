@@ -22,7 +22,7 @@ struct NodeBuild: BuildNode {
     var forbidsHostPaths: Bool { permit.forbidsHostPaths }
     var forbidsHostNetwork: Bool { permit.forbidsHostNetwork }
 
-    static func message(_ text: String) -> String { "{\"stream\":\(JSONText.quoted(text))}\r\n" }
+    static func message(_ text: String) -> String { "{\"stream\":\(JSONString.quoted(text))}\r\n" }
 
     func report(_ text: String) async throws { try await writer?.write(Self.message(text)) }
 

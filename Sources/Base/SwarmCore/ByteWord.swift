@@ -1,5 +1,5 @@
-/// Eight bytes that are tested at once, which makes searches in log lines faster.
-struct ByteWord {
+/// Eight bytes that are tested at once, which makes searches in text faster.
+package struct ByteWord {
     private static let lowBits: UInt64 = 0x0101_0101_0101_0101
     private static let highBits: UInt64 = 0x8080_8080_8080_8080
 
@@ -12,11 +12,15 @@ struct ByteWord {
         ByteWord(bits: bits ^ (Self.lowBits &* UInt64(character.value))).below(1)
     }
 
+    /// The index of the first such ASCII character, or the end index.
+    package static func firstIndex(of character: Unicode.Scalar, in text: ArraySlice<UInt8>) -> Int {
+        text.startIndex + firstIndex(in: text.span, from: 0) { $0.equal(to: character) }
+    }
+
     /// The index of the first byte from `start` on that `mask` marks, or the end index.
     @inline(__always)
-    static func firstIndex(in text: ArraySlice<UInt8>, from start: Int, where mask: (ByteWord) -> UInt64) -> Int {
-        let bytes: Span<UInt8> = text.span
-        var offset: Int = start - text.startIndex
+    static func firstIndex(in bytes: Span<UInt8>, from start: Int, where mask: (ByteWord) -> UInt64) -> Int {
+        var offset: Int = start
         while offset < bytes.count {
             var word: ByteWord = ByteWord()
             if bytes.count - offset >= 8 {
@@ -25,9 +29,9 @@ struct ByteWord {
                 for index in offset..<bytes.count { word.bits |= UInt64(bytes[index]) &<< (8 &* (index - offset)) }
             }
             let found: UInt64 = mask(word)
-            if found != 0 { return min(text.startIndex + offset + found.trailingZeroBitCount / 8, text.endIndex) }
+            if found != 0 { return min(offset + found.trailingZeroBitCount / 8, bytes.count) }
             offset += 8
         }
-        return text.endIndex
+        return bytes.count
     }
 }

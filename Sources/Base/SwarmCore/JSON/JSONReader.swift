@@ -1,0 +1,97 @@
+extension JSONValue {
+    /// Parses one JSON text (RFC 8259).
+    package init(parsing bytes: [UInt8]) throws(SwarmError) {
+        var reader = JSONReader(rest: bytes[...])
+        self = try reader.document()
+    }
+}
+
+/// A recursive-descent reader; nesting is bounded so that no answer exhausts the stack.
+private struct JSONReader {
+    /// Deepest nesting that is read; Docker's objects stay below 20.
+    static let depthMax = 200
+
+    /// What is not read yet.
+    var rest: ArraySlice<UInt8>
+
+    mutating func document() throws(SwarmError) -> JSONValue {
+        let value = try value(depth: 0)
+        skipSpace()
+        guard rest.isEmpty else { throw malformed() }
+        return value
+    }
+
+    private func malformed() -> SwarmError {
+        SwarmError(.unknown, "the daemon's response is not JSON: unexpected byte at offset \(rest.startIndex)")
+    }
+
+    private var next: UInt8? { rest.first }
+
+    private mutating func skipSpace() { rest = rest.drop { $0 == 0x20 || $0 == 0x09 || $0 == 0x0a || $0 == 0x0d } }
+
+    private mutating func take(_ text: String) -> Bool {
+        guard rest.starts(with: text.utf8) else { return false }
+        rest = rest.dropFirst(text.utf8.count)
+        return true
+    }
+
+    private mutating func value(depth: Int) throws(SwarmError) -> JSONValue {
+        guard depth < Self.depthMax else { throw malformed() }
+        skipSpace()
+        switch next {
+        case UInt8(ascii: "{"): return try object(depth: depth)
+        case UInt8(ascii: "["): return try array(depth: depth)
+        case UInt8(ascii: "\""): return .string(try string())
+        case UInt8(ascii: "t"): if take("true") { return .bool(true) }
+        case UInt8(ascii: "f"): if take("false") { return .bool(false) }
+        case UInt8(ascii: "n"): if take("null") { return .null }
+        case let byte? where byte == UInt8(ascii: "-") || (0x30...0x39).contains(byte): return number()
+        default: break
+        }
+        throw malformed()
+    }
+
+    private mutating func number() -> JSONValue {
+        let digits = rest.prefix { "0123456789+-.eE".utf8.contains($0) }
+        rest = rest[digits.endIndex...]
+        return .number(String(decoding: digits, as: UTF8.self))
+    }
+
+    private mutating func array(depth: Int) throws(SwarmError) -> JSONValue {
+        rest = rest.dropFirst()
+        var elements: [JSONValue] = []
+        skipSpace()
+        if take("]") { return .array([]) }
+        while true {
+            elements.append(try value(depth: depth + 1))
+            skipSpace()
+            if take("]") { return .array(elements) }
+            guard take(",") else { throw malformed() }
+        }
+    }
+
+    private mutating func object(depth: Int) throws(SwarmError) -> JSONValue {
+        rest = rest.dropFirst()
+        var members: [JSONMember] = []
+        skipSpace()
+        if take("}") { return .object([]) }
+        while true {
+            skipSpace()
+            guard next == UInt8(ascii: "\"") else { throw malformed() }
+            let key = try string()
+            skipSpace()
+            guard take(":") else { throw malformed() }
+            members.append(JSONMember(key, try value(depth: depth + 1)))
+            skipSpace()
+            if take("}") { return .object(members) }
+            guard take(",") else { throw malformed() }
+        }
+    }
+
+    private mutating func string() throws(SwarmError) -> String {
+        rest = rest.dropFirst()
+        var text: [UInt8] = []
+        guard JSONString.unescape(&rest, into: &text) else { throw malformed() }
+        return String(decoding: text, as: UTF8.self)
+    }
+}
