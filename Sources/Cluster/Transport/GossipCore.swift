@@ -44,7 +44,7 @@ final class GossipCore {
     private var asking: [UInt64: GossipStream] = [:]
     private var nextTicket: UInt64 = 0
     private var isShutDown = false
-    private var limiter = LogLimiter()
+    private var limiter = RateLimiter.logTopics
 
     init(
         loop: any EventLoop, place: Place, ring: KeyRing, identity: NodeIdentity, counters: GossipCounters,

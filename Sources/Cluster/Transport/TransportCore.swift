@@ -46,7 +46,7 @@ final class TransportCore {
     var closed: EventLoopPromise<Result<Void, SwarmError>>?
     var nextCall: UInt64
     var generator = SystemRandomNumberGenerator()
-    var limiter = LogLimiter()
+    var limiter = RateLimiter.logTopics
 
     init(
         loop: any EventLoop, configuration: PeerTransport.Configuration, identity: NodeIdentity,

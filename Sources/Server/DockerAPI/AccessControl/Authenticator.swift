@@ -20,12 +20,14 @@ package enum ListenerPolicy: Sendable, Equatable {
 package final class Authenticator: Sendable {
     /// How long a request waits for a quorum to confirm its token, and how long a stream survives without that.
     package static let defaultTimeout: Duration = .seconds(5)
+    /// Of failed authentications, for each source.
+    private static let failureLimit = RateLimiter(burst: 30, interval: .seconds(1), keysMax: 4096, overflow: .share)
 
     private let cache: AccessTableCache
     private let certificates: CertificateLookup
     private let timestamp: @Sendable () -> Timestamp
     private let timeout: Duration
-    private let limiter = Mutex(FailureLimiter())
+    private let limiter = Mutex(Authenticator.failureLimit)
 
     package init(
         _ cache: AccessTableCache, timeout: Duration = defaultTimeout,
@@ -108,12 +110,22 @@ package final class Authenticator: Sendable {
     private func limited(_ error: APIError, _ identity: Principal.Identity, _ policy: ListenerPolicy) -> APIError {
         let source =
             if case .service(let grant) = policy { "service \(grant.service)" } else {
-                FailureLimiter.source(of: identity)
+                Self.source(of: identity)
             }
         let now = cache.now()
-        if limiter.withLock({ $0.admit(source, at: now) }) { return error }
+        if limiter.withLock({ $0.admits(source, at: now) }) { return error }
         return APIError(
             .tooManyRequests, "too many failed authentications from this client: wait, and use a valid token")
+    }
+
+    /// What a client cannot change by connecting again: its user, or its address without the port.
+    private static func source(of identity: Principal.Identity) -> String {
+        switch identity {
+        case .unix(let uid, _, _): "user \(uid)"
+        case .certificate(_, let address), .tcp(let address):
+            String(address[..<(address.lastIndex(of: ":") ?? address.endIndex)])
+        case .daemon: "swarmd"
+        }
     }
 }
 

@@ -17,8 +17,7 @@ package struct RefusalLimiter: Sendable {
         var status = 0
     }
 
-    /// When the allowance will be whole again.
-    private var fullAt: Instant?
+    private var allowance = RateLimiter(burst: burst, interval: spacing)
     private var summaries: [Key: AuditRecord] = [:]
     private var summariesAt = Instant.zero
 
@@ -26,11 +25,7 @@ package struct RefusalLimiter: Sendable {
 
     /// Returns true if the record is to be written, and counts it otherwise.
     package mutating func admit(_ record: AuditRecord, at now: Instant) -> Bool {
-        let next = max(fullAt ?? now, now) + Self.spacing
-        guard next - now > Self.spacing * Self.burst else {
-            fullAt = next
-            return true
-        }
+        if allowance.admits(at: now) { return true }
         if summaries.isEmpty { summariesAt = now + Self.summaryInterval }
         var summary = record
         var key = Key(actor: record.actor, source: Self.source(record), action: record.action, status: record.status)

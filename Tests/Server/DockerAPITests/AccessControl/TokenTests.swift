@@ -107,7 +107,7 @@ import Testing
 
     @Test func `failures are limited by source, and a valid token still passes`() async {
         let (token, wrong) = (swarm.addToken("ci"), FakeSwarm().addToken("ci"))
-        for port in 0..<FailureLimiter.burst {
+        for port in 0..<30 {
             #expect(
                 await authenticator.verdict(wrong, from: .tcp(address: "[IPv4]192.0.2.1/192.0.2.1:\(port)")) == "401")
         }
@@ -116,18 +116,9 @@ import Testing
         #expect(await authenticator.verdict(token, from: remote) == "viewer")
         #expect(await authenticator.verdict(wrong) == "401")
         #expect(swarm.with { $0.fetches } == 1)
-        swarm.advance(FailureLimiter.interval)
+        swarm.advance(.seconds(1))
         #expect(await authenticator.verdict(wrong, from: remote) == "401")
         #expect(await authenticator.verdict(wrong, from: remote) == "429")
-    }
-
-    @Test func `the limiter's memory is bounded, and sources beyond it share an allowance`() {
-        var limiter = FailureLimiter()
-        let admitted = (0..<3 * FailureLimiter.sourcesMax).count { limiter.admit("\($0)", at: .zero) }
-        #expect(admitted == FailureLimiter.sourcesMax + FailureLimiter.burst)
-        #expect(limiter.sourceCount == FailureLimiter.sourcesMax + 1)
-        let isAdmittedLater = limiter.admit("new", at: .zero + .seconds(60))
-        #expect(isAdmittedLater && limiter.sourceCount == 1)
     }
 
     @Test(arguments: [false, true]) func `a stream ends at revocation and at expiry`(expires: Bool) async throws {
