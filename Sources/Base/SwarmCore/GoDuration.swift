@@ -1,53 +1,49 @@
 /// Lengths of time in Go's notation: `1m30s`, `500ms`.
 package enum GoDuration {
-    private static let units: [String: Double] = [
-        "ns": 1, "us": 1e3, "µs": 1e3, "μs": 1e3, "ms": 1e6, "s": 1e9, "m": 60e9, "h": 3600e9,
-    ]
-
-    /// Nanoseconds.
-    package static func parse(_ text: String) throws(SwarmError) -> Int64 {
-        var rest = Substring(text)
-        var sign: Int64 = 1
-        if let first = rest.first, first == "-" || first == "+" {
-            sign = first == "-" ? -1 : 1
-            rest = rest.dropFirst()
-        }
-        if rest == "0" { return 0 }
-        guard !rest.isEmpty else { throw SwarmError(.invalidArgument, "time: invalid duration \"\(text)\"") }
-        var total: Int64 = 0
-        while !rest.isEmpty {
-            let digits = rest.prefix { $0 == "." || ("0"..."9").contains($0) }
-            guard !digits.isEmpty, let number = Double(digits.hasPrefix(".") ? "0" + digits : digits + "")
-            else {
-                throw SwarmError(.invalidArgument, "time: invalid duration \"\(text)\"")
-            }
-            rest = rest.dropFirst(digits.count)
-            let unit = rest.prefix { $0 != "." && !("0"..."9").contains($0) }
-            guard !unit.isEmpty else {
-                throw SwarmError(.invalidArgument, "time: missing unit in duration \"\(text)\"")
-            }
-            guard let scale = units[String(unit)] else {
-                throw SwarmError(.invalidArgument, "time: unknown unit \"\(unit)\" in duration \"\(text)\"")
-            }
-            rest = rest.dropFirst(unit.count)
-            let (sum, overflow) = total.addingReportingOverflow(try whole(digits, number, scale, text))
-            guard !overflow else { throw SwarmError(.invalidArgument, "time: invalid duration \"\(text)\"") }
-            total = sum
-        }
-        return sign * total
+    package enum Notation: Sendable {
+        /// Of flags, labels and settings. It rounds to a nanosecond, and a bare `.` is zero.
+        case option
+        /// It drops what is finer than a nanosecond, and takes at most 19 digits before the point.
+        case stackFile
+        /// As ``stackFile``, with days and weeks.
+        case composeSpecification
     }
 
-    private static func whole(
-        _ digits: Substring, _ number: Double, _ scale: Double, _ text: String
-    ) throws(SwarmError) -> Int64 {
-        // Whole numbers are multiplied as such, so that no precision is lost.
-        if let integer = Int64(digits) {
-            let (product, overflow) = integer.multipliedReportingOverflow(by: Int64(scale))
-            if !overflow { return product }
-        } else if number * scale < 9.2e18 {
-            return Int64((number * scale).rounded())
+    private static let units: [Substring: Int128] = [
+        "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": 1_000_000_000, "m": 60_000_000_000,
+        "h": 3_600_000_000_000,
+    ]
+    private static let longUnits: [Substring: Int128] = ["d": 86_400_000_000_000, "w": 604_800_000_000_000]
+
+    /// Nanoseconds.
+    package static func parse(_ text: String, as notation: Notation = .option) throws(SwarmError) -> Int64 {
+        func refusal(_ fault: String = "invalid") -> SwarmError {
+            SwarmError(.invalidArgument, "time: \(fault) duration \"\(text)\"")
         }
-        throw SwarmError(.invalidArgument, "time: invalid duration \"\(text)\"")
+        func isNumeric(_ character: Character) -> Bool { character == "." || ("0"..."9").contains(character) }
+        var rest = text.dropFirst(text.first == "-" || text.first == "+" ? 1 : 0)
+        if rest == "0" { return 0 }
+        var total: Int128 = 0
+        repeat {
+            let digits = rest.prefix(while: isNumeric)
+            let parts = digits.split(separator: ".", omittingEmptySubsequences: false)
+            guard !digits.isEmpty, parts.count <= 2, digits.allSatisfy(\.isASCII),
+                notation == .option || digits != "." && parts[0].count <= 19
+            else { throw refusal() }
+            let unit = rest[digits.endIndex...].prefix { !isNumeric($0) }
+            rest = rest[unit.endIndex...]
+            guard !unit.isEmpty else { throw refusal("missing unit in") }
+            guard let scale = units[unit] ?? (notation == .composeSpecification ? longUnits[unit] : nil) else {
+                throw refusal("unknown unit \"\(unit)\" in")
+            }
+            guard let whole = Int64("0" + parts[0]) else { throw refusal() }
+            let fraction = parts.count == 2 ? parts[1].prefix(18) : ""
+            let divisor: Int128 = fraction.reduce(1) { product, _ in product * 10 }
+            let half: Int128 = notation == .option ? divisor / 2 : 0
+            total += Int128(whole) * scale + ((Int128(fraction) ?? 0) * scale + half) / divisor
+            guard total <= Int64.max else { throw refusal() }
+        } while !rest.isEmpty
+        return Int64(text.first == "-" ? -total : total)
     }
 
     /// As Go prints it: `2160h0m0s`, `1m30s`, `5s`, `500ms`, `0s`.

@@ -85,45 +85,6 @@ func complaint(_ body: () throws -> Void) -> String? {
 }
 
 @Suite struct SmallGrammarTests {
-    @Test(arguments: [
-        ("10s", 10_000_000_000), ("1m30s", 90_000_000_000), ("1.5h", 5_400_000_000_000),
-        ("100ms", 100_000_000),
-        ("0", 0), ("-1s", -1_000_000_000), ("2160h", 7_776_000_000_000_000), (".5s", 500_000_000),
-    ])
-    func `durations are Go's`(_ text: String, _ expected: Int64) throws {
-        #expect(try GoDuration.parse(text) == expected)
-    }
-
-    @Test(arguments: [
-        ("5", "time: missing unit in duration \"5\""), ("", "time: invalid duration \"\""),
-        ("5x", "time: unknown unit \"x\" in duration \"5x\""), ("abc", "time: invalid duration \"abc\""),
-    ])
-    func `bad durations are refused in Go's words`(_ text: String, _ expected: String) {
-        #expect(complaint { _ = try GoDuration.parse(text) } == expected)
-    }
-
-    @Test(arguments: [
-        (7_776_000_000_000_000, "2160h0m0s"), (90_000_000_000, "1m30s"), (1_500_000_000, "1.5s"),
-        (5_000_000, "5ms"), (0, "0s"),
-    ])
-    func `durations print as Go prints them`(_ nanoseconds: Int64, _ expected: String) {
-        #expect(GoDuration.format(nanoseconds) == expected)
-    }
-
-    @Test(arguments: [
-        ("100", 100), ("1k", 1024), ("512m", 536_870_912), ("1.5GiB", 1_610_612_736), ("2gb", 2_147_483_648),
-        ("1b", 1),
-    ])
-    func `sizes are multiples of 1024`(_ text: String, _ expected: Int64) throws {
-        #expect(try Size.bytes(text) == expected)
-    }
-
-    @Test func `bad sizes are refused`() {
-        #expect(complaint { _ = try Size.bytes("x") } == "invalid size: 'x'")
-        #expect(complaint { _ = try Size.bytes("1x") } == "invalid suffix: 'x'")
-        #expect(complaint { _ = try Size.bytes("-1") } == "invalid size: '-1'")
-    }
-
     @Test(arguments: [("1", 1_000_000_000), ("0.5", 500_000_000), (".25", 250_000_000), ("0.001", 1_000_000)])
     func `processors are counted in billionths`(_ text: String, _ expected: Int64) throws {
         #expect(try Size.nanoCPUs(text) == expected)

@@ -36,18 +36,7 @@ struct LogOptionValues {
     /// A size such as `512`, `1.5m` or `10 MB`. Units are powers of 1,000, also when written `MiB`, as for Docker.
     func size(_ name: String) throws(SwarmError) -> Int? {
         guard let text = text(name) else { return nil }
-        let digits = text.prefix { $0.isASCII && $0.isNumber || $0 == "." }
-        var unit = Substring(text.dropFirst(digits.count).lowercased())
-        if unit.first == " " { unit.removeFirst() }
-        var scale = 1.0
-        if let scaleOfUnit = unit.first.flatMap({ ["k": 1e3, "m": 1e6, "g": 1e9, "t": 1e12, "p": 1e15][$0] }) {
-            scale = scaleOfUnit
-            unit.removeFirst(unit.dropFirst().first == "i" ? 2 : 1)
-        }
-        guard unit.isEmpty || unit == "b", let number = Double(digits),
-            let bytes = Int(exactly: (number * scale).rounded())
-        else { throw SwarmError(.invalidArgument, "invalid size: '\(text)'") }
-        return bytes
+        return Int(try ByteCount.logOption.parse(text))
     }
 
     func invalid(_ name: String, expected: String) -> SwarmError {

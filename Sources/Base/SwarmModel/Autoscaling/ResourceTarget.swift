@@ -42,7 +42,7 @@ extension OptionType where Value == ResourceTarget {
             format: { $0.text },
             convert: { text in
                 guard text.last?.isLetter == true else { return ResourceTarget(percent: text) }
-                return (try? ByteCount.parse(text)).flatMap { $0 > 0 ? .amount(Double($0)) : nil }
+                return (try? ByteCount.flag.parse(text)).flatMap { $0 > 0 ? .amount(Double($0)) : nil }
             })
     }
 }

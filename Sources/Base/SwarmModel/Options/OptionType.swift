@@ -82,7 +82,7 @@ extension OptionType where Value == Int64 {
         OptionType(
             syntax: OptionSyntax(name: "bytes", expectation: "a size above zero, such as 256m or 1g"),
             format: { $0.isMultiple(of: 1 << 20) ? "\($0 >> 20)m" : "\($0)" },
-            convert: { text in (try? ByteCount.parse(text)).flatMap { $0 > 0 ? $0 : nil } })
+            convert: { text in (try? ByteCount.flag.parse(text)).flatMap { $0 > 0 ? $0 : nil } })
     }
 }
 

@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// Scalars and plain collections.
@@ -78,7 +79,7 @@ extension Checker {
             mustBe([.string], value, path)
             return nil
         }
-        guard let nanoseconds = GoDuration.parse(text, withDays: !isDocker) else {
+        guard let nanoseconds = try? GoDuration.parse(text, as: isDocker ? .stackFile : .composeSpecification) else {
             refuse(
                 value, path, isDocker ? "Does not match format 'duration'" : "is not a duration such as 1m30s: \(text)"
             )
@@ -105,7 +106,7 @@ extension Checker {
             mustBe([isTmpfs && isDocker ? .integer : .string], value, path)
             return nil
         }
-        guard let bytes = ByteSize.parse(text) else {
+        guard let bytes = try? ByteCount.composeFile.parse(text) else {
             refuse(value, path, "invalid size: '\(text)'")
             return nil
         }

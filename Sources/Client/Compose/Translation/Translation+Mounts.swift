@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// A service's volumes.
@@ -104,7 +105,7 @@ extension Translation {
             let pair = option.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
             switch pair[0] {
             case "size" where pair.count == 2:
-                guard let bytes = ByteSize.parse(pair[1]) else {
+                guard let bytes = try? ByteCount.composeFile.parse(pair[1]) else {
                     refuse(key, item, path, "invalid size: '\(pair[1])'")
                     return nil
                 }

@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// A service's own fields.
@@ -125,7 +126,7 @@ extension Translation {
         return config
     }
 
-    func nanoseconds(_ value: Value?) -> Int64? { value?.string.flatMap { GoDuration.parse($0) } }
+    func nanoseconds(_ value: Value?) -> Int64? { value?.string.flatMap { try? GoDuration.parse($0, as: .stackFile) } }
 
     private mutating func restart(_ key: String, _ value: Value) -> RestartPolicy? {
         if let policy = value["deploy"]?["restart_policy"] {

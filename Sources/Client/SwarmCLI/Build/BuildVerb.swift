@@ -57,7 +57,7 @@ enum BuildVerb {
         (build.options.usesCache, build.options.pulls) = (!invocation.isOn("no-cache"), invocation.isOn("pull"))
         build.options.builderImage = invocation.flag("builder-image")
         build.options.network = try BuildOptions.network(named: invocation.flag("network") ?? "")
-        build.options.memoryBytes = try invocation.flag("memory").map(Size.bytes)
+        build.options.memoryBytes = try invocation.flag("memory").map(ByteCount.flag.parse)
         guard let file = invocation.flag("file") else { return build }
         guard build.options.builderImage == nil else {
             throw CommandFailure("give --file or --builder-image, not both")

@@ -20,7 +20,7 @@ enum StackBuilds {
             let name = specs.services[index].spec.name
             var client = BuildClient(
                 context: context(of: build, invocation), options: build.options, dockerfileText: build.inlineDockerfile)
-            client.options.sharedMemoryBytes = try build.sharedMemory.map(Size.bytes)
+            client.options.sharedMemoryBytes = try build.sharedMemory.map(ByteCount.flag.parse)
             if !isQuiet { console.complain("Building \(name)") }
             let digest: String
             do {

@@ -148,7 +148,7 @@ package struct ContainerCreation: Sendable {
     }
 
     private func addLimits(_ host: inout ContainerBody.Host) throws {
-        func size(_ name: String) throws -> Int64? { try flags.text(name).map { try Size.bytes($0) } }
+        func size(_ name: String) throws -> Int64? { try flags.text(name).map { try ByteCount.flag.parse($0) } }
         host.BlkioWeight = try number("blkio-weight")
         (host.CpuPeriod, host.CpuQuota) = (try number("cpu-period"), try number("cpu-quota"))
         (host.CpuShares, host.PidsLimit) = (try number("cpu-shares"), try number("pids-limit"))

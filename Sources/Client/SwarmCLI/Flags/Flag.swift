@@ -61,7 +61,7 @@ package struct FlagKind: Sendable {
             throw SwarmError(.invalidArgument, "duration cannot be negative")
         }
     }
-    package static let bytes = FlagKind("bytes") { text throws(SwarmError) in _ = try Size.bytes(text) }
+    package static let bytes = FlagKind("bytes") { text throws(SwarmError) in _ = try ByteCount.flag.parse(text) }
     package static let cpus = FlagKind("decimal") { text throws(SwarmError) in _ = try Size.nanoCPUs(text) }
     package static let filter = FlagKind("filter", isRepeatable: true) { text throws(SwarmError) in
         guard text.contains("=") else {

@@ -43,7 +43,7 @@ package enum MountOption {
         case "image-subpath": mount.imageOptions = ImageOptions(subpath: value)
         case "tmpfs-size":
             var options = mount.tmpfsOptions ?? TmpfsOptions()
-            do { options.sizeBytes = try Size.bytes(value) } catch { throw invalid(key, value) }
+            do { options.sizeBytes = try ByteCount.flag.parse(value) } catch { throw invalid(key, value) }
             mount.tmpfsOptions = options
         case "tmpfs-mode":
             var options = mount.tmpfsOptions ?? TmpfsOptions()

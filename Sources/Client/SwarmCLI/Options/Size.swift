@@ -3,14 +3,9 @@ import SwarmModel
 
 /// Amounts of memory and of processors.
 package enum Size {
-    /// `512m`, `1.5GiB`, `100`: multiples of 1024.
-    package static func bytes(_ text: String) throws(SwarmError) -> Int64 {
-        try ByteCount.parse(text)
-    }
-
-    /// As ``bytes(_:)``, or -1 for no limit.
+    /// A size, or -1 for no limit.
     package static func swapBytes(_ text: String) throws(SwarmError) -> Int64 {
-        text == "-1" ? -1 : try bytes(text)
+        text == "-1" ? -1 : try ByteCount.flag.parse(text)
     }
 
     /// Processors in decimal as billionths; nothing finer.

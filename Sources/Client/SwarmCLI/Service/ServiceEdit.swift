@@ -104,10 +104,10 @@ enum ServiceEdit {
             root = changed
         }
         try set("limit-cpu", Size.nanoCPUs, &resources.limits, ResourceLimit(), \.nanoCPUs)
-        try set("limit-memory", Size.bytes, &resources.limits, ResourceLimit(), \.memoryBytes)
+        try set("limit-memory", ByteCount.flag.parse, &resources.limits, ResourceLimit(), \.memoryBytes)
         try set("limit-pids", GoNumber.int, &resources.limits, ResourceLimit(), \.pids)
         try set("reserve-cpu", Size.nanoCPUs, &resources.reservations, Resources(), \.nanoCPUs)
-        try set("reserve-memory", Size.bytes, &resources.reservations, Resources(), \.memoryBytes)
+        try set("reserve-memory", ByteCount.flag.parse, &resources.reservations, Resources(), \.memoryBytes)
     }
 
     static func restartPolicy(_ flags: ParsedFlags, from old: RestartPolicy?) throws(SwarmError)

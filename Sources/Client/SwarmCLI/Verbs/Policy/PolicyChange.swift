@@ -34,7 +34,7 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         if let text = flags.text("level") { level = text == "inherit" ? nil : text }
         if let text = flags.text("mode") { mode = text == "inherit" ? nil : text }
         if let amount = try flags.text("cpus").map(Size.nanoCPUs) { nanoCPUs = amount == 0 ? nil : amount }
-        if let amount = try flags.text("memory").map(Size.bytes) { memoryBytes = amount == 0 ? nil : amount }
+        if let amount = try flags.text("memory").map(ByteCount.flag.parse) { memoryBytes = amount == 0 ? nil : amount }
         shared = try Self.edited(shared, flags, adding: "share", removing: "unshare")
         allowed = try Self.edited(allowed, flags, adding: "allow", removing: "disallow")
     }
