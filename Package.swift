@@ -112,7 +112,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
             "ContainerdRuntime", .adapter,
             ["Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib"],
             grpc + nio + [
-                nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics,
+                nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque,
                 // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
                 product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
             ]),
@@ -132,9 +132,9 @@ let areas: KeyValuePairs<Area, [Module]> = [
             [
                 "Membership", "Consensus", "Admission", "Orchestration", "Dispatching", "Overlay", "NameService",
                 "Execution", "LogGathering",
-            ]),
+            ], [deque]),
         // The world in which seeds find what nobody thought of
-        Module("Simulation", .pure, ["SwarmNode"]),
+        Module("Simulation", .pure, ["SwarmNode"], [deque]),
         Module("simulate", .tool, ["Simulation"]),
         Module("SwarmWire", .adapter, ["SwarmNode"]),
         Module("Transport", .adapter, ["SwarmWire", "HostSystem", "ClusterSecurity"], nio + [nioTLS, nioSSL, logging]),
@@ -142,7 +142,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
     ],
     .server: [
         Module("Diagnostics", .pure, ["SwarmNode"]),
-        Module("Events", .pure, ["SwarmNode"]),
+        Module("Events", .pure, ["SwarmNode"], [deque]),
         Module("OTLPMessages", .adapter, [], [protobuf]),
         Module(
             "Monitoring", .adapter, ["Events", "HostSystem", "Telemetry", "OTLPMessages"],

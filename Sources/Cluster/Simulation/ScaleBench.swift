@@ -1,5 +1,6 @@
 import Allocation
 import Consensus
+import DequeModule
 import Dispatching
 import Ports
 import Store
@@ -40,8 +41,8 @@ package struct ScaleBench {
     private var leader: NodeMachine
     private var agents: [Agent] = []
     private var isSilent: Set<Int> = []
-    private var queue: Queue<NodeEvent> = []
-    private var letters: Queue<(agent: Int, message: DispatchMessage)> = []
+    private var queue: Deque<NodeEvent> = []
+    private var letters: Deque<(agent: Int, message: DispatchMessage)> = []
     private var now = Instant(nanoseconds: 1_000_000_000)
     private let clock: () -> Double
     private var nextTicket: UInt64 = 0

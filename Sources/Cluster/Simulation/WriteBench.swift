@@ -1,5 +1,6 @@
 import Allocation
 import Consensus
+import DequeModule
 import Membership
 import Ports
 import Store
@@ -19,7 +20,7 @@ package struct WriteBench {
     }
 
     private var machines: [NodeMachine] = []
-    private var queue: Queue<(node: Int, event: NodeEvent)> = []
+    private var queue: Deque<(node: Int, event: NodeEvent)> = []
     private var now = Instant(nanoseconds: 1_000_000_000)
     private var time = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
     private let codec = RecordTable()

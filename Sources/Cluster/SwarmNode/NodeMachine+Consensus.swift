@@ -1,4 +1,5 @@
 import Consensus
+import DequeModule
 import Dispatching
 import Store
 import SwarmCore

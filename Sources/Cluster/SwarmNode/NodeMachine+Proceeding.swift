@@ -1,4 +1,5 @@
 import Consensus
+import DequeModule
 import Dispatching
 import Membership
 import Store

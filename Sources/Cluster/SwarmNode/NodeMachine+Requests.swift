@@ -1,4 +1,5 @@
 import Consensus
+import DequeModule
 import Dispatching
 import Store
 import SwarmCore
@@ -85,7 +86,7 @@ extension NodeMachine {
     mutating func forwardWaiting(at now: Instant) -> [NodeEffect] {
         guard manager == nil, !waiting.isEmpty, !raft.isLeader else { return [] }
         var effects: [NodeEffect] = []
-        var kept: Queue<PendingRequest> = []
+        var kept: Deque<PendingRequest> = []
         let leader = knownLeader
         for pending in waiting {
             switch (pending.origin, pending.body) {

@@ -1,5 +1,6 @@
 package import Allocation
 package import Consensus
+import DequeModule
 package import Dispatching
 import Execution
 package import Membership
@@ -52,7 +53,7 @@ package struct NodeMachine: Sendable {
     var manager: ManagerMachine?
 
     // Requests
-    var waiting: Queue<PendingRequest> = []
+    var waiting: Deque<PendingRequest> = []
     var forwarded: [UInt64: ForwardedRequest] = [:]
     package internal(set) var nextForward: UInt64
     /// With consensus, by its ticket.

@@ -46,21 +46,6 @@ import Testing
     }
 }
 
-@Suite struct BoundedQueueTests {
-    @Test func `a full queue refuses and counts`() {
-        var queue = BoundedQueue<Int>(capacity: 2)
-        let taken = [1, 2, 3].map { queue.append($0) }
-        #expect(taken == [true, true, false])
-        #expect(queue.refused == 1)
-        let first = queue.popFirst()
-        #expect(first == 1)
-        let fits = queue.append(4)
-        #expect(fits)
-        let rest = [queue.popFirst(), queue.popFirst(), queue.popFirst()]
-        #expect(rest == [2, 4, nil])
-    }
-}
-
 @Suite struct TimeTests {
     /// A restart delay of centuries wrapped round, and tasks were started again without any.
     @Test func `what lies beyond time's end is its end`() {

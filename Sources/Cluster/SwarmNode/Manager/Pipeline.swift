@@ -1,4 +1,5 @@
 import Consensus
+import DequeModule
 import Dispatching
 import Store
 import SwarmCore
@@ -62,7 +63,7 @@ struct Pipeline: Sendable {
     }
 
     private(set) var store: ObjectStore
-    private var writes: Queue<Write> = []
+    private var writes: Deque<Write> = []
     private let batchesMax: Int
     private var batches = 0
     private var promises = 0
@@ -121,7 +122,8 @@ struct Pipeline: Sendable {
     /// That write and all after it will not be: what was made from them is void.
     mutating func drop(from ticket: UInt64, agreed: ObjectStore) -> [Write] {
         guard let position = writes.firstIndex(where: { $0.ticket == ticket }) else { return [] }
-        let lost = writes.removeTail(from: position)
+        let lost = Array(writes[position...])
+        writes.removeLast(lost.count)
         for write in lost { forget(write) }
         rebase(on: agreed)
         return lost

@@ -1,3 +1,4 @@
+import DequeModule
 import Ports
 import SwarmCore
 import Synchronization
@@ -12,7 +13,7 @@ final class OutputTap: Sendable {
     static let bytesAfterExitMax = 4 << 20
 
     private struct State {
-        var chunks: Queue<(LogLine.Stream, [UInt8])> = []
+        var chunks: Deque<(LogLine.Stream, [UInt8])> = []
         var bytes = 0
         var limit = OutputTap.bytesMax
         var hasEnded = false

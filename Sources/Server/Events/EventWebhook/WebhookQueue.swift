@@ -1,3 +1,4 @@
+import DequeModule
 package import SwarmCore
 
 /// One event on its way to the receiver.
@@ -48,7 +49,7 @@ package struct WebhookQueue: Sendable {
         var queuedAt: Instant
     }
 
-    private var entries: Queue<Entry> = []
+    private var entries: Deque<Entry> = []
     private var bytes: Int = 0
     private var backoff: Backoff = Backoff(initial: .seconds(1), maximum: Self.maximumDelay)
     private var rejections: Int = 0
