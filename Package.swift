@@ -49,6 +49,7 @@ func product(_ name: String, _ package: String) -> Target.Dependency { .product(
 
 let hashTrees = product("HashTreeCollections", "swift-collections")
 let deque = product("DequeModule", "swift-collections")
+let heap = product("HeapModule", "swift-collections")
 let logging = product("Logging", "swift-log")
 let grpc: [Target.Dependency] = [
     product("GRPCCore", "grpc-swift-2"), product("GRPCProtobuf", "grpc-swift-protobuf"),
@@ -124,7 +125,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Store", .pure, ["SwarmModel"], [hashTrees]),
         Module("Admission", .pure, ["Store"]),
         Module("Allocation", .pure, ["Store"]),
-        Module("Scheduling", .pure, ["Store"]),
+        Module("Scheduling", .pure, ["Store"], [heap]),
         Module("Orchestration", .pure, ["Jobs", "Allocation", "Scheduling"]),
         Module("Dispatching", .pure, ["GoTemplate", "Store"]),
         Module(

@@ -1,3 +1,4 @@
+import HeapModule
 import SwarmModel
 
 /// The nodes that may take tasks of one kind, in the groups that its placement preferences ask for.
@@ -20,7 +21,8 @@ final class Search {
     ) {
         (self.filters, self.ranking) = (filters, ranking)
         if !labels.isEmpty { divide(ledger, by: labels, tally.counts) }
-        var ungrouped = RankHeap()
+        var ranks = [[Rank]](repeating: [], count: groups.count)
+        var ungrouped: [Rank] = []
         if labels.isEmpty { ungrouped.reserveCapacity(ledger.nodes.count) }
         for position in ledger.nodes.indices {
             if let refusal = filters.refusal(at: position, ledger, tally) {
@@ -28,21 +30,21 @@ final class Search {
             } else if labels.isEmpty {
                 ungrouped.append(ranking.rank(position, ledger, tally))
             } else {
-                groups[homes[position]].members.append(ranking.rank(position, ledger, tally))
+                ranks[homes[position]].append(ranking.rank(position, ledger, tally))
                 climb(from: homes[position]) {
                     $0.nodes += 1
                     $0.total += ledger.totals[position]
                 }
             }
         }
-        if labels.isEmpty { swap(&groups[0].members, &ungrouped) }
-        for index in groups.indices { groups[index].members.order() }
+        if labels.isEmpty { swap(&ranks[0], &ungrouped) }
         // Groups that lie deeper have higher numbers: each is complete before the one that it lies in.
         for index in groups.indices.reversed() where groups[index].nodes > 0 {
             guard let parent = groups[index].parent else { continue }
-            groups[parent].members.append(groups[index].rank(at: index))
+            ranks[parent].append(groups[index].rank(at: index))
         }
-        for index in groups.indices where groups[index].isDivided { groups[index].members.order() }
+        // Of a thousand nodes few are ever looked at: a heap is made in linear time, a sorted list is not.
+        for index in groups.indices.reversed() { groups[index].members = Heap(ranks.removeLast()) }
     }
 
     /// Makes the groups, and counts in each what its nodes have of the service, whether they take more or not.
@@ -87,28 +89,28 @@ final class Search {
     func best(_ ledger: NodeLedger, _ tally: ServiceTally) -> Int? { best(in: 0, ledger, tally) }
 
     private func best(in group: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Int? {
-        while let top = groups[group].members.first {
+        while let top = groups[group].members.min {
             if groups[group].isDivided {
                 let present = groups[top.position].rank(at: top.position)
                 if present != top {
-                    groups[group].members.replaceFirst(by: present)
+                    groups[group].members.replaceMin(with: present)
                 } else if let found = best(in: top.position, ledger, tally) {
                     return found
                 } else {
                     // Preferences never keep a task waiting: the next group takes it.
-                    groups[group].members.removeFirst()
+                    groups[group].members.removeMin()
                 }
                 continue
             }
             let position = top.position
             if let refusal = filters.refusal(afterFilling: position, ledger, tally) {
                 refusals[refusal, default: 0] += 1
-                groups[group].members.removeFirst()
+                groups[group].members.removeMin()
                 continue
             }
             let present = ranking.rank(position, ledger, tally)
             guard present != top else { return position }
-            groups[group].members.replaceFirst(by: present)
+            groups[group].members.replaceMin(with: present)
         }
         return nil
     }
@@ -123,7 +125,7 @@ private struct Group {
     /// All tasks on those of its nodes that take part.
     var total = 0
     var nodes = 0
-    var members = RankHeap()
+    var members = Heap<Rank>()
 
     init(parent: Int? = nil) { self.parent = parent }
 
