@@ -19,7 +19,8 @@ package enum ByteCount: Sendable {
         guard suffix.isEmpty || power != nil && endings.contains(suffix.dropFirst()) else {
             throw self == .flag ? SwarmError(.invalidArgument, "invalid suffix: '\(suffix)'") : invalid
         }
-        let value: Double = number * (0..<(power ?? 0)).reduce(1) { scale, _ in scale * (self == .logOption ? 1000 : 1024) }
+        let value: Double =
+            number * (0..<(power ?? 0)).reduce(1) { scale, _ in scale * (self == .logOption ? 1000 : 1024) }
         guard let bytes = self == .logOption ? Int64(exactly: value.rounded()) : value < 9.2e18 ? Int64(value) : nil
         else { throw invalid }
         return bytes

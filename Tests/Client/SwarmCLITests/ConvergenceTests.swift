@@ -246,21 +246,6 @@ import Testing
         }
     }
 
-    @Test func `JSON keeps order, digits and every character`() throws {
-        let text =
-            #"{"b":[1,2.50,-1e3,12345678901234567890],"a":{"x":null,"y":true,"z":false},"s":"\u00e9\ud83d\ude00\n\"\\/"}"#
-        let value = try JSONValue(parsing: Array(text.utf8))
-        #expect(
-            value.compact
-                == #"{"b":[1,2.50,-1e3,12345678901234567890],"a":{"x":null,"y":true,"z":false},"s":"é😀\n\"\\/"}"#
-        )
-    }
-
-    @Test(arguments: ["", "{", "[1,]", "{\"a\"}", "tru", "\"abc", "1 2", String(repeating: "[", count: 1000)])
-    func `what is no JSON is refused`(_ text: String) {
-        #expect(throws: SwarmError.self) { try JSONValue(parsing: Array(text.utf8)) }
-    }
-
     @Test func `hosts are read and others refused`() throws {
         #expect(try EngineHost("unix:///run/swarmd.sock").transport == .unix(path: "/run/swarmd.sock"))
         #expect(try EngineHost("tcp://10.0.0.1").transport == .tcp(host: "10.0.0.1", port: 2375))

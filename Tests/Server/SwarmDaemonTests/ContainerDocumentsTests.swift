@@ -30,8 +30,7 @@ import Testing
                 NetworkAttachment(network: AttachedNetwork(id: "n", spec: NetworkSpec(name: "n", isInternal: isInternal)))
             }
             let summary = ContainerDocuments(info: info, task: task, now: .zero).summary
-            guard case .object(let members) = summary else { return "" }
-            return try Self.text(members["Ports"] ?? .null)
+            return try Self.text(summary["Ports"] ?? .null)
         }
         let shown = #"[{"PrivatePort":80,"Type":"tcp"}]"#
         #expect(try ports() == shown)

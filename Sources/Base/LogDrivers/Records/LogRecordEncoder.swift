@@ -23,7 +23,9 @@ package struct LogRecordEncoder: Sendable {
         switch format {
         case .text: (isJSON, attributes) = (false, "")
         case .json(let pairs):
-            (isJSON, attributes) = (true, pairs.isEmpty ? "" : #","attrs":{\#(JSONString.members(pairs, style: .log))}"#)
+            (isJSON, attributes) = (
+                true, pairs.isEmpty ? "" : #","attrs":{\#(JSONString.members(pairs, style: .log))}"#
+            )
         }
     }
 

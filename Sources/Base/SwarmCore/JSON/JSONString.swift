@@ -65,12 +65,12 @@ package enum JSONString {
                 }
                 (length, code) = isSeparator ? (3, 0x2028 + UInt16(text[index + 2] & 1)) : (1, 0xFFFD)
             }
-            text.extracting(start..<index).withUnsafeBufferPointer { unsafe output.append(contentsOf: $0) }
+            unsafe text.extracting(start..<index).withUnsafeBufferPointer { unsafe output.append(contentsOf: $0) }
             appendEscape(of: code, style: style, to: &output)
             index += length
             start = index
         }
-        text.extracting(droppingFirst: start).withUnsafeBufferPointer { unsafe output.append(contentsOf: $0) }
+        unsafe text.extracting(droppingFirst: start).withUnsafeBufferPointer { unsafe output.append(contentsOf: $0) }
     }
 
     /// Appends the escape of one UTF-16 code unit, whether it needs one or not.

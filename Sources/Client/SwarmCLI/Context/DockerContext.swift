@@ -1,4 +1,4 @@
-package import SwarmClient
+import SwarmClient
 package import SwarmCore
 
 /// One of Docker's contexts: a name for a daemon's address and its TLS files.

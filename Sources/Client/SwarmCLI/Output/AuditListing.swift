@@ -1,4 +1,4 @@
-package import SwarmClient
+import SwarmClient
 package import SwarmCore
 
 /// Prints audit records as they arrive: as a table, as JSON lines, or through a template.

@@ -1,5 +1,5 @@
 package import GoTemplate
-package import SwarmClient
+import SwarmClient
 package import SwarmCore
 
 /// One column of a list: the name that templates know and the title over it.

@@ -92,10 +92,11 @@ struct LogStore {
 
     /// Writes the part of Docker's `config.v2.json` from which shippers take a container's name, image and labels.
     private func writeDescription(of origin: LogOrigin, logPath: String, to path: String) {
-        let container = JSONString.members([
-            "ID": origin.containerID, "Name": "/" + origin.name, "Created": origin.createdAt.description,
-            "Image": origin.imageID, "LogPath": logPath,
-        ], style: .log)
+        let container = JSONString.members(
+            [
+                "ID": origin.containerID, "Name": "/" + origin.name, "Created": origin.createdAt.description,
+                "Image": origin.imageID, "LogPath": logPath,
+            ], style: .log)
         let image = JSONString.quoted(origin.imageName, style: .log)
         let labels = JSONString.members(origin.labels, style: .log)
         let text = #"{"Config":{"Image":\#(image),"Labels":{\#(labels)}},\#(container)}"# + "\n"

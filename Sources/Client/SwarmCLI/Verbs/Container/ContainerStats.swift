@@ -1,4 +1,4 @@
-package import SwarmClient
+import SwarmClient
 package import SwarmCore
 
 /// `swarmctl stats`.

@@ -1,5 +1,5 @@
 import GoTemplate
-package import SwarmClient
+import SwarmClient
 package import SwarmCore
 import SwarmModel
 
