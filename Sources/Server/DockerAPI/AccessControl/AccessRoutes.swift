@@ -18,7 +18,7 @@ package struct AccessRoutes: Sendable {
 
     package func add(to router: inout Router) {
         router.on(.GET, "/swarmd/whoami", access: .viewer, stacks: .shared, mayBlock: false) { request in
-            try Self.json(CallerDescription(request.principal))
+            try .report(CallerDescription(request.principal))
         }
         addTokens(to: &router)
         addCertificateRoles(to: &router)
@@ -27,10 +27,10 @@ package struct AccessRoutes: Sendable {
     private func addTokens(to router: inout Router) {
         router.on(.GET, "/swarmd/tokens", access: .admin) { _ in
             let tokens = try await node.read().resources(ofKind: AccessToken.kind)
-            return try Self.json(tokens.map { try TokenDescription($0, at: node.now()) }.sorted { $0.name < $1.name })
+            return try .report(tokens.map { try TokenDescription($0, at: node.now()) }.sorted { $0.name < $1.name })
         }
         router.on(.GET, "/swarmd/tokens/{id}", access: .admin) { request in
-            try Self.json(TokenDescription(await findToken(request.capture("id")), at: node.now()))
+            try .report(TokenDescription(await findToken(request.capture("id")), at: node.now()))
         }
         router.on(.POST, "/swarmd/tokens", access: .admin) { request in
             let asked = try await Self.decode(RoleGrant.self, request, fields: RoleGrant.CodingKeys.allCases)
@@ -42,7 +42,7 @@ package struct AccessRoutes: Sendable {
             guard case .created(let id, _) = try await submit(.create(spec), for: request) else {
                 throw SwarmError(.internal, "the leader did not name the new token")
             }
-            var response = try Self.json(["ID": id, "Name": asked.name, "Token": secret.text], .created)
+            var response = try Response.report(["ID": id, "Name": asked.name, "Token": secret.text], .created)
             response.headers.add(name: "Cache-Control", value: "no-store")
             return response
         }
@@ -57,7 +57,7 @@ package struct AccessRoutes: Sendable {
     private func addCertificateRoles(to router: inout Router) {
         router.on(.GET, "/swarmd/certificate-roles", access: .admin) { _ in
             let entries = AccessTable(try await node.read()).contents.certificates
-            return try Self.json(entries.map(RoleGrant.init).sorted { $0.name < $1.name })
+            return try .report(entries.map(RoleGrant.init).sorted { $0.name < $1.name })
         }
         router.on(.POST, "/swarmd/certificate-roles", access: .admin) { request in
             let entry = try await Self.decode(RoleGrant.self, request, fields: RoleGrant.certificateFields).entry()
@@ -115,11 +115,5 @@ package struct AccessRoutes: Sendable {
                     + "\(names.joined(separator: ", ")). Stacks is a list of strings, and the others are strings")
         }
         return body
-    }
-
-    private static func json(_ value: some Encodable, _ status: HTTPResponseStatus = .ok) throws -> Response {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(status, bytes: Array(try encoder.encode(value)))
     }
 }

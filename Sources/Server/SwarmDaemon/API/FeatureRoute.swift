@@ -1,5 +1,4 @@
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import SwarmModel
 import SwarmNode
@@ -9,9 +8,7 @@ enum FeatureRoute {
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/features", access: .viewer, stacks: .shared) { _ in
             let report = FeatureReport(try await api.read(), advertised: await advertisedLevels(api))
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = .sortedKeys
-            return .json(bytes: Array(try encoder.encode(report)))
+            return try .report(report)
         }
     }
 

@@ -1,6 +1,5 @@
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Orchestration
 import Store
@@ -15,7 +14,7 @@ enum AutoscaleRoutes {
             let visible = Visibility(request.principal, store)
             var services: [Service] = []
             store.services.forEach { if $0.spec.autoscaleBounds != nil, visible.includes($0) { services.append($0) } }
-            return try json(await autoscaler.statuses(of: services.sorted { $0.spec.name < $1.spec.name }))
+            return try .report(await autoscaler.statuses(of: services.sorted { $0.spec.name < $1.spec.name }))
         }
         router.on(.GET, "/swarmd/services/{id}/autoscaling", access: .viewer, stacks: .filtered) { request in
             let service: Service = try Visibility(request.principal, await api.read()).service(request.capture("id"))
@@ -24,13 +23,7 @@ enum AutoscaleRoutes {
                     .notFound,
                     "service \(service.spec.name) is not autoscaled: set \(ServiceSpec.autoscaleMaxLabel) and a metric")
             }
-            return try json(status)
+            return try .report(status)
         }
-    }
-
-    private static func json(_ value: some Encodable) throws -> Response {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(bytes: Array(try encoder.encode(value)))
     }
 }

@@ -25,7 +25,7 @@ final class BackupRoutes: Sendable {
             try await self.limited { try await self.backUp(request) }
         }
         router.on(.GET, "/swarmd/backup/schedule", access: .admin) { _ in
-            .json(bytes: Array(try JSONEncoder().encode(await self.schedule.status)))
+            try .report(await self.schedule.status)
         }
         router.on(.POST, "/swarmd/restore", access: .admin) { request in
             try await self.limited { try await self.restore(from: request) }
@@ -51,7 +51,7 @@ final class BackupRoutes: Sendable {
             advertiseAddress: request.value("advertiseAddr") ?? "")
         node.dataPathAddress = request.value("dataPathAddr") ?? ""
         node.availability = request.value("availability") ?? ""
-        return .json(bytes: Array(try JSONEncoder().encode(try await backups.restore(backup, node))))
+        return try .report(await backups.restore(backup, node))
     }
 
     private static func passphrase(of request: Request) throws(SwarmError) -> Passphrase {

@@ -56,10 +56,8 @@ final class DashboardServer: DaemonFeature {
                 throw SwarmError(
                     .notFound, "this daemon serves no dashboard: start it with --dashboard-addr 127.0.0.1:9000")
             }
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
             let site = Site(url: origin.description, fingerprint: await fingerprint)
-            return .json(bytes: Array(try encoder.encode(site)))
+            return try .report(site)
         }
     }
 

@@ -1,6 +1,5 @@
 import Diagnostics
 import EngineHTTP
-import FoundationEssentials
 import LibCrypto
 import NIOHTTP1
 import Ports
@@ -19,7 +18,7 @@ enum CISRoute {
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/doctor/cis", access: .operator) { _ in
             let report = CISReport(hostname: api.facts.hostname, findings: try await facts(api).findings)
-            return .json(bytes: Array(try JSONEncoder().encode(report)))
+            return try .report(report)
         }
     }
 

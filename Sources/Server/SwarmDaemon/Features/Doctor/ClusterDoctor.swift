@@ -1,7 +1,6 @@
 import Diagnostics
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import Membership
 import NIOHTTP1
 import Reports
@@ -29,7 +28,7 @@ final class ClusterDoctor: Sendable {
         let doctor = ClusterDoctor(api)
         router.on(.GET, "/swarmd/doctor/cluster", access: .operator) { request in
             let report = try await doctor.run(wait: wait(request.value("wait")))
-            return .json(bytes: Array(try JSONEncoder().encode(report)))
+            return try .report(report)
         }
     }
 

@@ -1,6 +1,5 @@
 import Dispatching
 import EngineHTTP
-import FoundationEssentials
 import HostSystem
 import NIOHTTP1
 import NIOPosix
@@ -19,7 +18,7 @@ enum DoctorRoute {
 
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
-            .json(bytes: Array(try JSONEncoder().encode(await report(api))))
+            try .report(await report(api))
         }
     }
 

@@ -1,6 +1,5 @@
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Overlay
 import Reports
@@ -27,14 +26,14 @@ enum EncryptionRoutes {
     }
 
     static func add(to router: inout Router, _ api: NodeAPI) {
-        router.on(.GET, "/swarmd/encryption", access: .viewer) { _ in try response(await ask(Question(), api)) }
+        router.on(.GET, "/swarmd/encryption", access: .viewer) { _ in try .report(await ask(Question(), api)) }
         router.on(.POST, "/swarmd/encryption/rotate", access: .admin) { request in
             let text = request.value("force") ?? "false"
             guard let force = ["true": true, "1": true, "false": false, "0": false][text] else {
                 throw SwarmError(.invalidArgument, "invalid force \"\(text)\": use true or false")
             }
             let generation = try await ask(Question(), api).generation
-            return try response(await ask(Question(replacedGeneration: generation, force: force), api))
+            return try .report(await ask(Question(replacedGeneration: generation, force: force), api))
         }
     }
 
@@ -48,10 +47,4 @@ enum EncryptionRoutes {
     }
 
     @NodeLoop private static func leader(_ api: NodeAPI) -> ObjectID? { api.node.driver.machine?.leaderID }
-
-    private static func response(_ status: EncryptionStatus) throws -> Response {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(bytes: Array(try encoder.encode(status)))
-    }
 }

@@ -1,7 +1,6 @@
 import Diagnostics
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Reports
 import Store
@@ -41,9 +40,7 @@ struct ExplainRoute: DaemonFeature {
                 let wanted = explanation.wantedOutput
                 explanation.add(await TaskEvidenceCall.collect(wanted, lines: lines, api.node.nodeCalls), lines: lines)
             }
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            return .json(bytes: Array(try encoder.encode(explanation)))
+            return try .report(explanation)
         }
     }
 

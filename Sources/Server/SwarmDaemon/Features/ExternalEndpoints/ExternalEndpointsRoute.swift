@@ -1,7 +1,6 @@
 import APITypes
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Store
 import SwarmCore
@@ -46,9 +45,7 @@ struct ExternalEndpointsRoute: DaemonFeature {
                     report.verdicts.append(verdict)
                 }
             }
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = .sortedKeys
-            return .json(bytes: Array(try encoder.encode(report)))
+            return try .report(report)
         }
     }
 }

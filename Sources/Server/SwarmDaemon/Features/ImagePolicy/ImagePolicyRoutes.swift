@@ -50,9 +50,7 @@ struct ImagePolicyRoutes: Sendable {
             listings.append(
                 ImagePolicyListing(stack: stored.stack, updatedAt: resource.updatedAt, policy: stored.policy))
         }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(bytes: Array(try encoder.encode(listings.sorted { $0.stack ?? "" < $1.stack ?? "" })))
+        return try .report(listings.sorted { $0.stack ?? "" < $1.stack ?? "" })
     }
 
     /// Replaces the whole policy.

@@ -1,5 +1,4 @@
 import EngineHTTP
-import FoundationEssentials
 import Jobs
 import NIOHTTP1
 import SwarmCore
@@ -24,7 +23,7 @@ enum SchedulePreviewRoute {
                 throw JobSpecCheck.invalid(value: text, of: "schedule", error.message)
             }
             let times = sequence(first: start, next: schedule.next(after:)).dropFirst().prefix(count)
-            return .json(bytes: Array(try JSONEncoder().encode(["Next": Array(times)])))
+            return try .report(["Next": Array(times)])
         }
     }
 }

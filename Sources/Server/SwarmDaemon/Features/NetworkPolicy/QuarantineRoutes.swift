@@ -1,6 +1,5 @@
 import DockerAPI
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Store
 import SwarmCore
@@ -44,7 +43,7 @@ enum QuarantineRoutes {
                 guard task.hasOwnQuarantine, !task.status.state.isTerminal, visible.includes(task) else { return }
                 entries.append(Entry(task))
             }
-            return try json(entries.sorted { ($0.name, $0.id) < ($1.name, $1.id) })
+            return try .report(entries.sorted { ($0.name, $0.id) < ($1.name, $1.id) })
         }
         router.on(.POST, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
             let payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
@@ -79,7 +78,7 @@ enum QuarantineRoutes {
                 "task \($0.displayName) has a quarantine of its own, and stays cut off until you release it"
             }
         }
-        return try json(entry)
+        return try .report(entry)
     }
 
     /// Whole names and identifiers come before prefixes. A name such as `web.1` means the task that has not ended.
@@ -109,10 +108,4 @@ enum QuarantineRoutes {
     }
 
     private static let minimumPrefixLength = 6
-
-    private static func json(_ value: some Encodable) throws -> Response {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(bytes: Array(try encoder.encode(value)))
-    }
 }

@@ -1,5 +1,4 @@
 import EngineHTTP
-import FoundationEssentials
 import NIOHTTP1
 import Overlay
 import Store
@@ -33,9 +32,7 @@ enum RefusalRoute {
                 }
                 ledger.add(refusals.filter { request.principal.covers(stack: $0.stack.isEmpty ? nil : $0.stack) })
             }
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            return .json(bytes: Array(try encoder.encode(Report(refusals: ledger.refusals, silentNodes: silent))))
+            return try .report(Report(refusals: ledger.refusals, silentNodes: silent))
         }
     }
 }

@@ -15,21 +15,23 @@ enum PeerRoutes {
     private static let maximumBodySize: Int = 64 << 10
 
     static func add(to router: inout Router, _ api: NodeAPI, _ peering: ClusterPeering) {
-        router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try json(await PeerStatus.list(api)) }
+        router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try .report(await PeerStatus.list(api)) }
         router.on(.POST, "/swarmd/peers/{id}/token", access: .admin) { request in
             let body: PeerRequest = try await body(of: request)
             let token: PeerToken = try await PeerLinking(api, peering, as: request.principal).makeToken(
                 for: request.capture("id"), lifetime: PeerToken.lifetime(body.expires), gateways: body.gateways ?? [])
-            return try json(["Token": token.text(), "ExpiresAt": token.expiresAt.description], .created)
+            return try .report(["Token": token.text(), "ExpiresAt": token.expiresAt.description], .created)
         }
         router.on(.POST, "/swarmd/peers/{id}", access: .admin) { request in
             let (name, body) = (request.capture("id"), try await body(of: request))
             try await PeerLinking(api, peering, as: request.principal)
                 .add(name, token: PeerToken(text: body.token ?? ""), gateways: body.gateways ?? [])
-            return try json(["Name": name], .created)
+            return try .report(["Name": name], .created)
         }
         router.on(.DELETE, "/swarmd/peers/{id}", access: .admin) { request in
-            try json(["Warnings": await PeerLinking(api, peering, as: request.principal).remove(request.capture("id"))])
+            try .report([
+                "Warnings": await PeerLinking(api, peering, as: request.principal).remove(request.capture("id"))
+            ])
         }
     }
 
@@ -41,11 +43,5 @@ enum PeerRoutes {
                 .invalidArgument, "the body must be a JSON object: Token and Expires are strings, Gateways is a list")
         }
         return body
-    }
-
-    private static func json(_ value: some Encodable, _ status: HTTPResponseStatus = .ok) throws -> Response {
-        let encoder: JSONEncoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return .json(status, bytes: Array(try encoder.encode(value)))
     }
 }
