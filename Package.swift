@@ -164,8 +164,8 @@ let areas: KeyValuePairs<Area, [Module]> = [
     ],
     .client: [
         Module("Compose", .pure, ["BuildPlanning"]),
-        Module("SwarmClient", .adapter, ["APITypes"], nio + [nioHTTP, nioSSL, httpClient]),
-        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "HostSystem"], nio + [nioHTTP]),
+        Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
+        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP]),
         Module("swarmctl", .executable, ["SwarmCLI"]),
     ],
 ]

@@ -1,6 +1,7 @@
 import CLinux
 import FoundationEssentials
 import Glibc
+import HostSystem
 package import Logging
 package import SwarmCore
 
@@ -148,16 +149,13 @@ package actor ContainerdSupervisor {
 
     private func launch() throws(SwarmError) {
         unsafe unlink(socket)
-        let places: [String] = ["/usr/bin/containerd", "/usr/local/bin/containerd", "/bin/containerd"]
-        guard let program = places.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
+        guard let program = Program.find("containerd", in: ["/usr/bin", "/usr/local/bin", "/bin"]) else {
             throw SwarmError(.unavailable, "containerd is not installed: apt-get install containerd runc")
         }
         let log = log.path
-        let environment = [
-            "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", InheritedSignalMask.cleanMarker,
-        ]
-        let process = try ChildProcess.spawnDetached(
-            program, ["--config", configurationPath], environment: environment, logFile: log)
+        let environment = ["PATH=" + Program.systemPath, InheritedSignalMask.cleanMarker]
+        let process = try Program(program, ["--config", configurationPath], environment: environment)
+            .startDetached(logFile: log).id
         processID = process
         try? Data("\(process)\n".utf8).write(to: URL(filePath: processFile))
         logger.info("containerd started", metadata: ["process.id": "\(process)", "log": "\(log)"])
@@ -191,36 +189,6 @@ package actor ContainerdSupervisor {
                 logger.error("failed to start containerd", metadata: ["error": "\(error)"])
                 try? await Task.sleep(for: backoff.next(using: &generator))
             }
-        }
-    }
-}
-
-/// Starting a program without `fork` in this process's threads.
-package enum ChildProcess {
-    /// Starts `program` in a session of its own, output appended to `logFile`, no other descriptor inherited.
-    package static func spawnDetached(
-        _ program: String, _ arguments: [String], environment: [String], logFile: String
-    ) throws(SwarmError) -> Int32 {
-        var process = pid_t()
-        let status = unsafe withCStrings([program] + arguments) { argv in
-            unsafe withCStrings(environment) { envp in
-                unsafe clinux_spawn_detached(program, argv, envp, logFile, &process)
-            }
-        }
-        guard status == 0 else { throw SwarmError(.unavailable, "cannot start \(program): errno \(status)") }
-        return process
-    }
-
-    /// Lends `strings` as a null-terminated array of C strings.
-    private static func withCStrings(
-        _ strings: [String], _ body: (UnsafePointer<UnsafeMutablePointer<CChar>?>) -> Int32
-    ) -> Int32 {
-        var pointers: [UnsafeMutablePointer<CChar>?] = unsafe strings.map { unsafe strdup($0) }
-        unsafe pointers.append(nil)
-        defer { unsafe pointers.forEach { unsafe free($0) } }
-        return unsafe pointers.withUnsafeBufferPointer { buffer in
-            guard let start = buffer.baseAddress else { return EINVAL }
-            return unsafe body(start)
         }
     }
 }

@@ -1,5 +1,6 @@
 package import BuildPlanning
 package import ContainerdRuntime
+import HostSystem
 import LibCrypto
 package import SwarmCore
 
@@ -43,7 +44,7 @@ package actor Builder {
     private nonisolated var caches: String { settings.directory + "/cache" }
 
     package func accept(_ options: BuildOptions) async throws(SwarmError) -> BuildJob {
-        guard Subprocess.isInstalled("buildah") else {
+        guard Program.find("buildah") != nil else {
             throw SwarmError(
                 .unimplemented,
                 "cannot build: buildah is not installed on this node. Run `apt-get install buildah` there")

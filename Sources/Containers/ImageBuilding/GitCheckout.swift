@@ -1,6 +1,7 @@
 import BuildPlanning
 import ContainerdRuntime
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// Fetches one commit and its submodules, with none of the node's git settings, credentials or local repositories.
@@ -21,7 +22,7 @@ struct GitCheckout {
     let proxies: [String: String]
 
     func run(into folder: String) async throws -> BuildContext {
-        guard Subprocess.isInstalled("git") else {
+        guard Program.find("git") != nil else {
             throw SwarmError(.unimplemented, "cannot build from a git address: install git on this node")
         }
         // In the environment, a password in the address stays out of the list of processes.

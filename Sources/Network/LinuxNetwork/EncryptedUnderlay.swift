@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import HostSystem
 import LoadBalancer
 import Overlay
 package import SwarmCore
@@ -57,7 +58,7 @@ package final class EncryptedUnderlay {
     }
 
     /// The path of `wireguard-go`, if it is installed.
-    package static var userspaceProgram: String? { HostCommand.path(of: "wireguard-go") }
+    package static var userspaceProgram: String? { Program.find("wireguard-go") }
 
     // MARK: Devices
 

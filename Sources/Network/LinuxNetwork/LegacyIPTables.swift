@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import HostSystem
 import Overlay
 import SwarmCore
 
@@ -63,6 +64,6 @@ struct LegacyIPTables: Sendable {
 
     @discardableResult private func run(_ arguments: [String]) throws(SwarmError) -> String {
         let legacy: String = program + "-legacy"
-        return try HostCommand.run(HostCommand.path(of: legacy) == nil ? program : legacy, ["--wait", "5"] + arguments)
+        return try HostCommand.run(Program.find(legacy) == nil ? program : legacy, ["--wait", "5"] + arguments)
     }
 }

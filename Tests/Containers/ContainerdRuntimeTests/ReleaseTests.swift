@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import HostSystem
 import Logging
 import Ports
 import SwarmCore
@@ -200,10 +201,10 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
         try Data(#"{"ociVersion":"1.0.2"}"#.utf8).write(to: URL(filePath: bundle + "/config.json"))
         let command = "cd \(bundle) && exec containerd-shim-runc-v2 -namespace \(namespace) -id \(id) "
             + "-address \(address) -publish-binary /usr/bin/containerd start"
-        let process = try ChildProcess.spawnDetached(
+        let process = try Program(
             "/bin/sh", ["-c", command],
-            environment: ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TTRPC_ADDRESS=\(listener).ttrpc"],
-            logFile: bundle + "/log")
+            environment: ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TTRPC_ADDRESS=\(listener).ttrpc"]
+        ).startDetached(logFile: bundle + "/log").id
         var status: Int32 = 0
         #expect(unsafe waitpid(process, &status, 0) == process)
         let log = (try? String(contentsOfFile: bundle + "/log", encoding: .utf8)) ?? ""

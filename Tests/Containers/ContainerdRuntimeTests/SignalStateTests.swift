@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Logging
 import Ports
 import SwarmCore
@@ -23,9 +24,10 @@ import Testing
     /// Replaces the runtime's containerd with one that has signals blocked, as an earlier swarmd started it.
     private static func startOldContainerd(for runtime: ContainerdRuntimeService, in directory: String) async throws {
         await runtime.supervisor?.stop(everything: true)
-        let process = try ChildProcess.spawnDetached(
+        let process = try Program(
             "/usr/bin/env", ["--block-signal=ALRM,USR1,WINCH", "containerd", "--config", directory + "/config.toml"],
-            environment: ["PATH=" + SpecificationBuilder.defaultPath], logFile: "/dev/null")
+            environment: ["PATH=" + SpecificationBuilder.defaultPath]
+        ).startDetached(logFile: "/dev/null").id
         try Data("\(process)\n".utf8).write(to: URL(filePath: directory + "/containerd.pid"))
     }
 

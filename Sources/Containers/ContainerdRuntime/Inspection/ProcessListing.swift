@@ -1,5 +1,4 @@
-import FoundationEssentials
-import Glibc
+import HostSystem
 package import Ports
 package import SwarmCore
 
@@ -26,22 +25,22 @@ extension ContainerdRuntimeService {
     }
 
     private func list(_ arguments: [String]) async throws(SwarmError) -> String {
-        let places = ["/usr/bin/ps", "/bin/ps"]
-        guard let program = places.first(where: { FileManager.default.isExecutableFile(atPath: $0) }) else {
+        guard let path = Program.find("ps", in: ["/usr/bin", "/bin"]) else {
             throw SwarmError(.unavailable, "ps is not installed on this node: apt-get install procps")
         }
-        var generator = SystemRandomNumberGenerator()
-        let file = "\(configuration.runDirectory)/ps-\(Identifier.randomHex(using: &generator).prefix(16))"
-        defer { unsafe unlink(file) }
-        let process = try ChildProcess.spawnDetached(
-            program, arguments, environment: ["PATH=/usr/bin:/bin"], logFile: file)
-        let deadline = ContinuousClock.now + Self.listingPatience
-        var status: Int32 = 0
-        while unsafe waitpid(process, &status, WNOHANG) == 0 {
-            if ContinuousClock.now > deadline || Task.isCancelled { Glibc.kill(process, SIGKILL) }
-            try? await Task.sleep(for: .milliseconds(5))
+        var program = Program(path, arguments, environment: ["PATH=/usr/bin:/bin"])
+        // ps selects processes by its own terminal, if it has one.
+        program.hasOwnSession = true
+        let child: ChildProcess
+        do { child = try program.start() } catch {
+            throw SwarmError(.unavailable, "cannot start \(path): errno \(error.code)")
         }
-        let text = TextFile.read(file) ?? ""
+        let outcome = await withTaskCancellationHandler {
+            try? await BlockingWork.run { child.wait(timeout: Self.listingPatience, output: .keepFirst(.max)) }
+        } onCancel: {
+            child.kill()
+        }
+        let (status, text) = (outcome?.status ?? 0, outcome?.text ?? "")
         guard status == 0 else {
             let reason = text.split(separator: "\n").first.map(String.init)
             throw SwarmError(.unknown, reason ?? "ps ended with status \(status)")

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// Makes sure that the kernel has a container's AppArmor profile before runc needs it.
@@ -15,15 +16,13 @@ package actor AppArmorLoader {
 
         /// Returns nil unless the kernel enforces AppArmor and the parser is installed.
         init?(root: String = "") {
-            let files = FileManager.default
             profileList = root + "/sys/kernel/security/apparmor/profiles"
-            let parsers = ["/usr/sbin", "/sbin"].map { root + $0 + "/apparmor_parser" }
             guard TextFile.read(root + "/sys/module/apparmor/parameters/enabled")?.hasPrefix("Y") == true,
                 TextFile.read(profileList) != nil,
-                let parser = parsers.first(where: { files.isExecutableFile(atPath: $0) })
+                let parser = Program.find("apparmor_parser", in: [root + "/usr/sbin", root + "/sbin"])
             else { return nil }
             self.parser = parser
-            hasABI3 = files.fileExists(atPath: root + "/etc/apparmor.d/abi/3.0")
+            hasABI3 = FileManager.default.fileExists(atPath: root + "/etc/apparmor.d/abi/3.0")
         }
 
         static let current = Host()
@@ -83,15 +82,10 @@ package actor AppArmorLoader {
         let (source, log) = (directory + "/apparmor-profile", directory + "/apparmor-parser.log")
         try ProtectedRecord.write(Data(AppArmorProfile.defaultSource(pinsABI: host.hasABI3).utf8), to: source)
         unsafe unlink(log)
-        let parser = try ChildProcess.spawnDetached(
-            host.parser, ["--replace", "--skip-cache", source], environment: [], logFile: log)
-        let deadline = ContinuousClock.now + Self.parserTimeout
-        var status: Int32 = -1
-        while unsafe waitpid(parser, &status, WNOHANG) == 0 {
-            if ContinuousClock.now > deadline { kill(parser, SIGKILL) }
-            try? await Task.sleep(for: .milliseconds(10))
-        }
-        guard status != 0 else { return }
+        let parser = try Program(host.parser, ["--replace", "--skip-cache", source], environment: [])
+            .startDetached(logFile: log)
+        let outcome = try await BlockingWork.run { parser.wait(timeout: Self.parserTimeout, output: .keepFirst(0)) }
+        guard !outcome.succeeded else { return }
         let output = (TextFile.read(log) ?? "").split(separator: "\n").suffix(3).joined(separator: " ")
         throw SwarmError(.failedPrecondition, "\(host.parser) failed: \(output.isEmpty ? "no output" : output)")
     }

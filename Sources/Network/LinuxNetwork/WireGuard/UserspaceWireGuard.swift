@@ -1,6 +1,7 @@
 import CLinux
 import CNetlink
 import Glibc
+import HostSystem
 import Overlay
 import SwarmCore
 
@@ -37,16 +38,9 @@ final class UserspaceWireGuard {
     /// Returns once the process has created its TUN device on the host, and answers.
     func start(_ program: String) throws(SwarmError) {
         // The variable suppresses the advice to use the kernel's implementation.
-        let (arguments, environment) = (
-            [program, "--foreground", name], ["WG_PROCESS_FOREGROUND=1", "LOG_LEVEL=error"]
-        )
-        var pointers: [UnsafeMutablePointer<CChar>?] = unsafe arguments.map { unsafe strdup($0) } + [nil]
-        var variables: [UnsafeMutablePointer<CChar>?] = unsafe environment.map { unsafe strdup($0) } + [nil]
-        var process: pid_t = 0
-        let status = unsafe clinux_spawn_detached(program, &pointers, &variables, logFile, &process)
-        for index in arguments.indices { unsafe free(pointers[index]) }
-        for index in environment.indices { unsafe free(variables[index]) }
-        guard status == 0 else { throw SwarmError(.unavailable, "cannot start \(program): errno \(status)") }
+        let environment = ["WG_PROCESS_FOREGROUND=1", "LOG_LEVEL=error"]
+        let process = try Program(program, ["--foreground", name], environment: environment)
+            .startDetached(logFile: logFile).id
         child = process
         protectFromOOMKiller(process)
         guard wait(until: { hasExited(process) || (try? read()) != nil }), child != nil else {

@@ -3,6 +3,7 @@ import ContainerdRuntime
 import DNSServer
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// A running keeper, as the daemon sees it. Every call blocks.
@@ -31,7 +32,7 @@ struct KeeperProcess: Sendable {
         if FileManager.default.contents(atPath: files.log)?.count ?? 0 > logBytesMax { unsafe unlink(files.log) }
         let environment: [String] = ProcessInfo.processInfo.environment.filter { $0.key == "LD_LIBRARY_PATH" }
             .map { "\($0)=\($1)" }
-        let id: Int32 = try ChildProcess.spawnDetached(files.program, [], environment: environment, logFile: files.log)
+        let id: Int32 = try Program(files.program, [], environment: environment).startDetached(logFile: files.log).id
         let path: String = files.initialSocket(of: id)
         do {
             let keeper: KeeperProcess = try connect(toChild: id, at: path)

@@ -13,11 +13,11 @@ package enum HostInspector {
         host.hostname = SystemFile.text("/proc/sys/kernel/hostname")
         host.isRoot = geteuid() == 0
         host.kernelRelease = SystemFile.text("/proc/sys/kernel/osrelease")
-        host.hasModprobe = SystemProgram("modprobe") != nil
+        host.hasModprobe = Program.find("modprobe") != nil
         host.modules = modules(release: host.kernelRelease)
         host.cgroupControllers = KernelTables.cgroupControllers(
             mounts: mounts, unified: SystemFile.text("/sys/fs/cgroup/cgroup.controllers"))
-        host.missingPrograms = HostFacts.requiredPrograms.filter { SystemProgram($0) == nil }
+        host.missingPrograms = HostFacts.requiredPrograms.filter { Program.find($0) == nil }
         var limit = rlimit()
         _ = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
         host.descriptorLimit = Int(clamping: limit.rlim_max)
@@ -59,8 +59,7 @@ package enum HostInspector {
             "br_netfilter": "BRIDGE_NETFILTER", "nf_conntrack_netlink": "NF_CT_NETLINK", "overlay": "OVERLAY_FS",
         ]
         // A module that is built in may have no entry under /sys/module.
-        let configuration =
-            SystemProgram("gzip")?.output("-dc", "/proc/config.gz") ?? SystemFile.text("/boot/config-" + release)
+        let configuration = output(of: "gzip", "-dc", "/proc/config.gz") ?? SystemFile.text("/boot/config-" + release)
         let settings = Set(configuration.split(separator: "\n"))
         let builtIn = SystemFile.text("/lib/modules/\(release)/modules.builtin").split(separator: "\n")
         var states: [String: HostFacts.ModuleState] = [:]
@@ -69,7 +68,7 @@ package enum HostInspector {
                 || settings.contains("CONFIG_\(options[name] ?? name.uppercased())=y")
             {
                 states[name] = .available
-            } else if let steps = SystemProgram("modprobe")?.output("--dry-run", "--verbose", name) {
+            } else if let steps = output(of: "modprobe", "--dry-run", "--verbose", name) {
                 let isDisabled = steps.split(separator: "\n").contains {
                     $0.hasPrefix("install ") && !$0.contains("modprobe")
                 }
@@ -85,7 +84,7 @@ package enum HostInspector {
     /// Blocks while it runs `nft` and `iptables-save`.
     package static func addFirewalls(to host: inout HostFacts) {
         func iptables(_ command: String) -> Firewall? {
-            let listing = SystemProgram(command + "-save")?.output("-t", "filter")
+            let listing = output(of: command + "-save", "-t", "filter")
             return listing.flatMap { IPTablesListing.parse($0, command: command) }
         }
         // Listing the legacy table would create it.
@@ -96,17 +95,19 @@ package enum HostInspector {
                 host.firewallErrors.append("iptables-legacy-save failed or is not installed")
             }
         }
-        let save = SystemProgram("iptables-nft-save")
-        let saved = save?.output("-t", "filter")
-        if save != nil, saved == nil { host.firewallErrors.append("iptables-nft-save failed or timed out") }
+        let saved = output(of: "iptables-nft-save", "-t", "filter")
+        if saved == nil, Program.find("iptables-nft-save") != nil {
+            host.firewallErrors.append("iptables-nft-save failed or timed out")
+        }
         let translated = saved.flatMap { IPTablesListing.parse($0, command: "iptables-nft") }
         if let translated { host.firewalls.append(translated) }
-        guard let nft = SystemProgram("nft") else { return host.firewallErrors.append("nft is not installed") }
-        guard let tables = nft.output("--json", "list", "tables").flatMap(NFTablesListing.init)?.tables else {
+        guard Program.find("nft") != nil else { return host.firewallErrors.append("nft is not installed") }
+        guard let tables = output(of: "nft", "--json", "list", "tables").flatMap(NFTablesListing.init)?.tables else {
             return host.firewallErrors.append("`nft list tables` failed")
         }
         for (family, name) in tables {
-            guard let listing = nft.output("--json", "list", "table", family, name).flatMap(NFTablesListing.init) else {
+            let text: String? = output(of: "nft", "--json", "list", "table", family, name)
+            guard let listing = text.flatMap(NFTablesListing.init) else {
                 host.firewallErrors.append("`nft list table \(family) \(name)` failed")
                 continue
             }
@@ -116,6 +117,15 @@ package enum HostInspector {
                 host.firewalls.append(isShared ? firewall.withoutBaseChains(of: translated) : firewall)
             }
         }
+    }
+
+    /// Returns nil if the program is not installed, fails, takes too long or prints too much.
+    private static func output(of name: String, _ arguments: String...) -> String? {
+        guard let path = Program.find(name) else { return nil }
+        var program = Program(path, arguments, environment: ["LC_ALL=C"])
+        program.errors = .null
+        let outcome = try? program.start().wait(timeout: .seconds(10), output: .killAbove(16 << 20))
+        return outcome?.succeeded == true ? outcome?.text : nil
     }
 
     /// The sockets on these ports that do not belong to this process.
