@@ -84,7 +84,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
     ],
     .system: [
         Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
-        Module("HostSystem", .adapter, ["Reports", "CLinux"], nio),
+        Module("HostSystem", .adapter, ["Reports", "CLinux"], nio + [nioHTTP, nioSSL, httpClient]),
         Module("ClusterSecurity", .adapter, ["LibCrypto"]),
         Module("EngineHTTP", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"], nio + [nioHTTP, nioSSL, logging]),
         Module("Telemetry", .adapter, [], [metrics]),

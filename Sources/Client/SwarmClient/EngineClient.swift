@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import FoundationEssentials
 import Glibc
+import HostSystem
 package import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -32,12 +33,7 @@ package final class EngineClient: Sendable {
         self.traceParent = traceParent.flatMap { text in
             text.utf8.count <= 512 && text.utf8.allSatisfy { (0x21...0x7e).contains($0) } ? text : nil
         }
-        var configuration = HTTPClient.Configuration()
-        configuration.timeout.connect = .seconds(Self.connectTimeoutSeconds)
-        // A daemon that is not there is reported at once instead of being tried again in the background.
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.redirectConfiguration = .disallow
-        configuration.tlsConfiguration = try host.security?.configuration()
+        let tls = try host.security?.configuration()
         switch host.transport {
         case .unix(let path): (address, relay) = (.unix(path: path), nil)
         case .tcp(let name, let port):
@@ -46,7 +42,7 @@ package final class EngineClient: Sendable {
             let started = try SSHRelay(destination)
             (address, relay) = (.unix(path: started.path), started)
         }
-        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        http = .make(tls: tls, timeout: .init(connect: .seconds(Self.connectTimeoutSeconds)), allowsHTTP2: true)
     }
 
     package func shutDown() async {

@@ -1,3 +1,4 @@
+import HostSystem
 import NIOSSL
 import SwarmCore
 
@@ -17,26 +18,17 @@ package struct EngineSecurity: Sendable, Equatable {
 
     /// - Throws: `.invalidArgument` with the file that cannot be used.
     func configuration() throws(SwarmError) -> TLSConfiguration {
-        func read<Value>(_ file: String, _ body: () throws -> Value) throws(SwarmError) -> Value {
-            do {
-                return try body()
-            } catch {
-                let words = "could not load TLS file \(file): it must be a readable PEM file"
-                throw SwarmError(.invalidArgument, words, cause: "\(error)")
+        var configuration = TLSConfiguration.client(verifies: authority != nil || usesSystemRoots)
+        do {
+            if let authority {
+                try configuration.trust(only: authority)
+                // Read by the TLS library itself, the file may also hold TRUSTED CERTIFICATE blocks.
+                configuration.trustRoots = .file(authority)
             }
-        }
-        var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.minimumTLSVersion = .tlsv12
-        if let authority {
-            _ = try read(authority) { try NIOSSLCertificate.fromPEMFile(authority) }
-            configuration.trustRoots = .file(authority)
-        } else if !usesSystemRoots {
-            configuration.certificateVerification = .none
-        }
-        if let certificate, let key {
-            let chain = try read(certificate) { try NIOSSLCertificate.fromPEMFile(certificate) }
-            configuration.certificateChain = chain.map { .certificate($0) }
-            configuration.privateKey = .privateKey(try read(key) { try NIOSSLPrivateKey(file: key, format: .pem) })
+            if let certificate, let key { try configuration.present(certificate: certificate, key: key) }
+        } catch {
+            let words = "could not load TLS file \(error.path): it must be a readable PEM file"
+            throw SwarmError(.invalidArgument, words, cause: error.cause)
         }
         return configuration
     }

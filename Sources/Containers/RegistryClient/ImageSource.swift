@@ -1,3 +1,4 @@
+import HostSystem
 package import SwarmCore
 package import SwarmModel
 

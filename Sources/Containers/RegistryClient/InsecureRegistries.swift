@@ -1,3 +1,4 @@
+package import HostSystem
 package import SwarmCore
 
 /// The registries that need no trusted certificate, nor TLS at all.
@@ -30,33 +31,16 @@ package struct InsecureRegistries: Sendable, Equatable {
 
     package func contains(_ address: RegistryAddress) -> Bool {
         let host = address.host.lowercased()
-        if host == "localhost" || host.hasSuffix(".localhost") { return true }
+        if address.isLoopback { return true }
         if hosts.contains(host) || hosts.contains(address.description.lowercased()) { return true }
         guard let ip = IPv4Address(host) else { return false }
-        return ip.octets.0 == 127 || subnets.contains { $0.contains(ip) }
+        return subnets.contains { $0.contains(ip) }
     }
 }
 
-/// Where a registry listens: a host, and a port where one is named.
-package struct RegistryAddress: Sendable, Hashable, CustomStringConvertible {
-    package var host: String
-    package var port: UInt16?
-
-    /// Parses `HOST` or `HOST:PORT`.
-    package init?(_ text: String) {
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        guard (1...2).contains(parts.count), !parts[0].isEmpty else { return nil }
-        if parts.count == 2 {
-            guard let port = UInt16(parts[1]), port > 0 else { return nil }
-            self.port = port
-        }
-        host = String(parts[0])
-    }
-
+extension RegistryAddress {
     /// The registry of an image's domain; Docker Hub answers under another name than its images carry.
     package init?(domain: String) {
         self.init(domain == "docker.io" || domain == "index.docker.io" ? "registry-1.docker.io" : domain)
     }
-
-    package var description: String { port.map { "\(host):\($0)" } ?? host }
 }

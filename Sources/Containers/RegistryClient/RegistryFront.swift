@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import FoundationEssentials
+import HostSystem
 import NIOCore
 import NIOHTTP1
 package import SwarmCore
@@ -67,14 +68,14 @@ package struct RegistryFront: Sendable {
         guard let address = RegistryAddress(host), !word.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(term)")
         }
-        let exchange = HTTPExchange(settings)
+        let exchange = settings.exchange
         var headers: HTTPHeaders = [:]
         if let credentials, credentials.isBasic {
             headers.add(name: "authorization", value: credentials.basicAuthorization)
         }
         let query = Repository.encode([("q", word), ("n", String(limit))])
         var failure: SwarmError?
-        for scheme in exchange.insecure.contains(address) ? ["https", "http"] : ["https"] {
+        for scheme in exchange.isInsecure(address) ? ["https", "http"] : ["https"] {
             let url = "\(scheme)://\(address)/v1/search?\(query)"
             do throws(TransferFailure) {
                 let response = try await exchange.send(.GET, url, headers: headers)

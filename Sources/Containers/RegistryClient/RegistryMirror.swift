@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HostSystem
 package import SwarmCore
 import SwarmModel
 

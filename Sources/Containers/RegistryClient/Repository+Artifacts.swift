@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import FoundationEssentials
+import HostSystem
 import NIOHTTP1
 package import SwarmCore
 import SwarmModel

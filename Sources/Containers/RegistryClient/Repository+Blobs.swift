@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import HostSystem
 import LibCrypto
 import NIOCore
 import NIOHTTP1

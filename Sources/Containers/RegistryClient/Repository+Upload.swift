@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import FoundationEssentials
+package import HostSystem
 import NIOHTTP1
 package import SwarmCore
 

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import FoundationEssentials
+package import HostSystem
 import LibCrypto
 import NIOCore
 import NIOHTTP1
@@ -19,13 +20,12 @@ package struct RegistrySettings: Sendable {
     package init(insecure: InsecureRegistries = .init(), trust: TrustStore = .init()) {
         (self.insecure, self.trust) = (insecure, trust)
     }
+
+    var exchange: HTTPExchange { HTTPExchange(trust: trust, proxy: proxy) { [insecure] in insecure.contains($0) } }
 }
 
 /// One image's repository in its registry (OCI distribution specification), for the time of one pull or push.
 package actor Repository {
-    /// Starts the event loops of all registry requests, which otherwise start with the first one.
-    package static func startEventLoops() { _ = RegistryRoute.eventLoops }
-
     /// What a token is asked for, and what a refusal is a refusal of.
     package enum Purpose: String, Sendable {
         case pull, push
@@ -68,7 +68,7 @@ package actor Repository {
         (self.reference, self.purpose, self.mirror) = (reference, purpose, mirror)
         self.address = address
         self.credentials = credentials
-        exchange = HTTPExchange(settings)
+        exchange = settings.exchange
     }
 
     // MARK: Manifests
@@ -174,7 +174,7 @@ package actor Repository {
     func connect() async throws(TransferFailure) -> String {
         if let base { return base }
         let schemes =
-            mirror.map { [$0.scheme] } ?? (exchange.insecure.contains(address) ? ["https", "http"] : ["https"])
+            mirror.map { [$0.scheme] } ?? (exchange.isInsecure(address) ? ["https", "http"] : ["https"])
         var failure: TransferFailure?
         for scheme in schemes {
             let candidate = "\(scheme)://\(address)\(mirror?.path ?? "")"
@@ -233,7 +233,7 @@ package actor Repository {
                 mayRetry: false)
         }
         let realmAddress = RegistryAddress(host)
-        let isGuarded = scheme == "https" || realmAddress.map { exchange.insecure.contains($0) } ?? false
+        let isGuarded = scheme == "https" || realmAddress.map { exchange.isInsecure($0) } ?? false
         guard isGuarded || credentials == nil else {
             throw TransferFailure(
                 SwarmError(

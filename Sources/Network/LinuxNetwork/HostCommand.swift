@@ -22,7 +22,7 @@ enum HostCommand {
         guard outcome.exceeded == nil else {
             throw SwarmError(.deadlineExceeded, "\(command) did not finish within \(timeout)")
         }
-        guard outcome.status ?? 0 == 0 else {
+        guard (outcome.status ?? 0) == 0 else {
             let lines: String = outcome.text.split(separator: "\n").joined(separator: "; ")
             throw SwarmError(.unavailable, "\(command) failed: \(lines.prefix(400))")
         }

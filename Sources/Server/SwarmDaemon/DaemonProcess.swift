@@ -1,6 +1,6 @@
 import Glibc
+import HostSystem
 import PeerRelay
-import RegistryClient
 
 /// The process: its limits and its end.
 package enum DaemonProcess {
@@ -16,7 +16,7 @@ package enum DaemonProcess {
 
     /// Starts the event loops that are first needed later, because NIO traps if it gets no descriptors for a new one.
     static func startEventLoops() {
-        Repository.startEventLoops()
+        HTTPRoute.startEventLoops()
         RelayConnection.startEventLoops()
     }
 

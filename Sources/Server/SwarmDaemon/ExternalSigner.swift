@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import ClusterSecurity
 import FoundationEssentials
+import HostSystem
 import LibCrypto
 import NIOCore
 import NIOHTTP1
@@ -84,8 +85,7 @@ struct ExternalSigner: Sendable {
     ///   - roots: PEM; the CA's own certificate must be of one of them, and name its host.
     init(as identity: NodeIdentity, trusting roots: String, patience: Duration) throws(SwarmError) {
         let material = TLSMaterial(identity: identity)
-        var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.minimumTLSVersion = .tlsv12
+        var configuration = TLSConfiguration.client()
         do {
             configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(Array(roots.utf8)))
             configuration.certificateChain = try NIOSSLCertificate.fromPEMBytes(material.certificateChainPEM)
@@ -103,38 +103,21 @@ struct ExternalSigner: Sendable {
         request.method = .POST
         request.headers.add(name: "content-type", value: "application/json")
         request.body = .bytes(ByteBuffer(bytes: try ClusterCall.encode(order)))
-        request.tlsConfiguration = tls
-        let client = Self.makeClient()
-        let exchange = Task { [request] () async throws -> X509Certificate in
-            let response = try await client.execute(request, deadline: .distantFuture)
-            let body = try await response.body.collect(upTo: Self.answerBytesMax)
-            return try SigningAnswer.certificate(status: response.status.code, Array(body.readableBytesView))
+        // One for each exchange: a client that is shared would keep every key that it was ever given.
+        let client = HTTPClient.make(tls: tls, timeout: .init(connect: .seconds(2)))
+        let result = await Deadline.value(within: patience) { [request] () -> Result<X509Certificate, any Error> in
+            do {
+                let (status, body) = try await client.fetch(request, limit: Self.answerBytesMax)
+                return .success(try SigningAnswer.certificate(status: status, body))
+            } catch { return .failure(error) }
         }
-        // The client's own deadline ends with the head of an answer.
-        let limit = Task { [patience] in
-            try? await Task.sleep(for: patience)
-            exchange.cancel()
-        }
-        let result = await exchange.result
-        limit.cancel()
         // Nobody waits for the other end's farewell.
         Task { try? await client.shutdown() }
-        switch result {
+        switch result ?? .failure(CancellationError()) {
         case .success(let certificate): return certificate
         case .failure(let error as SwarmError): throw error
         case .failure(let error): throw SwarmError(.unavailable, Self.words(error))
         }
-    }
-
-    /// One for each exchange: a client that is shared would keep every key that it was ever given.
-    private static func makeClient() -> HTTPClient {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout.connect = .seconds(2)
-        configuration.httpVersion = .http1Only
-        // The first failure is the one that explains most.
-        configuration.connectionPool.retryConnectionEstablishment = false
-        return HTTPClient(eventLoopGroup: HTTPClient.defaultEventLoopGroup, configuration: configuration)
     }
 
     private static func words(_ error: any Error) -> String {

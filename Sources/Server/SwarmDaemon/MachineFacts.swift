@@ -2,6 +2,7 @@ import CLinux
 import ContainerdRuntime
 import FoundationEssentials
 import Glibc
+import HostSystem
 import RegistryClient
 import SwarmCore
 import SwarmNode

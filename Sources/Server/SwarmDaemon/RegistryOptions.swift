@@ -1,4 +1,5 @@
 package import ContainerdRuntime
+package import HostSystem
 import Logging
 package import RegistryClient
 import SwarmCore

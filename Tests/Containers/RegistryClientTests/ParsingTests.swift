@@ -1,3 +1,4 @@
+import HostSystem
 import SwarmCore
 import SwarmModel
 import Testing

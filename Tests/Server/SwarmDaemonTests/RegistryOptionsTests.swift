@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import HostSystem
 import RegistryClient
 import SwarmCore
 import Testing

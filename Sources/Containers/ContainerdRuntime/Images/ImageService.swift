@@ -2,6 +2,7 @@ import ContainerdAPI
 import Execution
 import GRPCCore
 import Glibc
+import HostSystem
 package import Logging
 package import Ports
 package import RegistryClient

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import FoundationEssentials
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -34,13 +35,13 @@ package struct HTTPPluginTransport: PluginTransport {
         if case .socket = address.endpoint { request.headers.add(name: "Host", value: "plugin") }
         request.body = .bytes(body)
         // A client for each call: calls are rare, and a pooled connection would be dead after a plugin's restart.
-        let client = HTTPClient(
-            eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: try Self.configuration(address.tls))
+        let client = HTTPClient.make(
+            tls: try address.tls.map(Self.configuration), timeout: .init(connect: .seconds(2), read: .minutes(2)))
         let result: Result<(status: Int, body: [UInt8]), any Error>
         do {
-            let response = try await client.execute(request, timeout: TimeAmount(timeout))
-            let bytes = try await response.body.collect(upTo: Self.responseBytesMax)
-            result = .success((Int(response.status.code), Array(bytes.readableBytesView)))
+            let response = try await client.fetch(
+                request, limit: Self.responseBytesMax, headDeadline: .now() + TimeAmount(timeout))
+            result = .success((Int(response.status), response.body))
         } catch {
             result = .failure(error)
         }
@@ -56,24 +57,14 @@ package struct HTTPPluginTransport: PluginTransport {
         return SwarmError(isUnsent ? .unavailable : .deadlineExceeded, "\(error)")
     }
 
-    private static func configuration(_ files: PluginAddress.TLS?) throws(SwarmError) -> HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration(
-            redirectConfiguration: .disallow, timeout: .init(connect: .seconds(2), read: .minutes(2)))
-        configuration.httpVersion = .http1Only
-        configuration.connectionPool.retryConnectionEstablishment = false
-        guard let files else { return configuration }
-        var tls = TLSConfiguration.makeClientConfiguration()
+    private static func configuration(_ files: PluginAddress.TLS) throws(SwarmError) -> TLSConfiguration {
+        var tls = TLSConfiguration.client(minimumVersion: .tlsv1, verifies: files.skipsVerification != true)
         if let authority = files.authority, !authority.isEmpty { tls.trustRoots = .file(authority) }
-        if files.skipsVerification == true { tls.certificateVerification = .none }
         if let certificate = files.certificate, let key = files.key, !certificate.isEmpty {
-            do {
-                tls.certificateChain = try NIOSSLCertificate.fromPEMFile(certificate).map { .certificate($0) }
-                tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: key, format: .pem))
-            } catch {
-                throw SwarmError(.failedPrecondition, "failed to read \(certificate) or \(key): \(error)")
+            do { try tls.present(certificate: certificate, key: key) } catch {
+                throw SwarmError(.failedPrecondition, "failed to read \(certificate) or \(key): \(error.cause)")
             }
         }
-        configuration.tlsConfiguration = tls
-        return configuration
+        return tls
     }
 }

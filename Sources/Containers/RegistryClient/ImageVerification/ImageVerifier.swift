@@ -1,3 +1,4 @@
+import HostSystem
 import LibCrypto
 package import SwarmCore
 package import SwarmModel

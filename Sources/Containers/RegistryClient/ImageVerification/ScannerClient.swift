@@ -1,4 +1,7 @@
+import AsyncHTTPClient
 import FoundationEssentials
+import HostSystem
+import NIOHTTP1
 import SwarmCore
 import SwarmModel
 
@@ -43,15 +46,34 @@ struct ScannerClient: Sendable {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         guard let json = try? encoder.encode(query) else { throw SwarmError(.internal, "failed to encode the request") }
-        let webhook = Webhook(url: scanner.url, bearerToken: scanner.token, settings: settings)
         let body = try await Deadline.run(within: scanner.effectiveTimeout, "the scanner") {
             () async throws(SwarmError) in
-            try await webhook.post(Array(json), responseLimit: Self.maximumResponseBytes)
+            try await post(Array(json))
         }
         guard let verdict = try? JSONDecoder().decode(Verdict.self, from: Data(body)) else {
             throw SwarmError(.unknown, "the scanner's response is not a JSON object with the Boolean \"Allowed\"")
         }
         return verdict.allowed ? nil : printable(verdict.reason ?? "")
+    }
+
+    /// Returns the body of a response with status 200. Errors contain neither the token nor the URL's query.
+    private func post(_ json: [UInt8]) async throws(SwarmError) -> [UInt8] {
+        // A list of insecure registries must not turn off certificate checks for other servers.
+        let exchange = HTTPExchange(trust: settings.trust, proxy: settings.proxy)
+        var headers: HTTPHeaders = ["accept": "application/json"]
+        if let token = scanner.token { headers.add(name: "authorization", value: "Bearer \(token)") }
+        let operation = HTTPExchange.shown(.POST, scanner.url)
+        do throws(TransferFailure) {
+            let response = try await exchange.sendWithoutRedirects(
+                .POST, scanner.url, headers: headers, content: .document(json, type: "application/json"))
+            guard response.status == .ok else {
+                let error = SwarmError(.unavailable, "\(operation): status \(response.status.code)")
+                throw TransferFailure(error, mayRetry: false)
+            }
+            return try await HTTPExchange.collect(response, limit: Self.maximumResponseBytes, what: operation)
+        } catch {
+            throw error.error
+        }
     }
 
     /// One short line for terminals and the audit log. A scanner may quote the request's token.

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Glibc
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -26,14 +27,8 @@ package final class PrometheusClient: Sendable {
         request.headers = ["User-Agent": "swarmd"]
         for (name, value) in settings.headers { request.headers.replaceOrAdd(name: name, value: value) }
         request.headers.replaceOrAdd(name: "Content-Type", value: "application/x-www-form-urlencoded")
-        var configuration = HTTPClient.Configuration()
-        configuration.tlsConfiguration = try settings.tls()
-        configuration.tracing.tracer = nil
-        // The headers may hold a key, which no other host must get.
-        configuration.redirectConfiguration = .disallow
-        configuration.connectionPool.retryConnectionEstablishment = false
         (self.request, timeout) = (request, settings.timeout)
-        http = HTTPClient(eventLoopGroup: HTTPClient.defaultEventLoopGroup, configuration: configuration)
+        http = .make(tls: try settings.tls(), allowsHTTP2: true, isTraced: false)
     }
 
     deinit { http.shutdown { _ in } }
@@ -60,24 +55,15 @@ package final class PrometheusClient: Sendable {
     private func total(of query: String) async -> Result<Double, SwarmError> {
         let late = SwarmError(
             .deadlineExceeded, "Prometheus did not answer within \(GoDuration.format(timeout.wholeNanoseconds))")
-        return await withTaskGroup(of: Result<Double, SwarmError>.self) { [timeout] group in
-            group.addTask { await self.post(query) }
-            group.addTask {
-                try? await Task.sleep(for: timeout)
-                return .failure(late)
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? .failure(late)
-        }
+        return await Deadline.value(within: timeout) { await self.post(query) } ?? .failure(late)
     }
 
     private func post(_ query: String) async -> Result<Double, SwarmError> {
         var request: HTTPClientRequest = request
         request.body = .bytes(ByteBuffer(string: "timeout=\(timeout / .seconds(1))&query=\(Self.escaped(query))"))
         do {
-            let response: HTTPClientResponse = try await http.execute(request, deadline: .distantFuture)
-            let body: ByteBuffer = try await response.body.collect(upTo: Self.maximumResponseBytes)
-            return .success(try QueryResponse.total(status: response.status.code, body: Array(buffer: body)))
+            let (status, body) = try await http.fetch(request, limit: Self.maximumResponseBytes)
+            return .success(try QueryResponse.total(status: status, body: body))
         } catch let error as SwarmError {
             return .failure(error)
         } catch is NIOTooManyBytesError {

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HostSystem
 import NIOSSL
 package import SwarmCore
 
@@ -35,14 +36,11 @@ package struct PrometheusSettings: Sendable, Equatable {
     package func check() throws(SwarmError) { _ = try tls() }
 
     func tls() throws(SwarmError) -> TLSConfiguration {
-        var tls: TLSConfiguration = .makeClientConfiguration()
-        tls.minimumTLSVersion = .tlsv12
-        guard let caFile else { return tls }
-        guard let roots = try? NIOSSLCertificate.fromPEMFile(caFile), !roots.isEmpty else {
+        var tls: TLSConfiguration = .client()
+        do { if let caFile { try tls.trust(only: caFile) } } catch {
             throw SwarmError(
                 .invalidArgument, "cannot load the file of --prometheus-ca: it must be a readable PEM file")
         }
-        tls.trustRoots = .certificates(roots)
         return tls
     }
 }

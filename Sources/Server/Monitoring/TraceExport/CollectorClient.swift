@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Glibc
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -20,30 +21,15 @@ final class CollectorClient: Sendable {
         request.headers = ["User-Agent": "swarmd"]
         for (name, value) in settings.headers { request.headers.replaceOrAdd(name: name, value: value) }
         request.headers.replaceOrAdd(name: "Content-Type", value: "application/x-protobuf")
-        var configuration = HTTPClient.Configuration()
-        configuration.tlsConfiguration = try Self.tls(settings)
-        configuration.tracing.tracer = nil
-        // The headers may hold a key, which no other host must get.
-        configuration.redirectConfiguration = .disallow
-        configuration.connectionPool.retryConnectionEstablishment = false
         (self.request, timeout) = (request, settings.timeout)
-        http = HTTPClient(eventLoopGroup: HTTPClient.defaultEventLoopGroup, configuration: configuration)
+        http = .make(tls: try Self.tls(settings), allowsHTTP2: true, isTraced: false)
     }
 
     deinit { http.shutdown { _ in } }
 
     /// The timeout covers the whole exchange. The HTTP client's own deadline would end with the response's head.
     @Sendable func send(_ body: [UInt8]) async -> CollectorResponse {
-        await withTaskGroup(of: CollectorResponse.self) { [timeout] group in
-            let late = CollectorResponse.unreachable("no response within \(timeout)")
-            group.addTask { await self.post(body) }
-            group.addTask {
-                try? await Task.sleep(for: timeout)
-                return late
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? late
-        }
+        await Deadline.value(within: timeout) { await self.post(body) } ?? .unreachable("no response within \(timeout)")
     }
 
     private func post(_ body: [UInt8]) async -> CollectorResponse {
@@ -70,21 +56,17 @@ final class CollectorClient: Sendable {
     }
 
     private static func tls(_ settings: TraceSettings) throws(SwarmError) -> TLSConfiguration {
-        func read<Value>(_ file: String, _ load: (String) throws -> Value) throws(SwarmError) -> Value {
-            do { return try load(file) } catch {
-                let message = "cannot load \(file) for the trace collector's TLS: it must be a readable PEM file"
-                throw SwarmError(.invalidArgument, message, cause: "\(error)")
+        var tls = TLSConfiguration.client()
+        do {
+            if let file = settings.caFile { try tls.trust(only: file) }
+            if let certificate = settings.certificateFile, let key = settings.keyFile {
+                try tls.present(certificate: certificate, key: key)
             }
+        } catch {
+            let message = "cannot load \(error.path) for the trace collector's TLS: it must be a readable PEM file"
+            throw SwarmError(.invalidArgument, message, cause: error.cause)
         }
-        var tls = TLSConfiguration.makeClientConfiguration()
-        tls.minimumTLSVersion = .tlsv12
-        if let file = settings.caFile {
-            tls.trustRoots = .certificates(try read(file, NIOSSLCertificate.fromPEMFile))
-        }
-        if let certificate = settings.certificateFile, let key = settings.keyFile {
-            tls.certificateChain = try read(certificate, NIOSSLCertificate.fromPEMFile).map { .certificate($0) }
-            tls.privateKey = .privateKey(try read(key) { try NIOSSLPrivateKey(file: $0, format: .pem) })
-        } else if settings.certificateFile != nil || settings.keyFile != nil {
+        guard (settings.certificateFile == nil) == (settings.keyFile == nil) else {
             throw SwarmError(.invalidArgument, "the trace collector's client certificate and key must be set together")
         }
         return tls

@@ -1,5 +1,6 @@
 import ContainerdRuntime
 import Events
+import HostSystem
 import Logging
 import RegistryClient
 import SwarmCore

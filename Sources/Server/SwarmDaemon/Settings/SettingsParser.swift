@@ -1,3 +1,4 @@
+import HostSystem
 import RegistryClient
 import SwarmCore
 

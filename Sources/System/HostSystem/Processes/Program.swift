@@ -49,9 +49,9 @@ package struct Program: Sendable {
     /// Blocks SIGINT and SIGQUIT, which a terminal sends to the whole process group.
     package var blocksInterrupts: Bool = false
 
-    /// - Parameters:
-    ///   - path: without a slash, it is looked up in the caller's PATH.
-    ///   - environment: `NAME=VALUE` entries, or nil for the caller's.
+    /// A `path` without a slash is looked up in the caller's PATH.
+    ///
+    /// `environment` holds `NAME=VALUE` entries, or is nil for the caller's.
     package init(_ path: String, _ arguments: [String], environment: [String]?) {
         (self.path, name, self.arguments, self.environment) = (path, path, arguments, environment)
     }
@@ -76,7 +76,8 @@ package struct Program: Sendable {
         if let errors { streams.append(try files.open(errors)) } else { streams.append(max(streams[1], 1)) }
         let words = unsafe ([name] + arguments).map { unsafe strdup($0) } + [nil]
         let variables = unsafe environment.map { unsafe $0.map { unsafe strdup($0) } + [nil] }
-        defer { for unsafe pointer in unsafe words + (variables ?? []) { unsafe free(pointer) } }
+        let strings = unsafe words + (variables ?? [])
+        defer { for index in unsafe strings.indices { unsafe free(strings[index]) } }
         let options = clinux_spawn_options(
             own_session: hasOwnSession, inherits: inheritsShellState, blocks_interrupts: blocksInterrupts)
         var id: pid_t = 0

@@ -1,5 +1,6 @@
 import Dispatching
 import FoundationEssentials
+import HostSystem
 import Logging
 import RegistryClient
 import Store

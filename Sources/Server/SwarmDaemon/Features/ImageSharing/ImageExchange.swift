@@ -1,6 +1,7 @@
 import ClusterSecurity
 import ContainerdRuntime
 import Execution
+import HostSystem
 import RegistryClient
 import SwarmCore
 import SwarmNode

@@ -1,5 +1,6 @@
 import ContainerdRuntime
 import Execution
+import HostSystem
 import RegistryClient
 import SwarmCore
 

@@ -1,8 +1,9 @@
+import AsyncHTTPClient
 import Events
-import FoundationEssentials
+import HostSystem
 import LibCrypto
 import Logging
-import RegistryClient
+import NIOHTTP1
 import SwarmCore
 
 /// Signs a message and posts it once.
@@ -11,7 +12,7 @@ actor WebhookClient {
 
     private let settings: WebhookSettings
     private let url: String
-    private let endpoint: Webhook
+    private let exchange: HTTPExchange
     private let logger: Logger
     private var secrets: WebhookSecrets
 
@@ -20,9 +21,7 @@ actor WebhookClient {
         guard let url = configuration.webhook.url else { return nil }
         (settings, self.url, self.logger) = (configuration.webhook, url, logger)
         secrets = try configuration.webhook.readSecrets()
-        let network: RegistrySettings = try configuration.registries.settings(
-            insecure: [], environment: ProcessInfo.processInfo.environment, logger: logger)
-        endpoint = Webhook(url: url, bearerToken: nil, settings: network)
+        exchange = HTTPExchange(proxy: configuration.registries.proxy)
     }
 
     /// Returns the outcome, and the receiver's answer or the error in words.
@@ -35,16 +34,26 @@ actor WebhookClient {
             HMACSHA256.authenticate($0, key: $1)
         }
         do {
-            let answer: Webhook.Answer = try await Deadline.run(within: Self.timeout, "the receiver") {
-                [endpoint] () async throws(SwarmError) in
-                try await endpoint.notify(message.body, headers: headers, at: time)
+            let response: HTTPClientResponse = try await Deadline.run(within: Self.timeout, "the receiver") {
+                () async throws(SwarmError) in try await self.post(message.body, headers: HTTPHeaders(headers))
             }
-            return (
-                WebhookQueue.Outcome(status: answer.status, retryAfter: answer.retryAfter), "status \(answer.status)"
-            )
+            let (status, wait) = (response.status.code, RetryAfter.demanded(by: response.headers, now: time))
+            return (WebhookQueue.Outcome(status: status, retryAfter: wait), "status \(status)")
         } catch {
             let origin: String = WebhookSettings.origin(of: url) ?? ""
             return (.failed(retryAfter: nil), error.description.replacing(url.prefix { $0 != "?" }, with: origin))
+        }
+    }
+
+    private func post(_ json: [UInt8], headers: HTTPHeaders) async throws(SwarmError) -> HTTPClientResponse {
+        do throws(TransferFailure) {
+            let response: HTTPClientResponse = try await exchange.sendWithoutRedirects(
+                .POST, url, headers: headers, content: .document(json, type: "application/json"))
+            // A connection can be used again only after its response has been read.
+            _ = try? await HTTPExchange.collect(response, limit: 64 << 10, what: "")
+            return response
+        } catch {
+            throw error.error
         }
     }
 }

@@ -4,37 +4,10 @@ import NIOPosix
 import NIOSSL
 import SwarmCore
 
-/// Runs an exchange that does no harm when it is made again, until it succeeds or can only fail.
-nonisolated(nonsending) func repeating<Value>(
-    _ body: nonisolated(nonsending) () async throws(TransferFailure) -> Value
-) async throws(SwarmError) -> Value {
-    var backoff = Backoff(initial: .milliseconds(200), maximum: .seconds(2))
-    var generator = SystemRandomNumberGenerator()
-    var retryAfter = RetryAfter()
-    while true {
-        do throws(TransferFailure) {
-            return try await body()
-        } catch {
-            let limit = error.retryAfter == nil ? exchangesMax : throttledExchangesMax
-            guard error.mayRetry, backoff.attempts + 1 < limit,
-                let delay = retryAfter.delay(demanded: error.retryAfter, backoff: backoff.next(using: &generator))
-            else { throw error.error }
-            // Cancellation is looked at next.
-            try? await Task.sleep(for: delay)
-            guard !Task.isCancelled else { throw error.error }
-        }
-    }
-}
-
-/// How often an exchange is made before a server's failure counts.
-private let exchangesMax = 3
-/// The same for a server that sends `Retry-After`.
-private let throttledExchangesMax = 5
-
 /// Says why an exchange with a registry failed, in words that tell what to do.
-enum FailureWords {
-    /// - Parameter what: the beginning of the message, such as `Get "https://host/v2/"`.
-    static func describe(_ error: any Error, _ what: String, _ address: RegistryAddress?) -> TransferFailure {
+package enum FailureWords {
+    /// `what` is the beginning of the message, such as `Get "https://host/v2/"`.
+    package static func describe(_ error: any Error, _ what: String, _ address: RegistryAddress?) -> TransferFailure {
         switch error {
         case let failure as TransferFailure: return failure
         case let error as SwarmError: return TransferFailure(error, mayRetry: false)
@@ -122,7 +95,7 @@ enum FailureWords {
         } else if text.contains("WRONG_VERSION_NUMBER") || text.contains("HTTP_REQUEST") {
             message =
                 "http: server gave HTTP response to HTTPS client: allow it with --insecure-registry \(host) if that is "
-                    + "intended"
+                + "intended"
         } else if text.contains("CERTIFICATE_REQUIRED") || text.contains("BAD_CERTIFICATE") {
             message =
                 "tls: the registry asks for a client certificate: put client.cert and client.key into "

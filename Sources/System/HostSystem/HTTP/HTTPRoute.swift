@@ -5,22 +5,25 @@ import NIOPosix
 import Synchronization
 
 /// How a request reaches its server.
-enum RegistryRoute: Hashable, Sendable {
+package enum HTTPRoute: Hashable, Sendable {
     case direct
     /// Through `CONNECT` or SOCKS.
     case tunnel(ProxyServer)
     /// Plain HTTP, which the proxy forwards itself. Most proxies allow `CONNECT` only to port 443.
     case forwarded(ProxyServer)
 
-    private static let connectTimeout = TimeAmount.seconds(15)
-    /// How long a peer may send nothing in the middle of a response, or accept nothing of a request.
-    private static let idleTimeout = TimeAmount.seconds(60)
+    /// A peer may send nothing in the middle of a response, or accept nothing of a request, for a minute.
+    private static let timeout = HTTPClient.Configuration.Timeout(
+        connect: .seconds(15), read: .seconds(60), write: .seconds(60))
 
     /// NIO resolves host names one at a time on each event loop. With loops of their own, registry lookups that wait
     /// for a dead DNS server cannot delay the connections between nodes.
-    static let eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+    private static let eventLoops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
     /// Clients keep their connections, and live as long as the process. A daemon has at most three routes.
-    private static let clients = Mutex<[RegistryRoute: HTTPClient]>([:])
+    private static let clients = Mutex<[HTTPRoute: HTTPClient]>([:])
+
+    /// Starts the event loops of all routes, which otherwise start with the first request.
+    package static func startEventLoops() { _ = eventLoops }
 
     init(proxy: ProxyServer?, scheme: String) {
         self = proxy.map { scheme == "http" && !$0.isSOCKS ? .forwarded($0) : .tunnel($0) } ?? .direct
@@ -51,22 +54,13 @@ enum RegistryRoute: Hashable, Sendable {
 
     private var client: HTTPClient {
         Self.clients.withLock { clients in
-            let client = clients[self] ?? HTTPClient(eventLoopGroup: Self.eventLoops, configuration: configuration)
+            let client = clients[self] ?? .make(timeout: Self.timeout, route: self, eventLoops: Self.eventLoops)
             clients[self] = client
             return client
         }
     }
 
-    private var configuration: HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        // HTTPExchange follows redirects, because it knows which hosts may see credentials.
-        configuration.redirectConfiguration = .disallow
-        configuration.timeout.connect = Self.connectTimeout
-        configuration.timeout.read = Self.idleTimeout
-        configuration.timeout.write = Self.idleTimeout
-        configuration.httpVersion = .http1Only
-        // The first failure explains most, and the caller decides whether to retry.
-        configuration.connectionPool.retryConnectionEstablishment = false
+    func apply(to configuration: inout HTTPClient.Configuration) {
         switch self {
         case .direct: break
         case .tunnel(let proxy) where proxy.isSOCKS:
@@ -85,7 +79,6 @@ enum RegistryRoute: Hashable, Sendable {
                 }
             }
         }
-        return configuration
     }
 }
 

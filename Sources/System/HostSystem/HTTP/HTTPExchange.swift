@@ -1,22 +1,22 @@
-import AsyncHTTPClient
+package import AsyncHTTPClient
 import FoundationEssentials
 import NIOCore
-import NIOHTTP1
+package import NIOHTTP1
 import NIOSSL
-import SwarmCore
+package import SwarmCore
 
 /// An attempt that failed, and whether another one may succeed.
-struct TransferFailure: Error {
-    var error: SwarmError
-    var mayRetry: Bool
+package struct TransferFailure: Error {
+    package var error: SwarmError
+    package var mayRetry: Bool
     /// The wait that the server demands before the next attempt.
-    var retryAfter: Duration?
+    package var retryAfter: Duration?
 
-    init(_ error: SwarmError, mayRetry: Bool) { (self.error, self.mayRetry) = (error, mayRetry) }
+    package init(_ error: SwarmError, mayRetry: Bool) { (self.error, self.mayRetry) = (error, mayRetry) }
 }
 
 /// What a request carries.
-enum RequestContent: Sendable {
+package enum RequestContent: Sendable {
     /// `application/x-www-form-urlencoded`.
     case form(String)
     case document([UInt8], type: String)
@@ -43,8 +43,8 @@ enum RequestContent: Sendable {
 /// Opens a blob at its beginning.
 package typealias BlobSource = @Sendable () -> AsyncThrowingStream<[UInt8], any Error>
 
-/// One HTTP request and the head of its answer, redirects followed.
-struct HTTPExchange: Sendable {
+/// Sends requests with the daemon's proxies and trusted certificates: to registries, scanners and webhooks.
+package struct HTTPExchange: Sendable {
     /// How long the head of an answer may take.
     private static let headTimeout = TimeAmount.seconds(60)
     private static let redirectsMax = 5
@@ -52,17 +52,20 @@ struct HTTPExchange: Sendable {
         .movedPermanently, .found, .seeOther, .temporaryRedirect, .permanentRedirect,
     ]
 
-    let insecure: InsecureRegistries
-    let trust: TrustStore
-    let proxy: ProxySettings
+    private let trust: TrustStore
+    private let proxy: ProxySettings
+    package let isInsecure: @Sendable (RegistryAddress) -> Bool
 
-    init(_ settings: RegistrySettings) {
-        (insecure, trust, proxy) = (settings.insecure, settings.trust, settings.proxy)
+    /// `isInsecure` tells whether a server needs no trusted certificate, nor TLS at all.
+    package init(
+        trust: TrustStore = TrustStore(), proxy: ProxySettings,
+        isInsecure: @escaping @Sendable (RegistryAddress) -> Bool = { $0.isLoopback }
+    ) {
+        (self.trust, self.proxy, self.isInsecure) = (trust, proxy, isInsecure)
     }
 
     /// Sends a request and follows where it is redirected to; another host never sees the Authorization header.
-    /// - Parameter verifies: false where the registry's certificate does not matter.
-    func send(
+    package func send(
         _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, content: RequestContent? = nil
     ) async throws(TransferFailure) -> HTTPClientResponse {
         var (current, headers) = (url, headers)
@@ -78,7 +81,7 @@ struct HTTPExchange: Sendable {
                     mayRetry: false)
             }
             let target = try Self.origin(of: next)
-            if origin.scheme == "https" && target.scheme == "http" && !insecure.contains(target.address) {
+            if origin.scheme == "https" && target.scheme == "http" && !isInsecure(target.address) {
                 throw TransferFailure(
                     SwarmError(
                         .permissionDenied,
@@ -95,7 +98,7 @@ struct HTTPExchange: Sendable {
     }
 
     /// Sends a request and returns a redirect like any other response.
-    func sendWithoutRedirects(
+    package func sendWithoutRedirects(
         _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, content: RequestContent?
     ) async throws(TransferFailure) -> HTTPClientResponse {
         try await once(method, url, Self.origin(of: url), headers, content)
@@ -113,13 +116,13 @@ struct HTTPExchange: Sendable {
             request.headers.replaceOrAdd(name: "content-type", value: content.type)
             request.body = content.body
         }
-        let route: RegistryRoute
+        let route: HTTPRoute
         do {
-            route = RegistryRoute(
+            route = HTTPRoute(
                 proxy: try proxy.server(scheme: origin.scheme, address: origin.address), scheme: origin.scheme)
             if origin.scheme == "https" {
                 request.tlsConfiguration = try trust.configuration(
-                    for: origin.address, verifies: !insecure.contains(origin.address))
+                    for: origin.address, verifies: !isInsecure(origin.address))
             }
         } catch {
             throw TransferFailure(error, mayRetry: false)
@@ -136,7 +139,7 @@ struct HTTPExchange: Sendable {
     }
 
     /// Reads a whole answer of at most `limit` bytes.
-    static func collect(
+    package static func collect(
         _ response: HTTPClientResponse, limit: Int, what: String
     ) async throws(TransferFailure) -> [UInt8] {
         var bytes: [UInt8] = []
@@ -158,7 +161,7 @@ struct HTTPExchange: Sendable {
     }
 
     /// `Get "https://host/v2/"`, as Go's clients begin their errors.
-    static func shown(_ method: HTTPMethod, _ url: String) -> String {
+    package static func shown(_ method: HTTPMethod, _ url: String) -> String {
         // What follows a question mark may be a signature that opens the blob to everybody.
         let place = url.prefix { $0 != "?" }
         return "\(method.rawValue.prefix(1))\(method.rawValue.dropFirst().lowercased()) \"\(place)\""

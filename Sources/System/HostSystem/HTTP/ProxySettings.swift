@@ -57,14 +57,14 @@ package struct ProxySettings: Sendable, Equatable, CustomStringConvertible {
 }
 
 /// One proxy. Its description leaves out the credentials.
-struct ProxyServer: Sendable, Hashable, CustomStringConvertible {
+package struct ProxyServer: Sendable, Hashable, CustomStringConvertible {
     var host: String
     var port: Int
     var isSOCKS: Bool
     /// `user:password` in Base64.
     var basicCredentials: String?
 
-    var description: String { "\(host):\(port)" }
+    package var description: String { "\(host):\(port)" }
 
     /// Parses `[http://|socks5://][USER[:PASSWORD]@]HOST[:PORT]`.
     init(_ url: String, variable: String) throws(SwarmError) {

@@ -1,0 +1,35 @@
+package import NIOSSL
+
+/// A PEM file that cannot be used. Each caller words the error, because it knows which setting names the file.
+package struct TLSFileError: Error {
+    package let path: String
+    package let cause: String
+}
+
+extension TLSConfiguration {
+    /// Trusts the system's CAs, and presents no certificate.
+    package static func client(minimumVersion: TLSVersion = .tlsv12, verifies: Bool = true) -> TLSConfiguration {
+        var configuration: TLSConfiguration = makeClientConfiguration()
+        configuration.minimumTLSVersion = minimumVersion
+        if !verifies { configuration.certificateVerification = .none }
+        return configuration
+    }
+
+    /// Trusts the CAs in a file instead of the system's.
+    package mutating func trust(only file: String) throws(TLSFileError) {
+        trustRoots = .certificates(try Self.load(file, NIOSSLCertificate.fromPEMFile))
+    }
+
+    package mutating func trust(also file: String) throws(TLSFileError) {
+        additionalTrustRoots.append(.certificates(try Self.load(file, NIOSSLCertificate.fromPEMFile)))
+    }
+
+    package mutating func present(certificate: String, key: String) throws(TLSFileError) {
+        certificateChain = try Self.load(certificate, NIOSSLCertificate.fromPEMFile).map { .certificate($0) }
+        privateKey = .privateKey(try Self.load(key) { try NIOSSLPrivateKey(file: $0, format: .pem) })
+    }
+
+    private static func load<Value>(_ path: String, _ read: (String) throws -> Value) throws(TLSFileError) -> Value {
+        do { return try read(path) } catch { throw TLSFileError(path: path, cause: "\(error)") }
+    }
+}

@@ -1,0 +1,42 @@
+import FoundationEssentials
+import NIOSSL
+import SwarmCore
+
+/// Certificates of private registries, in Docker's layout: `DIRECTORY/HOST[:PORT]/{*.crt,*.cert,*.key}`.
+///
+/// `*.crt` are authorities to trust beside the system's; `X.cert` with `X.key` prove who this client is.
+package struct TrustStore: Sendable {
+    package static let defaultDirectories = ["/etc/swarmd/certs.d", "/etc/docker/certs.d"]
+    let directories: [String]
+
+    package init(directories: [String] = Self.defaultDirectories) { self.directories = directories }
+
+    /// The TLS settings for one registry. Files are read anew, so that a new certificate needs no restart.
+    ///
+    /// `verifies` is false for a registry that the operator called insecure.
+    func configuration(for address: RegistryAddress, verifies: Bool) throws(SwarmError) -> TLSConfiguration {
+        var configuration = TLSConfiguration.client(minimumVersion: .tlsv1, verifies: verifies)
+        for directory in directories {
+            let folder = "\(directory)/\(address)"
+            let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+            for name in names.sorted() { try Self.add(folder + "/" + name, to: &configuration) }
+            // The first directory that knows the registry decides.
+            if !names.isEmpty { break }
+        }
+        return configuration
+    }
+
+    private static func add(_ path: String, to configuration: inout TLSConfiguration) throws(SwarmError) {
+        let key: String = path.dropLast(5) + ".key"
+        do {
+            if path.hasSuffix(".crt") { try configuration.trust(also: path) }
+            if path.hasSuffix(".cert") { try configuration.present(certificate: path, key: key) }
+        } catch {
+            guard error.path == path || FileManager.default.fileExists(atPath: key) else {
+                throw SwarmError(.invalidArgument, "missing key \(key) for client certificate \(path)")
+            }
+            let kind: String = error.path == path ? "certificate" : "private key"
+            throw SwarmError(.invalidArgument, "\(error.path) is not a PEM \(kind)", cause: error.cause)
+        }
+    }
+}
