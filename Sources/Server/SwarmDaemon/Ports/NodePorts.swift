@@ -12,7 +12,7 @@ import SwarmNode
 import Telemetry
 import Transport
 
-/// Everything outside the process that the node's parts use. Tests replace each port with one in memory.
+/// What the node's own parts use outside the process. Tests replace each port with one in memory.
 struct NodePorts: Sendable {
     var clock: any NodeClock
     var storage: any LogStorage
