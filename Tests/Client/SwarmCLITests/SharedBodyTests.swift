@@ -13,7 +13,8 @@ import Testing
     }
 
     @Test func `a detached container is sent with its zero values`() throws {
-        let flags = try FlagParser(ContainerFlags.all, interspersed: false).parse(["-d", "busybox"])
+        let known = ContainerFlags.all + [Flag("detach", short: "d", .bool, "")]
+        let flags = try FlagParser(known, interspersed: false).parse(["-d", "busybox"])
         let expected: String =
             #"{"AttachStderr":false,"AttachStdin":false,"AttachStdout":false,"Env":[],"ExposedPorts":{},"#
             + #""HostConfig":{"AutoRemove":false,"NetworkMode":"default","PortBindings":{},"Privileged":false,"#

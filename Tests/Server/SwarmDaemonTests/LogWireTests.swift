@@ -199,7 +199,7 @@ private final class Received<Value: Sendable>: Sendable {
         ) { found in lines.withLock { $0 += Self.texts(found) } }
         let found = lines.withLock { $0 }
         #expect(found.count == 1)
-        #expect(found.first?.contains("only a manager may do this") == true, "\(found)")
+        #expect(found.first?.contains("only a swarm-manager may do this") == true, "\(found)")
         #expect(world.logs.reads == 0)
         await world.shutdown()
     }
