@@ -122,12 +122,12 @@ let areas: KeyValuePairs<Area, [Module]> = [
     .cluster: [
         Module("Membership", .pure, ["SwarmCore"]),
         Module("Consensus", .pure, ["SwarmCore"], [deque]),
-        Module("Store", .pure, ["SwarmModel"], [hashTrees]),
+        Module("Store", .pure, ["SwarmModel", "GoTemplate"], [hashTrees]),
         Module("Admission", .pure, ["Store"]),
         Module("Allocation", .pure, ["Store"]),
         Module("Scheduling", .pure, ["Store"], [heap]),
         Module("Orchestration", .pure, ["Jobs", "Allocation", "Scheduling"]),
-        Module("Dispatching", .pure, ["GoTemplate", "Store"]),
+        Module("Dispatching", .pure, ["Store"]),
         Module(
             "SwarmNode", .pure,
             [

@@ -224,6 +224,8 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var gossipKeysChangedAt: Timestamp?
     /// Nodes that were removed, each until the last certificate that it may have ends; ours, hidden from clients.
     package var removedNodes: [ObjectID: Timestamp]?
+    /// The default of `volume.on-loss`; nil in a swarm that an earlier release created. Hidden from Docker's API.
+    package var volumeOnLoss: VolumeLossPolicy?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -252,7 +254,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
             dataPathPort = "DataPathPort", joinTokens = "JoinTokens", rootKey = "RootKey", unlockKey = "UnlockKey",
             rootCertificates = "RootCertificates", rootRotation = "RootRotation", rootEpoch = "RootEpoch",
             lastForcedRotation = "LastForcedRotation", gossipKeys = "GossipKeys",
-            gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes"
+            gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss"
     }
 
     package var uniqueName: String? { spec.name }

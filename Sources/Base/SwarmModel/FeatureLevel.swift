@@ -16,8 +16,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let automation = FeatureLevel(rawValue: 5)
     /// `com.swarmd.reschedule.after`, and stop-first updates that prepare the new task first.
     package static let resilience = FeatureLevel(rawValue: 6)
+    /// Tracked volumes, their moves and their backups.
+    package static let volumes = FeatureLevel(rawValue: 7)
     /// The level of this build.
-    package static let newest = resilience
+    package static let newest = volumes
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

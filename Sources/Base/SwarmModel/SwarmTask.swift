@@ -180,6 +180,9 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var replacement: TaskReplacement?
     /// The container's paths whose storage other tasks of the service may write to at the same time.
     package var sharedPaths: [String]?
+    /// The copies of its tracked volumes that the task must find on its node.
+    package var volumeClaims: [VolumeClaim]?
+    package var volumeWait: VolumeWait?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -226,7 +229,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
             move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
-            volumeRule = "VolumeRule", isRestricted = "Restricted"
+            volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
+            volumeWait = "VolumeWait"
     }
 
     package var uniqueName: String? { nil }

@@ -106,7 +106,7 @@ extension ServiceSpec {
     }
 
     /// The setting by which the service can run more than one task; nil if it cannot.
-    var settingForSeveralTasks: String? {
+    package var settingForSeveralTasks: String? {
         if isGlobal { return "the global mode" }
         if isJob { return maxConcurrent > 1 || options.cronOverlap == .allow ? "concurrent runs" : nil }
         if options.autoscaleMax ?? 1 > 1 { return "\(Self.autoscaleMaxLabel) above 1" }

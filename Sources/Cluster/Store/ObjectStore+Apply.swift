@@ -115,6 +115,8 @@ extension ObjectStore {
             {
                 return
             }
+            let mounts: [VolumeMount] = after == nil ? [] : VolumeMount.all(of: service)
+            for other in volumes.replace(mountsOf: service.id, with: mounts) { noteChange(of: other, at: index) }
             let serviceUsage = after == nil ? nil : ServiceUsage(service, in: self)
             usage.set(serviceUsage, of: service.id)
         case .node(let node):
@@ -134,6 +136,9 @@ extension ObjectStore {
         case .secret, .config: usage.replaceFile(before, with: after)
         case .resource(let resource):
             usage.replaceResource(before, with: after)
+            var former: CustomResource?
+            if case .resource(let old)? = before { former = old }
+            for user in volumes.replace(former, with: after == nil ? nil : resource) { noteChange(of: user, at: index) }
             guard after != nil else { return resourcesByKind.remove(resource.id, under: resource.spec.kind) }
             resourcesByKind.insert(resource.id, under: resource.spec.kind)
             guard resource.id == FeatureUse.kind else { return }

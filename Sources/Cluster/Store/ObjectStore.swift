@@ -43,6 +43,7 @@ package struct ObjectStore: Sendable {
     /// Jobs by the lower-cased names in their `cron.after`.
     var jobsByParent = MultiIndex()
     package internal(set) var usage = SwarmUsage()
+    package internal(set) var volumes = VolumeIndex()
 
     package init() {}
 

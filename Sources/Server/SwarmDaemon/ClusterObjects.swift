@@ -24,6 +24,7 @@ enum ClusterObjects {
         try spec.checkLimits()
         var cluster = Cluster(id: clusterID)
         cluster.spec = spec.withDefaults()
+        cluster.volumeOnLoss = .wait
         // The spec is shown to clients.
         cluster.spec.caConfig?.signingCACert = nil
         cluster.spec.caConfig?.signingCAKey = nil

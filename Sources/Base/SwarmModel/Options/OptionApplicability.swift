@@ -13,6 +13,7 @@ enum OptionApplicability {
         }
         problems += AutoscaleRules.problems(of: spec)
         problems += PersistOption.problems(of: spec)
+        problems += VolumeBackupSettings.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }

@@ -239,6 +239,37 @@ package struct ServiceOptionTable: Sendable {
         scope: .protection("the tasks of a silent node are replaced after the default time"),
         help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
 
+    package let volumeOnLoss = ServiceOption<VolumeLossPolicy?>(
+        "volume.on-loss", .optional(.choice()), default: nil, since: .volumes,
+        scope: .protection("the swarm's setting decides whether its tasks wait for lost volumes"),
+        help: "If the node with a task's volume is lost: wait, or start-empty elsewhere (default: the swarm's setting)")
+
+    package let backupTarget = ServiceOption<String?>(
+        "backup.target", .optional(.line("name", "the name of a backup target", maximumBytes: 64)), default: nil,
+        since: .volumes, scope: .policy, help: "Back up the service's volumes to this target")
+
+    package let backupSchedule = ServiceOption<String?>(
+        "backup.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 6h", maximumBytes: 512)),
+        default: nil, since: .volumes, scope: .protection("its volumes are no longer backed up"),
+        help: "Back up on this schedule, in UTC: five cron fields, @daily or @every 6h")
+
+    package let backupKeep = ServiceOption<BackupRetention?>(
+        "backup.keep", .optional(.text("list", "counts of 1 to 10000 with the units h, d, w, m, y or none, as 7d,4w")),
+        default: nil, since: .volumes, scope: .policy,
+        help: "Snapshots to keep, such as 7d,4w for seven daily and four weekly ones, or 10 (default: all)")
+
+    package let backupMode = ServiceOption<BackupMode?>(
+        "backup.mode", .optional(.choice()), default: nil, since: .volumes, scope: .policy,
+        help: "How a backup becomes consistent: pause, stop or command (default pause; command if one is set)")
+
+    package let backupCommand = ServiceOption<String?>(
+        "backup.command", .optional(.command), default: nil, since: .volumes, scope: .policy,
+        help: "Command to run in the task, whose output is the backup, such as pg_dumpall")
+
+    package let backupMaxPause = ServiceOption<Duration>(
+        "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60), since: .volumes,
+        scope: .policy, help: "A backup fails instead of pausing the tasks for longer than this")
+
     package let persistFile = ServiceOption<String?>(
         "persist.file", .optional(.filePath), default: nil, since: .automation,
         scope: .protection("new tasks start without the file; roll back before the next update to keep it"),

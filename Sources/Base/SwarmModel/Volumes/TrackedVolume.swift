@@ -1,0 +1,123 @@
+package import SwarmCore
+
+/// The swarm's record of a named local volume with one writing slot: which node has its data.
+///
+/// Only the leader writes it. It outlives the volume's services, and ends when the volume is removed on its node.
+package struct TrackedVolume: ResourcePayload, Equatable {
+    package static let kind: String = "volume"
+    /// Further volumes are not tracked.
+    package static let maximumCount: Int = 5000
+    package static let maximumBackups: Int = 20
+    /// For each list of services or copies. The oldest entries are dropped.
+    package static let maximumListLength: Int = 64
+
+    /// The failed moves since the last one that completed.
+    package struct MoveFailure: Sendable, Equatable, Codable {
+        package var count: Int
+        /// The time, the target and the reason of the latest one.
+        package var time: Timestamp
+        package var target: ObjectID
+        package var reason: String
+        /// The services that ran when a move began. They may start again on the data's node, even if it is drained.
+        package var returningServices: [ObjectID]
+
+        package init(count: Int, time: Timestamp, target: ObjectID, reason: String, returningServices: [ObjectID]) {
+            (self.count, self.time, self.target) = (count, time, target)
+            (self.reason, self.returningServices) = (reason, returningServices)
+        }
+
+        /// After 10 s, and twice as long each time, up to an hour.
+        package var retryTime: Timestamp { time + min(.seconds(10 << min(max(count - 1, 0), 9)), .seconds(3600)) }
+    }
+
+    package var name: String
+    package var stack: String?
+    package var copy: VolumeCopy
+    /// See ``VolumeClaim/origin``.
+    package var origin: VolumeOrigin?
+    /// Nil if the next task may start on any node.
+    package var node: ObjectID?
+    /// Of `node`, which may have been removed.
+    package var hostname: String = ""
+    /// False until a task is known to have started on the copy. Until then nothing waits for the node.
+    package var hasData: Bool = false
+    /// The node answers, but does not have the copy.
+    package var isMissing: Bool = false
+    /// The node found a plugin's volume or a mount under this name, which the services' specs do not show.
+    package var isExternal: Bool = false
+    /// The names of the services that have used the data.
+    package var services: [String] = []
+    /// The names of the services that use another node's volume of the same name, and are left alone.
+    package var separateServices: [String] = []
+    /// The IDs of the copies that completed moves have left behind. Only those are ever deleted without a request.
+    package var movedCopies: [String] = []
+    package var moveFailure: MoveFailure?
+    /// The latest attempts, oldest first.
+    package var backups: [BackupResult] = []
+    package var lastGoodBackup: BackupResult?
+    /// The next scheduled backup is the first one after this time.
+    package var scheduledAt: Timestamp?
+
+    package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
+        (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)
+    }
+
+    package var claim: VolumeClaim { VolumeClaim(name: name, copy: copy, origin: origin) }
+
+    package static func resourceID(of name: String) -> ObjectID { "volume:" + name }
+
+    package func validate() {}
+
+    /// Makes another copy the current one.
+    package mutating func replaceCopy(with new: VolumeCopy, origin: VolumeOrigin?, on owner: Node?, hasData: Bool) {
+        (copy, self.origin, self.hasData) = (new, origin, hasData)
+        (isMissing, isExternal, moveFailure) = (false, false, nil)
+        setOwner(owner)
+    }
+
+    package mutating func setOwner(_ owner: Node?) { (node, hostname) = (owner?.id, owner?.displayName ?? "") }
+
+    package mutating func add(_ result: BackupResult) {
+        backups = (backups + [result]).suffix(Self.maximumBackups)
+        if result.error == nil { lastGoodBackup = result }
+    }
+
+    package mutating func append(_ item: String, to list: WritableKeyPath<TrackedVolume, [String]>) {
+        guard !self[keyPath: list].contains(item) else { return }
+        self[keyPath: list] = (self[keyPath: list] + [item]).suffix(Self.maximumListLength)
+    }
+}
+
+/// One attempt to back up a volume.
+package struct BackupResult: Sendable, Equatable, Codable {
+    package var startedAt: Timestamp
+    package var endedAt: Timestamp
+    package var target: String
+    package var mode: BackupMode
+    /// Nil if it failed.
+    package var snapshot: String?
+    package var bytes: Int64?
+    package var error: String?
+    /// The snapshot is good, but something else is not, such as the removal of older ones.
+    package var warning: String?
+
+    package init(startedAt: Timestamp, endedAt: Timestamp, target: String, mode: BackupMode) {
+        (self.startedAt, self.endedAt, self.target, self.mode) = (startedAt, endedAt, target, mode)
+    }
+}
+
+/// The nodes that have not reported their copies since `swarm restore`. The backup's records may be out of date, so no
+/// task gets a volume while one of these nodes may still answer.
+package struct VolumeSurvey: ResourcePayload, Equatable {
+    package static let kind: String = "volume-survey"
+    package var awaitedNodes: [ObjectID]
+
+    package init(awaitedNodes: [ObjectID]) { self.awaitedNodes = awaitedNodes }
+
+    package func validate() {}
+}
+
+extension Node {
+    /// For messages.
+    package var displayName: String { description.hostname ?? id }
+}

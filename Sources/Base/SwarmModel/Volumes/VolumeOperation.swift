@@ -1,0 +1,125 @@
+package import SwarmCore
+
+/// A move, a backup or a restore. It is stored in the swarm, so a new leader or a restarted node continues it.
+///
+/// A volume has one at a time. One node does the work of each phase and reports it, and the planner then advances.
+package struct VolumeOperation: ResourcePayload, Equatable {
+    package static let kind: String = "volume-operation"
+    /// A finished operation can be looked up for this long, unless more than `maximumFinished` have followed.
+    package static let retention: Duration = .seconds(3600)
+    package static let maximumFinished: Int = 100
+    package static let maximumTextLength: Int = 1000
+
+    package enum Action: String, Sendable, Codable { case move, backup, restore }
+
+    package enum Phase: String, Sendable, Codable {
+        /// The tasks run. A move and a backup by `stop` make their first pass; other operations do all their work.
+        case preparing
+        /// The planner stops the tasks, and waits until their nodes confirm it.
+        case stopping
+        /// No task runs, and the final pass copies the rest.
+        case finishing
+        /// The tasks of a backup by `stop` run again.
+        case uploading
+        case completed, failed
+    }
+
+    package struct Item: Sendable, Equatable, Codable {
+        package var name: String
+        /// The volume's node and copy when the operation began. Nil for a restore to a new name.
+        package var source: ObjectID?
+        package var copy: VolumeCopy?
+
+        package init(name: String, source: ObjectID?, copy: VolumeCopy?) {
+            (self.name, self.source, self.copy) = (name, source, copy)
+        }
+    }
+
+    package struct Restore: Sendable, Equatable, Codable {
+        /// The volume that was backed up.
+        package var volume: String
+        /// A target's name and a snapshot's ID, or else the ID of an old copy on the node.
+        package var target: String?
+        package var snapshot: String?
+        package var oldCopy: String?
+
+        package init(volume: String, target: String? = nil, snapshot: String? = nil, oldCopy: String? = nil) {
+            (self.volume, self.target, self.snapshot, self.oldCopy) = (volume, target, snapshot, oldCopy)
+        }
+    }
+
+    package var id: ObjectID
+    package var action: Action
+    package var phase: Phase = .preparing
+    package var volumes: [Item]
+    /// The stack of the volumes, if all have the same.
+    package var stack: String?
+    /// The node that does the work: the target of a move or a restore, and the owner for a backup.
+    package var node: ObjectID
+    /// Why it began, such as `requested` or `node1 is drained`.
+    package var cause: String
+    package var startedAt: Timestamp
+    package var backup: VolumeBackupSettings?
+    package var restore: Restore?
+    /// What the node has reported for the present phase.
+    package var result: VolumeStepResult?
+    /// The services that ran on the volumes when it began.
+    package var runningServices: [ObjectID] = []
+    package var endedAt: Timestamp?
+    package var error: String?
+
+    package init(
+        id: ObjectID, _ action: Action, volumes: [Item], node: ObjectID, cause: String, startedAt: Timestamp
+    ) {
+        (self.id, self.action, self.volumes) = (id, action, volumes)
+        (self.node, self.cause, self.startedAt) = (node, cause, startedAt)
+    }
+
+    package var isActive: Bool { phase != .completed && phase != .failed }
+    /// Whether no task may run on the volumes now.
+    package var excludesTasks: Bool { phase == .stopping || phase == .finishing }
+    package var names: [String] { volumes.map(\.name) }
+
+    /// The phase after the present one, if all goes well.
+    package var nextPhase: Phase {
+        switch (phase, action) {
+        case (.preparing, .backup): backup?.mode == .stop ? .stopping : .completed
+        case (.preparing, _): .stopping
+        case (.stopping, .move), (.stopping, .backup): .finishing
+        case (.finishing, .backup): .uploading
+        case (.failed, _): .failed
+        default: .completed
+        }
+    }
+
+    package func validate() {}
+}
+
+/// A node's outcome for one phase of an operation.
+package struct VolumeStepResult: Sendable, Equatable, Codable {
+    package struct Snapshot: Sendable, Equatable, Codable {
+        package var id: String
+        package var bytes: Int64
+
+        package init(id: String, bytes: Int64) { (self.id, self.bytes) = (id, bytes) }
+    }
+
+    package var error: String?
+    package var warning: String?
+    /// What a backup has saved, by volume.
+    package var snapshots: [String: Snapshot] = [:]
+
+    package init(error: String? = nil) { self.error = error }
+}
+
+/// How far a node has come with an operation. It is not stored.
+package struct VolumeProgress: Sendable, Equatable, Codable {
+    /// Such as `copying`, `paused` or `uploading`.
+    package var activity: String
+    package var bytes: Int64
+    package var totalBytes: Int64?
+
+    package init(_ activity: String, bytes: Int64 = 0, totalBytes: Int64? = nil) {
+        (self.activity, self.bytes, self.totalBytes) = (activity, bytes, totalBytes)
+    }
+}

@@ -1,0 +1,157 @@
+import HashTreeCollections
+import SwarmCore
+package import SwarmModel
+
+/// The store's volume records and operations in decoded form, and which services mount which volumes.
+package struct VolumeIndex: Sendable {
+    /// A service's mount of one volume.
+    package struct User: Sendable {
+        package let service: ObjectID
+        package let mount: VolumeMount
+        /// Nil unless the name is per slot.
+        package let slot: Int?
+    }
+
+    private var records: TreeDictionary<String, TrackedVolume> = [:]
+    private var operationsByID: TreeDictionary<ObjectID, VolumeOperation> = [:]
+    /// The active operation of each volume.
+    private var operationIDs: TreeDictionary<String, ObjectID> = [:]
+    private var namesByNode = MultiIndex()
+    private var mountsByService: TreeDictionary<ObjectID, [VolumeMount]> = [:]
+    private var servicesByKey = MultiIndex()
+    package private(set) var survey: VolumeSurvey?
+
+    package subscript(name: String) -> TrackedVolume? { records[name] }
+    package var count: Int { records.count }
+    /// By name.
+    package var all: [TrackedVolume] { records.values.sorted { $0.name < $1.name } }
+    package func owned(by node: ObjectID) -> [TrackedVolume] { namesByNode[node].compactMap { records[$0] } }
+
+    /// Finished ones too, oldest first.
+    package var operations: [VolumeOperation] {
+        operationsByID.values.sorted { ($0.startedAt, $0.id) < ($1.startedAt, $1.id) }
+    }
+    package var activeOperations: [VolumeOperation] { Set(operationIDs.values).sorted().compactMap(operation(id:)) }
+    package func operation(id: ObjectID) -> VolumeOperation? { operationsByID[id] }
+    package func activeOperation(on name: String) -> VolumeOperation? { operationIDs[name].flatMap(operation(id:)) }
+
+    /// Of the service's present version.
+    package func mounts(of service: ObjectID) -> [VolumeMount] { mountsByService[service] ?? [] }
+
+    /// Every service that names the volume, in the order of their IDs, whether or not it follows the record.
+    package func users(of name: String) -> [User] {
+        (servicesByKey[name] + servicesByKey[VolumeMount.key(of: name)]).sorted().flatMap { id in
+            mounts(of: id).filter { $0.matches(name) }.map { User(service: id, mount: $0, slot: $0.slot(of: name)) }
+        }
+    }
+
+    /// Whether several slots of a service write to the name, each on its node's copy. No record applies then.
+    package func isPerNode(_ name: String) -> Bool {
+        users(of: name).contains { $0.mount.isWritable && !$0.mount.hasOneSlot }
+    }
+
+    /// Returns the services whose plans the change may affect.
+    mutating func replace(_ old: CustomResource?, with new: CustomResource?) -> [ObjectID] {
+        var names: [String] = []
+        switch (new ?? old)?.spec.kind {
+        case TrackedVolume.kind:
+            if let record = try? old?.spec.payload(as: TrackedVolume.self) {
+                records[record.name] = nil
+                namesByNode.remove(record.name, under: record.node ?? "")
+                names = [record.name]
+            }
+            if let record = try? new?.spec.payload(as: TrackedVolume.self) {
+                records[record.name] = record
+                namesByNode.insert(record.name, under: record.node ?? "")
+                names = [record.name]
+            }
+        case VolumeOperation.kind:
+            if let former = operationsByID.removeValue(forKey: old?.id ?? ""), former.isActive {
+                for name in former.names where operationIDs[name] == former.id { operationIDs[name] = nil }
+                names = former.names
+            }
+            guard let operation = try? new?.spec.payload(as: VolumeOperation.self) else { break }
+            operationsByID[operation.id] = operation
+            guard operation.isActive else { break }
+            for name in operation.names { operationIDs[name] = operation.id }
+            names = operation.names
+        case VolumeSurvey.kind:
+            survey = try? new?.spec.payload(as: VolumeSurvey.self)
+            return survey == nil ? Array(mountsByService.keys) : []
+        default: break
+        }
+        return names.flatMap { users(of: $0).map(\.service) }
+    }
+
+    /// Returns the other services whose plans the change may affect.
+    mutating func replace(mountsOf id: ObjectID, with new: [VolumeMount]) -> [ObjectID] {
+        let old: [VolumeMount] = mounts(of: id)
+        guard !old.isEmpty || !new.isEmpty else { return [] }
+        for mount in old { servicesByKey.remove(id, under: mount.key) }
+        for mount in new { servicesByKey.insert(id, under: mount.key) }
+        mountsByService[id] = new.isEmpty ? nil : new
+        return (old + new).flatMap { servicesByKey.unordered($0.key) }.filter { $0 != id }
+    }
+}
+
+extension ObjectStore {
+    /// An older leader would place tasks without regard to the records.
+    package var tracksVolumes: Bool { featureLevelInUse >= .volumes || featureLevel >= .volumes }
+
+    /// The services that follow the volume's record: they run where its data is, and move with it.
+    package func followers(ofVolume name: String) -> [VolumeIndex.User] {
+        let record: TrackedVolume? = volumes[name]
+        guard record?.isExternal != true, !volumes.isPerNode(name) else { return [] }
+        return volumes.users(of: name).filter { user in
+            user.mount.hasOneSlot && record?.separateServices.contains(services[user.service]?.spec.name ?? "") != true
+        }
+    }
+
+    /// The volumes, by name, whose records decide where a slot runs. One without a record gets it with its first task.
+    ///
+    /// `template` is that of a task, which may be of another version of the service.
+    package func trackedVolumes(of service: Service, slot: Int, in template: TaskSpec? = nil) -> [String] {
+        let isPresent: Bool = template == nil || template == service.spec.taskTemplate
+        let mounts: [VolumeMount] =
+            isPresent ? volumes.mounts(of: service.id) : VolumeMount.all(of: service, in: template)
+        let names: [String] = mounts.filter(\.hasOneSlot).compactMap { mount in
+            let name: String = mount.name(inSlot: slot)
+            guard !volumes.isPerNode(name) else { return nil }
+            guard let record = volumes[name] else {
+                return mount.isWritable && volumes.count < TrackedVolume.maximumCount ? name : nil
+            }
+            return record.isExternal || record.separateServices.contains(service.spec.name) ? nil : name
+        }
+        return Set(names).sorted()
+    }
+
+    /// A sticky slot always waits.
+    package func lossPolicy(of service: Service) -> VolumeLossPolicy {
+        let options: ServiceOptions = service.spec.options
+        return options.placementSticky ? .wait : options.volumeOnLoss ?? cluster?.lossPolicy ?? .wait
+    }
+
+    /// `wait` if any service that writes to the volume says so.
+    package func lossPolicy(ofVolume name: String) -> VolumeLossPolicy {
+        let policies: [VolumeLossPolicy] = followers(ofVolume: name).filter(\.mount.isWritable)
+            .compactMap { services[$0.service].map(lossPolicy(of:)) }
+        return policies.isEmpty ? cluster?.lossPolicy ?? .wait : policies.contains(.wait) ? .wait : .startEmpty
+    }
+
+    /// Whether the volume's data is out of reach: its node is down or removed, or no longer has it.
+    package func isLost(_ volume: TrackedVolume) -> Bool {
+        guard let node = volume.node, volume.hasData, !volume.isExternal else { return false }
+        return volume.isMissing || nodes[node]?.status.state ?? "down" == "down"
+    }
+
+    /// The tasks on the volume's node that have claimed it and have not ended, in the order of their IDs.
+    package func tasks(claiming name: String, on node: ObjectID) -> [SwarmTask] {
+        var found: [SwarmTask] = []
+        forEachTask(onNode: node) { task in
+            if !task.status.state.isTerminal, task.volumeClaims?.contains(where: { $0.name == name }) == true {
+                found.append(task)
+            }
+        }
+        return found.sorted { $0.id < $1.id }
+    }
+}

@@ -1,0 +1,68 @@
+import GoTemplate
+import SwarmCore
+package import SwarmModel
+
+/// A service's mount of a named local volume whose name is the same on every node.
+package struct VolumeMount: Sendable, Equatable {
+    /// Stands for the slot while a name's template is expanded. No volume's name has it.
+    private static let slotMark: String = "#"
+
+    /// The name, cut where the slot's number goes.
+    private let parts: [String]
+    package let isWritable: Bool
+    /// Whether only one slot of the service uses each name.
+    package let hasOneSlot: Bool
+    package let labels: [String: String]
+
+    package var isPerSlot: Bool { parts.count > 1 }
+    /// Equal for all names that a per-slot mount can have.
+    var key: String { isPerSlot ? Self.key(of: parts.joined()) : parts[0] }
+
+    package func name(inSlot slot: Int) -> String { parts.joined(separator: String(slot)) }
+
+    /// The slot that uses this name; nil unless the name is per slot, and one of this mount's.
+    package func slot(of name: String) -> Int? {
+        let spare: Int = name.utf8.count - parts.reduce(0) { $0 + $1.utf8.count }
+        guard isPerSlot, spare > 0 else { return nil }
+        let slot: Int? = Int(name.dropFirst(parts[0].count).prefix(spare / (parts.count - 1)))
+        return slot.flatMap { self.name(inSlot: $0) == name ? $0 : nil }
+    }
+
+    package func matches(_ name: String) -> Bool { isPerSlot ? slot(of: name) != nil : parts[0] == name }
+
+    static func key(of name: String) -> String { slotMark + name.filter { !$0.isNumber } }
+
+    /// The mounts of a version of the service, by default the present one.
+    ///
+    /// A mount with driver options is left out, because its data lies elsewhere. So is a name that depends on the node,
+    /// unless `node` is given.
+    package static func all(of service: Service, in template: TaskSpec? = nil, on node: Node? = nil) -> [VolumeMount] {
+        ((template ?? service.spec.taskTemplate).containerSpec?.mounts ?? []).compactMap { mount in
+            guard mount.isLocalVolume, mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil,
+                let parts = parts(of: mount.source ?? "", service, node)
+            else { return nil }
+            return VolumeMount(
+                parts: parts, isWritable: mount.readOnly != true,
+                hasOneSlot: parts.count > 1 ? !service.spec.isGlobal : service.spec.settingForSeveralTasks == nil,
+                labels: mount.volumeOptions?.labels ?? [:])
+        }
+    }
+
+    private static func parts(of source: String, _ service: Service, _ node: Node?) -> [String]? {
+        guard source.utf8.contains(UInt8(ascii: "{")) else { return [source] }
+        guard let template = try? Template(parsing: source, missingKey: .error) else { return nil }
+        func expanded(slot: String) -> String? {
+            let labels: TemplateValue = .map((service.spec.labels ?? [:]).mapValues { .string($0) })
+            var values: [String: TemplateValue] = [
+                "Service": .map(["ID": .string(service.id), "Name": .string(service.spec.name), "Labels": labels]),
+                "Task": .map(["Slot": .string(slot)]),
+            ]
+            if let node { values["Node"] = .map(["ID": .string(node.id), "Hostname": .string(node.displayName)]) }
+            return try? template.render(.map(values))
+        }
+        guard let marked = expanded(slot: slotMark) else { return nil }
+        let parts: [String] = marked.split(separator: slotMark, omittingEmptySubsequences: false).map(String.init)
+        // A template may do more with the slot than print it.
+        return ["1", "2", "10"].allSatisfy { expanded(slot: $0) == parts.joined(separator: $0) } ? parts : nil
+    }
+}

@@ -1,0 +1,44 @@
+import SwarmCore
+package import SwarmModel
+
+/// Writes volume records and operations, which are stored as custom resources.
+extension StoreDraft {
+    package mutating func put(_ volume: TrackedVolume) {
+        guard store.volumes[volume.name] != volume else { return }
+        // A swarm that fails over as earlier releases did loses nothing if one of them leads it again.
+        require(store.lossPolicy(ofVolume: volume.name) == .wait ? .volumes : .extensions)
+        // Names of resources are compared without regard to case, and those of volumes are not.
+        let name: String = volume.name.map { $0.isUppercase ? "^\($0)" : String($0) }.joined()
+        put(volume, id: TrackedVolume.resourceID(of: volume.name), name: name)
+    }
+
+    package mutating func put(_ operation: VolumeOperation) {
+        require(.volumes)
+        put(operation, id: operation.id, name: operation.id)
+    }
+
+    /// An empty survey is removed.
+    package mutating func put(_ survey: VolumeSurvey) {
+        guard !survey.awaitedNodes.isEmpty else { return remove(.resource, VolumeSurvey.kind) }
+        require(.extensions)
+        put(survey, id: VolumeSurvey.kind, name: "awaited")
+    }
+
+    package mutating func removeVolume(_ name: String) { remove(.resource, TrackedVolume.resourceID(of: name)) }
+
+    /// Records that the swarm uses a feature level, which keeps older nodes out.
+    package mutating func require(_ level: FeatureLevel) {
+        switch try? store.recordingUse(of: level) {
+        case .create(let record), .update(let record): put(record)
+        case .remove, nil: break
+        }
+    }
+
+    /// These payloads have no validation, and their encoding cannot fail.
+    private mutating func put(_ payload: some ResourcePayload, id: ObjectID, name: String) {
+        guard let spec = try? CustomResourceSpec(name: name, payload) else { return }
+        var resource: CustomResource = store.resources[id] ?? CustomResource(id: id, spec: spec)
+        try? resource.spec.setPayload(payload)
+        put(.resource(resource))
+    }
+}

@@ -1,0 +1,30 @@
+import SwarmModel
+
+/// The calls between nodes about tracked volumes.
+enum VolumeCalls {
+    struct InventoryQuery: Codable, Sendable {
+        /// Nil asks for all tracked volumes and old copies. A named volume is listed even if it is not tracked.
+        var names: [String]?
+        var measures: Bool
+    }
+
+    struct OldCopyName: Codable, Sendable {
+        var volume: String
+        var id: String
+    }
+
+    struct Wake: Codable, Sendable {}
+
+    /// The manager records the report, and answers from the state after that.
+    static let report = NodeCall<StoredNode, VolumeReport, VolumeOrders>(
+        "volumes.report", since: .volumes, isSlow: true, request: .json(maximumBytes: 2 << 20), response: .json)
+    /// Of these volumes of the caller, those that a service names.
+    static let named = NodeCall<StoredNode, [String], [String]>("volumes.named", since: .volumes)
+    /// Makes a node report now, because its orders have changed.
+    static let wake = NodeCall<AnyManager, Wake, Wake>("nodes.volumes.wake", since: .volumes)
+    static let inventory = NodeCall<AnyManager, InventoryQuery, VolumeInventory>(
+        "nodes.volumes.list", since: .volumes, isSlow: true, request: .json, response: .json)
+    /// Deletes an old copy. The response is false if the node has no such copy.
+    static let discard = NodeCall<AnyManager, OldCopyName, Bool>(
+        "nodes.volumes.discard", since: .volumes, isSlow: true, request: .json, response: .json)
+}
