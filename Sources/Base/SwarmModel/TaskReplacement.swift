@@ -2,7 +2,7 @@ package import SwarmCore
 
 /// The step in which a task takes over its slot from one that still runs. It is stored in the new task.
 package struct TaskReplacement: Sendable, Hashable, Codable {
-    package enum Reason: String, Sendable, Codable, CaseIterable { case update, drain, rebalance }
+    package enum Reason: String, Sendable, Codable, CaseIterable { case update, drain, rebalance, volume }
 
     package enum Order: String, Sendable, Codable, CaseIterable {
         /// The predecessor stops once the new task serves.

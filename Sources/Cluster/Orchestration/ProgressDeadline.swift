@@ -23,6 +23,8 @@ struct ProgressDeadline {
         let moments: [Timestamp?] = [
             task.createdAt, task.startAfter, task.runningSince.map { $0 + delay }, task.notReadySince,
             task.handoverAt, task.isStopped ? task.status.timestamp : nil,
+            task.status.state < .running && task.volumeClaims?.contains { $0.origin == .staged } == true
+                ? task.updatedAt : nil,
         ]
         for case let moment? in moments { lastProgress = max(lastProgress, moment) }
     }
@@ -40,7 +42,9 @@ struct ProgressDeadline {
     ///
     /// Returns nil if the service has no deadline.
     func expiry(waitingFor tasks: [SwarmTask], obstacle: String? = nil) -> (time: Timestamp, reason: String)? {
-        guard var limit = service.spec.options.updateDeadline else { return nil }
+        // A move takes as long as its data needs, and has limits of its own.
+        guard var limit = service.spec.options.updateDeadline, !tasks.contains(where: { $0.volumeWait == .arriving })
+        else { return nil }
         // A prepared standby may wait for one of the others.
         let first: SwarmTask? = tasks.first { !$0.isStandby || $0.status.state != .ready } ?? tasks.first
         var reason: String = first.map { "task \($0.displayName) \(blocker(of: $0))" } ?? obstacle ?? ""

@@ -20,6 +20,7 @@ package enum Reconciler {
         _ draft: inout StoreDraft, at now: Timestamp, using generator: inout some RandomNumberGenerator
     ) -> Timestamp? {
         var work = Workspace(draft: draft, now: now, generator: generator)
+        work.advanceVolumeOperations()
         work.giveUpLostTasks()
         work.findWhatNoLongerFits()
         for id in work.store.serviceIDsToCheck(at: now) {
@@ -47,7 +48,8 @@ extension Workspace {
         let before = draft.changes
         begin(service)
         let revisit = collectingRevisit { work in
-            guard work.refreshOptions(of: service), work.refreshQuarantine(of: service),
+            guard work.reconcileVolumes(of: service), work.refreshOptions(of: service),
+                work.refreshQuarantine(of: service),
                 let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
             else { return work.revisit(at: work.now) }
             guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
@@ -80,7 +82,7 @@ extension Workspace {
         // A node that suits the service suits all of its tasks, so it is checked once.
         var isSuitable: [ObjectID: Bool] = [:]
         for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
-            for task in slot.current where !task.isStopped && !task.isHeld {
+            for task in slot.current where !task.isStopped && !task.isHeld && !tasksAwaitingMove.contains(task.id) {
                 if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
                     let placement = service.spec.taskTemplate.placement
                     let suits = isSuitable[id] ?? store.nodes[id].map {
@@ -169,7 +171,9 @@ extension Workspace {
             }
         }
         guard filled.count > wanted else { return }
-        let leaving = ScaleDown(service: service, nodes: store.nodes).victims(among: filled)
+        let single = store.volumes.mounts(of: service.id).first { $0.hasOneSlot && $0.isWritable && !$0.isPerSlot }
+        let dataNode = single.flatMap { store.volumes[$0.name(inSlot: 1)]?.node }
+        let leaving = ScaleDown(service: service, nodes: store.nodes, dataNode: dataNode).victims(among: filled)
         if let stored = store.services[service.id] {
             guard draft.accepts(.service, service.id) else { return revisit(at: now) }
             draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))

@@ -5,12 +5,19 @@ import SwarmModel
 struct ScaleDown {
     let service: Service
     let nodes: Table<Node>
+    /// The node with the recorded data of the one slot that is left. That slot's task should be the one there.
+    var dataNode: ObjectID?
 
     func victims(among filled: [Slot]) -> [Slot] {
         let wanted: Int = Int(clamping: service.spec.replicas)
         let (held, free): ([Slot], [Slot]) = (filled.filter(\.isHeld), filled.filter { !$0.isHeld })
         // Sticky slots go from the highest number down, also while a lower one waits for its node.
-        let ordered: [Slot] = service.spec.options.placementSticky ? free.sorted { $0.key < $1.key } : ranked(free)
+        var ordered: [Slot] = service.spec.options.placementSticky ? free.sorted { $0.key < $1.key } : ranked(free)
+        if let dataNode, !service.spec.options.placementSticky,
+            let index = ordered.firstIndex(where: { $0.live.contains { $0.nodeID == dataNode } })
+        {
+            ordered.insert(ordered.remove(at: index), at: 0)
+        }
         // Quarantined slots serve nobody, so one other slot stays beside them.
         let kept: Int = max(min(wanted, 1), wanted - held.count)
         var leaving: [Slot] = Array(ordered.dropFirst(kept))

@@ -13,6 +13,11 @@ extension Workspace {
             for case (.number(let number), let slot) in slots(of: service) where stored[String(number)] ?? "" == "" {
                 if let node = node(of: slot, isReleased: stored[String(number)] != nil) { nodes[String(number)] = node }
             }
+            // A slot goes with its data: after a move or a restore, and to a node that has rejoined under a new ID.
+            for key in store.tracksVolumes ? Array(nodes.keys) : [] {
+                let names: [String] = store.trackedVolumes(of: service, slot: Int(key) ?? 0)
+                if let volume = names.compactMap({ store.volumes[$0] }).first { nodes[key] = volume.node ?? "" }
+            }
         }
         guard nodes != stored else { return service }
         guard draft.accepts(.service, service.id) else { return nil }

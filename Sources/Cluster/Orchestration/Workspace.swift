@@ -21,6 +21,10 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private(set) var volumeNodes = VolumeNodes()
     /// Made when the first service needs it, so that all moves of a plan count against the same resources.
     var rebalancer: Rebalancer?
+    /// The same for the moves of volumes.
+    var moveTargets: MoveTargets?
+    /// The tasks that should leave their node, and run on until their data moves.
+    var tasksAwaitingMove: Set<ObjectID> = []
 
     init(draft: StoreDraft, now: Timestamp, generator: Generator) {
         (self.draft, self.now, self.generator) = (draft, now, generator)

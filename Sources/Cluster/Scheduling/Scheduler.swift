@@ -18,7 +18,9 @@ package struct Scheduler {
             guard task.desiredState <= .complete else { return }
             let service = task.serviceID ?? ""
             pending[service, default: []].append((task.volumeNode == nil ? 1 : 0, task.slot ?? 0, task.id))
-            if task.volumeNode != nil { withVolumes.insert(service) }
+            if task.volumeNode != nil || task.spec.containerSpec?.mounts?.contains(where: \.isLocalVolume) == true {
+                withVolumes.insert(service)
+            }
             if task.isStandby { withStandbys.insert(service) }
         }
         guard !pending.isEmpty else { return }
@@ -64,8 +66,11 @@ package struct Scheduler {
         for id in tasks {
             guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
             let predecessors = placer.predecessors(of: task, in: draft.store)
-            switch placer.decide(task, after: predecessors, ledger, locations) {
+            let volumes = TaskVolumes(of: task, in: draft.store)
+            switch placer.decide(task, with: volumes, after: predecessors, ledger, locations) {
             case .node(let position):
+                task.volumeClaims = volumes?.claim(on: ledger.nodes[position], in: &draft)
+                if case .arriving = volumes?.rule { task.volumeWait = .arriving } else { task.volumeWait = nil }
                 task.nodeID = ledger.nodes[position].id
                 task.status.state = .assigned
                 task.status.message = "scheduler assigned task to node"
@@ -77,9 +82,10 @@ package struct Scheduler {
                     task.genericResources = task.takeGenericResources(from: &pool)
                 }
                 task.genericResources = ledger.add(task, at: position)
-            case .waits(let reason):
-                guard task.status.err != reason else { continue }
-                task.status.err = reason
+            case .waits(let reason, let wait):
+                guard task.status.err != reason || task.volumeWait != wait else { continue }
+                (task.status.err, task.volumeWait) = (reason, wait)
+                task.volumeNode = volumes?.owner ?? task.volumeNode
             }
             task.status.timestamp = now
             draft.conclude(task)

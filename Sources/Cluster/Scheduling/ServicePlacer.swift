@@ -6,7 +6,7 @@ import SwarmModel
 struct ServicePlacer {
     enum Decision {
         case node(Int)
-        case waits(String)
+        case waits(String, VolumeWait? = nil)
 
         static func refused(_ refusals: [Refusal: Int]) -> Decision {
             .waits("no suitable node" + Refusal.explain(refusals))
@@ -57,15 +57,16 @@ struct ServicePlacer {
 
     /// Places a task as if its predecessors had stopped. Only their own successor may count on that.
     mutating func decide(
-        _ task: SwarmTask, after predecessors: [SwarmTask], _ ledger: NodeLedger, _ locations: ServiceLocations
+        _ task: SwarmTask, with volumes: TaskVolumes?, after predecessors: [SwarmTask], _ ledger: NodeLedger,
+        _ locations: ServiceLocations
     ) -> Decision {
-        guard !predecessors.isEmpty else { return decide(task, ledger, locations) }
+        guard !predecessors.isEmpty else { return decide(task, with: volumes, ledger, locations) }
         // A search assumes that nodes only fill up, so it cannot be shared.
         kinds = []
         var placer = self
         let nodes = predecessors.compactMap(\.nodeID)
         for position in nodes.compactMap({ ledger.positions[$0] }) { placer.tally.counts[position] -= 1 }
-        let decision = placer.decide(task, ledger.without(predecessors), locations)
+        let decision = placer.decide(task, with: volumes, ledger.without(predecessors), locations)
         guard case .node(let position) = decision else { return decision }
         for node in nodes { discount(node, handingOverTo: ledger.nodes[position].id, ledger) }
         return decision
@@ -76,10 +77,20 @@ struct ServicePlacer {
         if node == target || !isLimited, let position = ledger.positions[node] { tally.counts[position] -= 1 }
     }
 
-    private mutating func decide(_ task: SwarmTask, _ ledger: NodeLedger, _ locations: ServiceLocations) -> Decision {
+    private mutating func decide(
+        _ task: SwarmTask, with volumes: TaskVolumes?, _ ledger: NodeLedger, _ locations: ServiceLocations
+    ) -> Decision {
         let index = kind(of: task, locations)
+        if let volumes, let decision = decide(task, boundBy: volumes, kinds[index].filters, ledger, locations.store) {
+            return decision
+        }
         if let node = task.slot.flatMap({ slotNodes?[$0] }) {
             return decide(task, inStickySlotOn: node, kinds[index].filters, ledger)
+        }
+        if case .anywhere(let node?) = volumes?.rule, let position = ledger.positions[node],
+            tally.failures[position] == 0, refusal(of: task, at: position, kinds[index].filters, ledger) == nil
+        {
+            return .node(position)
         }
         if let node = task.nodeID ?? task.activeMove?.target {
             guard let position = ledger.positions[node] else { return .refused([:]) }
@@ -131,6 +142,53 @@ struct ServicePlacer {
         return history.isVacating(task, node) ? waits(name, "where its last task is stopping") : .node(position)
     }
 
+    /// Returns nil if no data binds the task to a node.
+    private func decide(
+        _ task: SwarmTask, boundBy volumes: TaskVolumes, _ own: FilterChain, _ ledger: NodeLedger, _ store: ObjectStore
+    ) -> Decision? {
+        var filters = own
+        switch volumes.rule {
+        case .anywhere: return nil
+        case .waits(let wait, let cause): return .waits(volumes.message(cause), wait)
+        case .arriving(let node):
+            // The group's partners arrive too.
+            filters.affinity = AffinityFilter()
+            guard let position = ledger.positions[node], ledger.isAvailable[position] else {
+                return .waits(volumes.message("is moving to a node that is not available"), .temporary)
+            }
+            guard let refusal = refusal(of: task, at: position, filters, ledger) else { return .node(position) }
+            let lacksRoom = [.resources, .hostPort, .maxReplicas].contains(refusal)
+            let isFreeing = lacksRoom && Self.hasStoppingTask(on: node, store)
+            let cause = "is moving to \(ledger.nodes[position].displayName), but: \(refusal.text(1))"
+            return .waits(volumes.message(cause), isFreeing ? .temporary : .needsMove)
+        case .withData(let id, let mayReturn):
+            guard slotNodes == nil || mayReturn else { return decide(task, inStickySlotOn: id, filters, ledger) }
+            guard let position = ledger.positions[id] else { return .refused([:]) }
+            let node = ledger.nodes[position]
+            func waits(_ wait: VolumeWait, _ cause: String) -> Decision {
+                .waits(volumes.message("is on \(node.displayName), \(cause)"), wait)
+            }
+            guard node.status.state == "ready", !node.description.isRuntimeUnresponsive else {
+                return waits(.temporary, "which is not available")
+            }
+            if mayReturn, filters.refusal(afterFilling: position, ledger, tally) == nil, !history.isVacating(task, id) {
+                return .node(position)
+            }
+            if let decision = decide(task, withVolumesAt: position, filters, ledger, store) { return decision }
+            guard let refusal = refusal(of: task, at: position, filters, ledger), refusal != .notAvailable else {
+                let state = node.spec.availability == "drain" ? "drained" : "paused"
+                return waits(.needsMove, "which is \(state); it moves when another node suits all its services")
+            }
+            return waits(.needsMove, "but: \(refusal.text(1)); it moves when another node suits all its services")
+        }
+    }
+
+    private static func hasStoppingTask(on node: ObjectID, _ store: ObjectStore) -> Bool {
+        var found = false
+        store.forEachTask(onNode: node) { if $0.holdsResources, !$0.takesRoom || $0.isStandby { found = true } }
+        return found
+    }
+
     /// Returns nil if the node with the slot's volumes is not eligible, and is not about to be.
     private func decide(
         _ task: SwarmTask, withVolumesAt position: Int, _ filters: FilterChain, _ ledger: NodeLedger,
@@ -147,10 +205,7 @@ struct ServicePlacer {
             guard node.spec.availability == "active", !node.hasLost(task), !isExcluded else { return nil }
             return waits("which is not available; drain that node to start without them")
         case .resources, .hostPort, .maxReplicas:
-            var isFreeing = ledger.standbyNodes.contains(position)
-            store.forEachTask(onNode: node.id) { other in
-                if other.holdsResources, !other.takesRoom || other.isStandby { isFreeing = true }
-            }
+            let isFreeing = ledger.standbyNodes.contains(position) || Self.hasStoppingTask(on: node.id, store)
             if isFreeing { return waits("where another task is about to stop") }
             let startsFirst = !task.isStandby && history.servingNode(of: task) == node.id
             return startsFirst ? waits(SwarmTask.noRoomCause) : nil

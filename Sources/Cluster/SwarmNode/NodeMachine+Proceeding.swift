@@ -284,7 +284,8 @@ extension Commit {
     fileprivate func concernsPlanner(of store: ObjectStore) -> Bool {
         changes.contains { change in
             switch change.after?.kind ?? change.before?.kind {
-            case .secret, .config, .resource, nil: false
+            case .secret, .config, nil: false
+            case .resource: change.concernsVolumes
             case .task: !change.isProgress(in: store)
             case .cluster, .node, .service, .network: true
             }
@@ -293,12 +294,19 @@ extension Commit {
 }
 
 extension StoreChange {
+    fileprivate var concernsVolumes: Bool {
+        guard case .resource(let resource)? = after ?? before else { return false }
+        return [TrackedVolume.kind, VolumeOperation.kind, VolumeSurvey.kind].contains(resource.spec.kind)
+    }
+
     /// The planner ignores an assigned task that is starting, unless an update waits for that task to run.
     fileprivate func isProgress(in store: ObjectStore) -> Bool {
         guard case .task(let old)? = before, case .task(let new)? = after else { return false }
         guard old.desiredState == new.desiredState, old.nodeID == new.nodeID, old.status.state >= .assigned else {
             return false
         }
+        // A move waits for prepared tasks, and a record for the first start.
+        if new.volumeClaims != nil, old.status.state != new.status.state, new.status.state >= .ready { return false }
         if new.status.state < .running { return new.status.state != .ready || !new.isStandby }
         // Only the task's own node acts on the progress of a drain.
         if new.desiredState >= .shutdown, old.status.state == new.status.state { return true }

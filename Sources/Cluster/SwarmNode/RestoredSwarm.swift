@@ -55,11 +55,21 @@ package struct RestoredSwarm: Sendable {
             job.skipMissedRuns(at: now)
             actions.append(.update(.service(try job.packed())))
         }
+        actions += Self.distrustingVolumes(in: backup, manager: manager.id)
         store = backup
         let age = UInt64(clamping: now.seconds - takenAt.seconds)
         let index = backup.index + Self.indexMargin + age * Self.writesPerSecondMax
         guard store.apply(Transaction(actions: actions, time: now), at: index).rejected.isEmpty else {
             throw SwarmError(.invalidArgument, "the backup already contains node \(manager.id)")
         }
+    }
+
+    /// Volumes may have moved since the backup. Its operations are over, and the nodes are asked what they have.
+    private static func distrustingVolumes(in backup: ObjectStore, manager: ObjectID) -> [StoreAction] {
+        guard backup.volumes.count > 0 else { return [] }
+        var draft = StoreDraft(backup, maximumActions: .max)
+        for operation in backup.volumes.operations { draft.remove(.resource, operation.id) }
+        draft.put(VolumeSurvey(awaitedNodes: backup.nodes.ids + [manager]))
+        return draft.actions
     }
 }

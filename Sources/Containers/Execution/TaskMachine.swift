@@ -66,6 +66,8 @@ package struct TaskMachine: Sendable, Equatable {
     private let needsInterfacesFirst: Bool
     /// Creating the container mounts its volumes. That must not take a disk from the node of the task's predecessor.
     private let mayAttachDisk: Bool
+    /// The task's data is on its way to this node. A container would mount what is here now.
+    private var awaitsVolumes: Bool
     /// Why the network failed while the container was being created.
     private var networkFailure: String?
     private var hasContainer = false
@@ -101,6 +103,7 @@ package struct TaskMachine: Sendable, Equatable {
         mayAttachDisk = (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig).contains {
             !["", "local"].contains($0.name ?? "") || $0.options?["device"]?.hasPrefix("/dev/") == true
         }
+        awaitsVolumes = task.volumeWait == .arriving
         isQuarantined = task.quarantine != nil
         isStorageFree = task.writableStorage.isEmpty
         hasReadinessProbe = task.options.hasReadinessProbe
@@ -236,6 +239,12 @@ package struct TaskMachine: Sendable, Equatable {
         return proceed(at: time)
     }
 
+    /// The move of the task's volumes has been committed.
+    package mutating func volumesArrived(at time: Timestamp) -> [TaskOperation] {
+        awaitsVolumes = false
+        return proceed(at: time)
+    }
+
     private mutating func reportRunningIfDue(at time: Timestamp) {
         guard step == .running, !hasHealthCheck || isHealthyEarly, !awaitsReadiness else { return }
         report(.running, "started", at: time)
@@ -345,7 +354,7 @@ package struct TaskMachine: Sendable, Equatable {
                 step = .ended
                 return proceed(at: time)
             }
-            guard status.state > (mayAttachDisk ? .ready : .preparing) else { return begin(at: time) }
+            guard status.state > (mayAttachDisk || awaitsVolumes ? .ready : .preparing) else { return begin(at: time) }
             status.isInterrupted = true
             return end(.failed, "started", error: "the container was lost while the node was down", at: time)
         }
@@ -358,7 +367,7 @@ package struct TaskMachine: Sendable, Equatable {
         case .preparing:
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
             guard hasImage, hasNetwork || hasNamespace && !needsInterfacesFirst else { return [] }
-            guard !mayAttachDisk || desired >= .running else {
+            guard !awaitsVolumes, !mayAttachDisk || desired >= .running else {
                 if hasNetwork { report(.ready, "prepared", at: time) }
                 return []
             }

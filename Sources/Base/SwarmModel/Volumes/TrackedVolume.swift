@@ -68,6 +68,16 @@ package struct TrackedVolume: ResourcePayload, Equatable {
 
     package func validate() {}
 
+    /// A volume's name is also that of a directory on its node.
+    package static func checkName(_ name: String) throws(SwarmError) {
+        func isAlphanumeric(_ letter: Character) -> Bool { letter.isASCII && (letter.isLetter || letter.isNumber) }
+        guard name.count <= 255, name.first.map(isAlphanumeric) == true,
+            name.allSatisfy({ isAlphanumeric($0) || "_.-".contains($0) })
+        else {
+            throw SwarmError(.invalidArgument, "a volume's name has 1 to 255 characters of [a-zA-Z0-9][a-zA-Z0-9_.-]")
+        }
+    }
+
     /// Makes another copy the current one.
     package mutating func replaceCopy(with new: VolumeCopy, origin: VolumeOrigin?, on owner: Node?, hasData: Bool) {
         (copy, self.origin, self.hasData) = (new, origin, hasData)

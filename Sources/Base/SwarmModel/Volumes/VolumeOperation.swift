@@ -9,6 +9,10 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package static let retention: Duration = .seconds(3600)
     package static let maximumFinished: Int = 100
     package static let maximumTextLength: Int = 1000
+    /// The ``cause`` of an operation that a user has asked for.
+    package static let requested: String = "requested"
+    /// The ``error`` of a move whose reason has gone, such as a drain that was undone.
+    package static let noLongerNeeded: String = "the move is no longer needed"
 
     package enum Action: String, Sendable, Codable { case move, backup, restore }
 
@@ -78,6 +82,7 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package var isActive: Bool { phase != .completed && phase != .failed }
     /// Whether no task may run on the volumes now.
     package var excludesTasks: Bool { phase == .stopping || phase == .finishing }
+    package var isRequested: Bool { cause == Self.requested }
     package var names: [String] { volumes.map(\.name) }
 
     /// The phase after the present one, if all goes well.

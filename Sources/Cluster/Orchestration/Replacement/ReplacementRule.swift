@@ -37,7 +37,8 @@ struct ReplacementRule {
             // A task that serves is not given up for one that does not. It is replaced in its turn.
             return surelyServes(new) && !surelyServes(old) && !old.isHeld ? .complete : .cancel
         }
-        guard !old.isHeld else { return .wait() }
+        // The move of the volumes stops the predecessor.
+        guard !old.isHeld, new.volumeWait != .arriving, replacement.reason != .volume else { return .wait() }
         // Without a node or an address for the new task, waiting would only delay the drain.
         if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable && !isHandoverHeld {
             return .complete
@@ -56,6 +57,7 @@ struct ReplacementRule {
         let mustNotOverlap: Bool = replacement.order == .startFirst && !service.spec.exclusiveStorage.isEmpty
         switch replacement.reason {
         case .rebalance: return !old.isHeld && RebalanceObstacle(of: service) == nil
+        case .volume: return true
         case .drain:
             let isDrained: Bool = nodes[old.nodeID ?? ""]?.spec.availability == "drain"
             return !old.isHeld && !mustNotOverlap && (isDrained || replacement.order == .startFirst)

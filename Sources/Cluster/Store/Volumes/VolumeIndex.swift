@@ -27,6 +27,12 @@ package struct VolumeIndex: Sendable {
     package var all: [TrackedVolume] { records.values.sorted { $0.name < $1.name } }
     package func owned(by node: ObjectID) -> [TrackedVolume] { namesByNode[node].compactMap { records[$0] } }
 
+    /// The volumes that no service names, and whose records say nothing about data.
+    package var disposableNames: [String] {
+        records.values.filter { $0.isExternal || !$0.hasData && $0.copy.generation == 1 }.map(\.name)
+            .filter { users(of: $0).isEmpty && operationIDs[$0] == nil }.sorted()
+    }
+
     /// Finished ones too, oldest first.
     package var operations: [VolumeOperation] {
         operationsByID.values.sorted { ($0.startedAt, $0.id) < ($1.startedAt, $1.id) }
@@ -101,9 +107,9 @@ extension ObjectStore {
     /// The services that follow the volume's record: they run where its data is, and move with it.
     package func followers(ofVolume name: String) -> [VolumeIndex.User] {
         let record: TrackedVolume? = volumes[name]
-        guard record?.isExternal != true, !volumes.isPerNode(name) else { return [] }
+        guard !volumes.isPerNode(name) else { return [] }
         return volumes.users(of: name).filter { user in
-            user.mount.hasOneSlot && record?.separateServices.contains(services[user.service]?.spec.name ?? "") != true
+            user.mount.hasOneSlot && services[user.service].map { record?.applies(to: $0) ?? true } == true
         }
     }
 
@@ -120,7 +126,7 @@ extension ObjectStore {
             guard let record = volumes[name] else {
                 return mount.isWritable && volumes.count < TrackedVolume.maximumCount ? name : nil
             }
-            return record.isExternal || record.separateServices.contains(service.spec.name) ? nil : name
+            return record.applies(to: service) ? name : nil
         }
         return Set(names).sorted()
     }
@@ -153,5 +159,13 @@ extension ObjectStore {
             }
         }
         return found.sorted { $0.id < $1.id }
+    }
+}
+
+extension TrackedVolume {
+    /// A service that its admission policy keeps from another stack's volume must not make that volume move.
+    fileprivate func applies(to service: Service) -> Bool {
+        if let rule = service.volumeRule, rule.covers(name), stack != nil, stack != rule.stack { return false }
+        return !isExternal && !separateServices.contains(service.spec.name)
     }
 }

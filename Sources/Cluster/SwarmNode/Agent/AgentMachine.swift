@@ -185,6 +185,7 @@ package struct AgentMachine: Sendable {
     /// Whether nothing of the swarm runs here any more.
     package var isEmpty: Bool { machines.isEmpty }
     package func containerID(ofTask id: ObjectID) -> String? { machines[id]?.containerID }
+    package func volumeClaims(ofTask id: ObjectID) -> [VolumeClaim] { tasks[id]?.volumeClaims ?? [] }
     /// Whether it is known what ran here before this agent did.
     package var knowsContainers: Bool { found != nil }
 
@@ -219,6 +220,9 @@ package struct AgentMachine: Sendable {
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
             effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
+            if before?.volumeWait == .arriving, task.volumeWait == nil {
+                effects += step(task.id, at: time) { $0.volumesArrived(at: time) }
+            }
             if (before?.quarantine == nil) != (task.quarantine == nil) {
                 effects += step(task.id, at: time) { $0.setQuarantined(task.quarantine != nil, at: time) }
             }

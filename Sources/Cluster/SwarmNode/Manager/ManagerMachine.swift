@@ -132,7 +132,7 @@ struct ManagerMachine: Sendable {
         for action in plan {
             let service = Self.service(of: action, planBase)
             touched.insert(service)
-            if !Self.holds(action, store) { stale.insert(service) }
+            if !Self.holds(action, store) || hasOutdatedClaim(action, store) { stale.insert(service) }
         }
         for service in touched where planBase.services[service]?.version != store.services[service]?.version {
             stale.insert(service)
@@ -167,6 +167,18 @@ struct ManagerMachine: Sendable {
         case .create(.service(let service)), .update(.service(let service)): service.id
         case .remove(.task, let id): base.tasks[id]?.serviceID ?? ""
         case .create, .update, .remove: ""
+        }
+    }
+
+    /// A request may have given the volume another copy while the plan placed a task on the former one.
+    private func hasOutdatedClaim(_ action: StoreAction, _ store: ObjectStore) -> Bool {
+        switch action {
+        case .create(.task(let task)), .update(.task(let task)):
+            task.volumeClaims?.contains { claim in
+                let (planned, present) = (planBase.volumes[claim.name], store.volumes[claim.name])
+                return planned?.copy != present?.copy || planned?.node != present?.node
+            } == true
+        default: false
         }
     }
 

@@ -42,14 +42,28 @@ struct PlacementChange {
             principal.covers(stack: service.spec.labels?[StackLabel.namespace])
         else { throw SwarmError(.notFound, "service \(spec.name) not found") }
         try store.require(Feature("moving tasks", level: .automation))
+        var volumes: [StoreAction] = []
         if let slot = asked.slot {
             try reassign(slot, of: &service, to: asked.node)
+            volumes = reassignVolumes(of: service, slot: slot, to: asked.node)
         } else if let obstacle = RebalanceObstacle(of: service) {
             throw SwarmError(.conflict, "cannot rebalance service \(service.spec.name): \(obstacle.reason)")
         } else {
             service.editPlacement { ($0.isRebalanceRequested, $0.moveFailures) = (true, nil) }
         }
-        return [try store.recordingUse(of: .automation)].compactMap(\.self) + [.update(.service(service))]
+        return [try store.recordingUse(of: .automation)].compactMap(\.self) + [.update(.service(service))] + volumes
+    }
+
+    /// The slot goes on with what its next node has under these names.
+    private func reassignVolumes(of service: Service, slot: Int, to node: ObjectID?) -> [StoreAction] {
+        var draft = StoreDraft(store, maximumActions: .max)
+        for name in store.trackedVolumes(of: service, slot: slot) {
+            guard var volume = store.volumes[name], volume.node != node || volume.isMissing else { continue }
+            let copy: VolumeCopy = volume.copy.successor(id: "\(service.id)-\(store.index)")
+            volume.replaceCopy(with: copy, origin: .existing, on: store.nodes[node ?? ""], hasData: false)
+            draft.put(volume)
+        }
+        return draft.actions
     }
 
     private func reassign(_ slot: Int, of service: inout Service, to node: ObjectID?) throws(SwarmError) {

@@ -43,6 +43,10 @@ package struct RequestHandler {
         if let actions = try PlacementChange(store: store, principal: principal).actions(for: request) {
             return Outcome(actions: actions, response: .done)
         }
+        if let command = VolumeCommand(request) {
+            let id = Identifier.random(using: &generator)
+            return try VolumeRequests(store: store, time: time, principal: principal, id: id).outcome(of: command)
+        }
         let jobs = JobRequests(store: store, time: time, principal: principal)
         if let outcome = try jobs.outcome(of: request) { return outcome }
         if let actions = try ScalingChange(store: store, principal: principal).actions(for: request) {
@@ -69,6 +73,7 @@ package struct RequestHandler {
             guard returning != nil else { throw error }
             outcome.warn([error.message])
         }
+        outcome.warn(try VolumeSpecCheck(store: store).check(outcome.actions))
         try SlotRetention(store: store).apply(to: &outcome)
         outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.

@@ -1,0 +1,110 @@
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// The limits of the moves and backups that the planner starts by itself.
+enum VolumePacing {
+    static let maximumMovesPerSource: Int = 2
+    /// How long a slot waits for another slot of its service that is starting.
+    static let startTimeout: Duration = .seconds(300)
+}
+
+/// Starts a move when a task has to leave the node with its data, or cannot start there.
+extension Workspace {
+    /// Returns false if the draft is full.
+    mutating func planMoves(of service: Service) -> Bool {
+        for case (.number(let number), let slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
+            let claimed: [String] = slot.live.flatMap { $0.volumeClaims ?? [] }.map(\.name)
+            let names: [String] = store.trackedVolumes(of: service, slot: number)
+            let leaving: [SwarmTask] = slot.live.filter { task in
+                guard task.volumeWait == nil, !names.allSatisfy({ !claimed.contains($0) }),
+                    let node = store.nodes[task.nodeID ?? ""], !node.hasLost(task)
+                else { return false }
+                return node.spec.availability == "drain" || violatesPlacement(task, service)
+            }
+            let isWaiting: Bool = slot.live.contains { $0.volumeWait == .needsMove }
+            guard isWaiting || !leaving.isEmpty || names.contains(where: { store.volumes[$0]?.moveFailure != nil })
+            else { continue }
+            guard !draft.isFull else { return false }
+            let group = VolumeGroup(of: names, in: store)
+            if planMove(of: group) { tasksAwaitingMove.formUnion(leaving.map(\.id)) }
+        }
+        return true
+    }
+
+    /// Returns whether the data moves, now or later. Its tasks then keep running until it does.
+    private mutating func planMove(of group: VolumeGroup) -> Bool {
+        if group.volumes.contains(where: { store.volumes.activeOperation(on: $0.name)?.action == .move }) {
+            return true
+        }
+        guard let reason = MoveReason(of: group, in: store) else {
+            if group.tasks.allSatisfy({ $0.nodeID != nil }) { edit(group) { $0.moveFailure = nil } }
+            return false
+        }
+        guard let target = target(for: group) else {
+            // Room may appear when another service's task stops.
+            awaitsOtherService = true
+            edit(group) { $0.moveFailure?.returningServices = [] }
+            return false
+        }
+        let failures: [TrackedVolume.MoveFailure] = group.volumes.compactMap(\.moveFailure).filter { $0.time <= now }
+        if let retry = failures.map(\.retryTime).max(), retry > now {
+            revisit(at: retry)
+            return true
+        }
+        let sources: Set<ObjectID?> = Set(group.volumes.map(\.node))
+        let busy: Int = store.volumes.activeOperations.count { move in
+            move.action == .move && move.volumes.contains { sources.contains($0.source) }
+        }
+        awaitsOtherService = true
+        guard busy < VolumePacing.maximumMovesPerSource, isTurn(of: group) else { return true }
+        let new = NewVolumeOperation(id: Identifier.random(using: &generator), cause: reason.text, in: store, at: now)
+        // A silent source, a backup or a quarantine only delays it.
+        guard let move = try? new.move(group, to: target) else { return true }
+        draft.put(move)
+        moveTargets?.reserve(target, for: group)
+        return true
+    }
+
+    /// Nil if the data cannot move by itself. Another node is tried before the one that has just failed.
+    private mutating func target(for group: VolumeGroup) -> ObjectID? {
+        let binding: [TrackedVolume] = group.volumes.filter(\.hasData)
+        guard !binding.isEmpty, !binding.contains(where: store.isLost),
+            !group.members.contains(where: { $0.service.spec.options.placementSticky })
+        else { return nil }
+        let targets: MoveTargets = moveTargets ?? MoveTargets(of: store, at: now)
+        moveTargets = targets
+        let owners: Set<ObjectID> = Set(binding.compactMap(\.node))
+        // If it suits again, the scheduler places the tasks there in this plan.
+        if let owner = owners.first, owners.count == 1, targets.obstacle(for: group, on: owner) == nil { return nil }
+        let failed: Set<ObjectID> = Set(binding.compactMap(\.moveFailure?.target))
+        return targets.best(for: group, excluding: failed) ?? targets.best(for: group, excluding: [])
+    }
+
+    /// One slot of a service is interrupted at a time, and the next one only when the last runs again.
+    mutating func isTurn(of group: VolumeGroup) -> Bool {
+        let services: Set<ObjectID> = Set(group.members.map(\.service.id))
+        let others: [String] = store.volumes.activeOperations.flatMap(\.names)
+        guard !others.contains(where: { store.followers(ofVolume: $0).contains { services.contains($0.service) } })
+        else { return false }
+        guard group.tasks.contains(where: \.isServing) else { return true }
+        let own: Set<ObjectID> = Set(group.tasks.map(\.id))
+        let starting: [SwarmTask] = services.sorted().flatMap(store.tasks(ofService:)).filter { task in
+            task.isLive && !own.contains(task.id) && task.startAfter == nil && task.status.state < .running
+                && !task.isUnplaceable
+        }
+        guard let latest = starting.map(\.updatedAt).max(), latest + VolumePacing.startTimeout > now else {
+            return true
+        }
+        revisit(at: min(latest, now) + VolumePacing.startTimeout)
+        return false
+    }
+
+    private mutating func edit(_ group: VolumeGroup, _ change: (inout TrackedVolume) -> Void) {
+        for var volume in group.volumes {
+            change(&volume)
+            draft.put(volume)
+        }
+    }
+}

@@ -1,0 +1,127 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Keeps a service's tasks and the records of its volumes in agreement.
+extension Workspace {
+    /// Runs before anything else changes the service's tasks. Returns false if the draft is full.
+    mutating func reconcileVolumes(of service: Service) -> Bool {
+        var tasks: [SwarmTask] = []
+        let hasMounts: Bool = !store.volumes.mounts(of: service.id).isEmpty
+        store.forEachTask(ofService: service.id) { if hasMounts || $0.volumeClaims != nil { tasks.append($0) } }
+        guard hasMounts || !tasks.isEmpty, !service.spec.isGlobal, store.tracksVolumes else { return true }
+        tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+        for task in tasks {
+            guard !draft.isFull else { return false }
+            recordStart(of: task)
+            guard task.isLive, let slot = task.slot else { continue }
+            let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
+            if task.volumeWait == .arriving || task.isReplacing && task.replacement?.reason == .volume {
+                followMove(task, names, of: service)
+            } else if task.status.state < .assigned {
+                for name in names { separateIfNeeded(service, from: name) }
+            } else if store.volumes.survey == nil {
+                checkClaims(of: task, names, of: service, among: tasks)
+            }
+        }
+        return planMoves(of: service) && planBackups(of: service)
+    }
+
+    /// The node reports it too, but may be lost before that.
+    private mutating func recordStart(of task: SwarmTask) {
+        guard task.hasStarted else { return }
+        for claim in task.volumeClaims ?? [] {
+            guard var record = store.volumes[claim.name], record.copy == claim.copy, !record.hasData else { continue }
+            record.hasData = true
+            draft.put(record)
+        }
+    }
+
+    /// Lets a task start once its data has arrived, or gives it up if its move has failed.
+    private mutating func followMove(_ task: SwarmTask, _ names: [String], of service: Service) {
+        if let claims = task.volumeClaims, claims.allSatisfy({ store.volumes[$0.name]?.copy == $0.copy }) {
+            var arrived: SwarmTask = task
+            (arrived.volumeWait, arrived.updatedAt) = (nil, now)
+            return draft.put(.task(arrived))
+        }
+        let moves: [VolumeOperation] = names.compactMap(store.volumes.activeOperation(on:))
+            .filter { $0.action == .move }
+        let isAwaited: Bool = moves.contains { move in task.volumeClaims?.contains { $0.copy.id == move.id } ?? true }
+        // One without a node goes wherever the data is by now, unless its predecessor still runs there.
+        guard !isAwaited, task.nodeID != nil || store.tasks[task.replacement?.predecessor ?? ""]?.isLive == true
+        else { return }
+        if task.isReplacing { endReplacement(by: task, as: .cancelled) }
+        replaceAtOnce(task, of: service)
+    }
+
+    private mutating func checkClaims(
+        of task: SwarmTask, _ names: [String], of service: Service, among tasks: [SwarmTask]
+    ) {
+        guard let node = store.nodes[task.nodeID ?? ""], !node.cannotStop(task) || task.volumeClaims != nil else {
+            return
+        }
+        var claims: [VolumeClaim] = task.volumeClaims ?? []
+        for name in names {
+            let claim: VolumeClaim? = claims.first { $0.name == name }
+            if let claim, let record = store.volumes[name] {
+                guard record.copy != claim.copy || record.node != node.id else { continue }
+                return replaceAtOnce(task, of: service)
+            }
+            // After a scale-down or an upgrade, it may not be clear yet which node's copy goes on.
+            let isSplit: Bool = tasks.contains { other in
+                other.isLive && other.nodeID ?? node.id != node.id
+                    && store.trackedVolumes(of: service, slot: other.slot ?? 0, in: other.spec).contains(name)
+            }
+            guard !isSplit, let record = adopt(name, from: task, on: node, of: service) else { continue }
+            if claim == nil { claims.append(record.claim) }
+        }
+        guard claims != task.volumeClaims ?? [] else { return }
+        var claimed: SwarmTask = task
+        claimed.volumeClaims = claims
+        draft.put(.task(claimed))
+    }
+
+    /// Records the volume of a task that was placed without a record: by an earlier release, or as one of several
+    /// writers. The task is never restarted for it. Returns nil if the record is about another node's data.
+    private mutating func adopt(
+        _ name: String, from task: SwarmTask, on node: Node, of service: Service
+    ) -> TrackedVolume? {
+        let first: VolumeCopy = task.volumeClaims?.first { $0.name == name }?.copy ?? VolumeCopy(id: task.id)
+        let stack: String? = service.spec.labels?[StackLabel.namespace]
+        var record: TrackedVolume =
+            store.volumes[name] ?? TrackedVolume(name: name, stack: stack, copy: first, origin: .existing)
+        if store.volumes[name] == nil {
+            record.replaceCopy(with: first, origin: .existing, on: node, hasData: task.hasStarted)
+        } else if record.node != node.id {
+            let writes: Bool = VolumeMount.all(of: service, in: task.spec).contains {
+                $0.isWritable && $0.matches(name)
+            }
+            guard writes, store.volumes.activeOperation(on: name) == nil else { return nil }
+            guard otherUsers(of: record, than: service).isEmpty else {
+                record.append(service.spec.name, to: \.separateServices)
+                draft.put(record)
+                return nil
+            }
+            let next: VolumeCopy = record.copy.successor(id: task.id)
+            record.replaceCopy(with: next, origin: .existing, on: node, hasData: task.hasStarted)
+        }
+        record.append(service.spec.name, to: \.services)
+        draft.put(record)
+        return record
+    }
+
+    /// A new service whose constraints keep it apart from a volume's users means another volume of the same name.
+    private mutating func separateIfNeeded(_ service: Service, from name: String) {
+        guard var record = store.volumes[name], store.isKeptApart(service, from: record) else { return }
+        record.append(service.spec.name, to: \.separateServices)
+        draft.put(record)
+    }
+
+    private func otherUsers(of record: TrackedVolume, than service: Service) -> [Service] {
+        store.servicesUsingData(of: record).filter { $0.id != service.id }
+    }
+}
+
+extension SwarmTask {
+    fileprivate var hasStarted: Bool { runningSince != nil || status.containerStatus?.pid ?? 0 > 0 }
+}

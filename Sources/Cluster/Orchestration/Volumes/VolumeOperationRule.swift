@@ -1,0 +1,144 @@
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Decides the next step of a move, a backup or a restore from the store alone, so any leader can take it.
+struct VolumeOperationRule {
+    enum Step: Equatable {
+        case wait(until: Timestamp? = nil)
+        case advance
+        case fail(String)
+        /// An automatic move whose reason has gone.
+        case cancel
+    }
+
+    /// How long an operation waits for tasks to be prepared, for jobs to end, and beyond the tasks' time to stop.
+    static let taskTimeout: Duration = .seconds(600)
+
+    let operation: VolumeOperation
+    let store: ObjectStore
+    let now: Timestamp
+    let group: VolumeGroup
+    /// The tasks that have the volumes where they are now, and have not ended.
+    let holders: [SwarmTask]
+
+    init(_ operation: VolumeOperation, in store: ObjectStore, at now: Timestamp) {
+        (self.operation, self.store, self.now) = (operation, store, now)
+        group = VolumeGroup(of: operation.names, in: store)
+        var seen: Set<ObjectID> = []
+        holders = operation.volumes.flatMap { store.tasks(claiming: $0.name, on: $0.source ?? "") }
+            .filter { seen.insert($0.id).inserted }
+    }
+
+    var step: Step {
+        if let reason = operation.result?.error ?? obstacle { return .fail(reason) }
+        switch operation.phase {
+        case .preparing:
+            if operation.action == .move, !operation.isRequested, MoveReason(of: group, in: store) == nil {
+                return .cancel
+            }
+            guard operation.result != nil else { return .wait() }
+            return operation.nextPhase == .stopping ? awaiting(unprepared, for: Self.taskTimeout) : .advance
+        case .stopping:
+            // Only a restore goes on without its source. A lost task writes to a copy that is given up.
+            let running: [SwarmTask] = holders.filter {
+                operation.action != .restore || store.nodes[$0.nodeID ?? ""]?.cannotStop($0) == false
+            }
+            let limit: Duration = Self.taskTimeout + (running.map(\.longestStop).max() ?? .zero)
+            return awaiting(running.first.map { "task \($0.displayName) to stop" }, for: limit)
+        case .finishing, .uploading: return operation.result == nil ? .wait() : .advance
+        case .completed, .failed: return .wait()
+        }
+    }
+
+    /// The time counts from the operation's last change.
+    private func awaiting(_ subject: String?, for limit: Duration) -> Step {
+        guard let subject else { return .advance }
+        let deadline: Timestamp = min(store.resources[operation.id]?.updatedAt ?? now, now) + limit
+        return deadline > now
+            ? .wait(until: deadline) : .fail("waited \(GoDuration.format(limit.wholeNanoseconds)) for \(subject)")
+    }
+
+    /// The running tasks of a move that have no successor yet.
+    var tasksWithoutSuccessor: [SwarmTask] {
+        guard operation.action == .move, operation.phase == .preparing else { return [] }
+        return group.members.filter { $0.tasks.count == 1 && !$0.service.spec.isJob }.flatMap(\.tasks)
+            .filter { task in task.isCanary != true && holders.contains { $0.id == task.id } }
+    }
+
+    /// What must happen before the tasks are stopped.
+    private var unprepared: String? {
+        if let job = holders.first(where: { $0.jobIteration != nil }) { return "job \(job.displayName) to end" }
+        guard operation.action == .move else { return nil }
+        // On a full network, a successor gets its address only when its predecessor has stopped.
+        let successors: [SwarmTask] = group.tasks.filter { task in
+            task.status.state < .assigned
+                ? task.status.state > .new || task.status.err == nil
+                : task.volumeWait == .arriving && task.status.state < .ready
+        }
+        return (tasksWithoutSuccessor + successors).first.map { "task \($0.displayName) to be prepared" }
+    }
+
+    private var obstacle: String? {
+        guard let node = store.nodes[operation.node] else { return "node \(operation.node) was removed" }
+        if node.status.state == "down" { return "node \(node.displayName) is down" }
+        // Its data is staged, whatever happens to the volumes.
+        guard operation.phase != .uploading else { return nil }
+        for item in operation.volumes {
+            let record: TrackedVolume? = store.volumes[item.name]
+            if record?.copy != item.copy || record?.node != item.source { return "volume \(item.name) was replaced" }
+            if store.volumes.isPerNode(item.name) { return "several slots write to volume \(item.name) now" }
+            if operation.action == .move, let record, store.isLost(record) {
+                return "volume \(item.name) was lost with \(record.hostname)"
+            }
+        }
+        let stopsTasks: Bool = operation.action != .backup || operation.backup?.mode == .stop
+        if stopsTasks, let held = holders.first(where: \.isHeld) { return "task \(held.displayName) is quarantined" }
+        return operation.action == .move ? obstacleOnTarget(node) : nil
+    }
+
+    /// Nothing is stopped for a successor that cannot start.
+    private func obstacleOnTarget(_ node: Node) -> String? {
+        guard node.spec.availability == "active" else { return "node \(node.displayName) is no longer active" }
+        let refused: SwarmTask? = group.tasks.first {
+            $0.volumeWait == .needsMove && $0.status.timestamp >= operation.startedAt
+        }
+        let failed: SwarmTask? = store.tasks(onNode: node.id).first { task in
+            task.hasFailed && task.status.isInterrupted != true
+                && task.volumeClaims?.contains { $0.copy.id == operation.id } == true
+        }
+        return (refused ?? failed).map {
+            "task \($0.displayName) cannot start on \(node.displayName): \($0.status.err ?? "it failed")"
+        }
+    }
+}
+
+/// Why a group of volumes has to leave its node.
+struct MoveReason {
+    let text: String
+
+    init?(of group: VolumeGroup, in store: ObjectStore) {
+        for member in group.members {
+            for task in member.tasks {
+                if let node = store.nodes[task.nodeID ?? ""], task.volumeWait == nil {
+                    guard task.volumeClaims != nil, !member.service.spec.isJob else { continue }
+                    if node.spec.availability == "drain" {
+                        text = "\(node.displayName) is drained"
+                        return
+                    }
+                    guard !node.satisfies(member.service.spec.taskTemplate.placement) else { continue }
+                    text = "\(node.displayName) does not meet the constraints of \(member.service.spec.name)"
+                    return
+                }
+                // The move's own successors are no reason for it.
+                guard task.volumeWait == .needsMove || task.volumeWait == .arriving,
+                    task.replacement?.reason != .volume
+                else { continue }
+                text = "task \(task.displayName) cannot run where its data is"
+                return
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,109 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Takes the steps of moves, backups and restores.
+///
+/// It runs before any service is planned. So what it writes to records rests on the stored state alone, and stays
+/// true if a service's part of the plan is dropped.
+extension Workspace {
+    mutating func advanceVolumeOperations() {
+        if var survey = store.volumes.survey {
+            survey.awaitedNodes.removeAll { store.nodes[$0]?.status.state ?? "down" == "down" }
+            draft.put(survey)
+        }
+        if !store.lostServices.isEmpty {
+            for name in store.volumes.disposableNames where !draft.isFull { draft.removeVolume(name) }
+        }
+        let all: [VolumeOperation] = store.volumes.operations
+        let finished: [VolumeOperation] = all.filter { !$0.isActive }
+            .sorted { ($0.endedAt ?? now, $0.id) > ($1.endedAt ?? now, $1.id) }
+        for (position, operation) in finished.enumerated() where !draft.isFull {
+            let isOld: Bool = (operation.endedAt ?? now) + VolumeOperation.retention <= now
+            if isOld || position >= VolumeOperation.maximumFinished { draft.remove(.resource, operation.id) }
+        }
+        for operation in all where operation.isActive {
+            guard !draft.isFull else { return revisit(at: now) }
+            advance(operation)
+        }
+    }
+
+    private mutating func advance(_ stored: VolumeOperation) {
+        let rule = VolumeOperationRule(stored, in: draft.base, at: now)
+        var operation: VolumeOperation = stored
+        switch rule.step {
+        case .wait(let time): if let time { revisit(at: time) }
+        case .fail(let reason): return draft.finish(operation, error: reason, at: now)
+        case .cancel: return draft.finish(operation, error: VolumeOperation.noLongerNeeded, at: now)
+        case .advance:
+            guard operation.nextPhase != .completed else { return draft.finish(operation, error: nil, at: now) }
+            (operation.phase, operation.result) = (operation.nextPhase, nil)
+            draft.put(operation)
+        }
+        for task in rule.tasksWithoutSuccessor {
+            guard let service = store.services[task.serviceID ?? ""]?.forSlots else { continue }
+            begin(service)
+            startReplacement(
+                TaskReplacement(.volume, .stopFirst, of: task.id), in: .number(task.slot ?? 0), of: service)
+        }
+        guard operation.phase == .stopping else { return }
+        for task in rule.holders where task.isCurrent {
+            guard let service = store.services[task.serviceID ?? ""] else { continue }
+            begin(service)
+            replaceAtOnce(task, of: service)
+        }
+    }
+
+    /// Stops a task, and leaves a successor in its slot. Jobs and canaries refill their slots themselves.
+    mutating func replaceAtOnce(_ task: SwarmTask, of service: Service) {
+        want(.shutdown, of: task)
+        guard !service.spec.isJob, task.isCanary != true, let slot = task.slot,
+            slots(of: service)[.number(slot)]?.current.isEmpty != false
+        else { return }
+        createTask(of: service.forSlots, in: .number(slot), desired: .ready)
+    }
+}
+
+extension StoreDraft {
+    /// Ends an operation. Without an error, this one write makes the new copies of a move or a restore current.
+    fileprivate mutating func finish(_ active: VolumeOperation, error: String?, at now: Timestamp) {
+        var operation: VolumeOperation = active
+        (operation.phase, operation.endedAt) = (error == nil ? .completed : .failed, now)
+        operation.error = error.map { String($0.prefix(VolumeOperation.maximumTextLength)) }
+        for name in operation.names {
+            if let record = Self.record(store.volumes[name], named: name, after: operation, store) { put(record) }
+        }
+        put(operation)
+    }
+
+    private static func record(
+        _ stored: TrackedVolume?, named name: String, after operation: VolumeOperation, _ store: ObjectStore
+    ) -> TrackedVolume? {
+        var record: TrackedVolume? = stored
+        let (node, time): (Node?, Timestamp) = (store.nodes[operation.node], operation.endedAt ?? operation.startedAt)
+        switch (operation.action, operation.error) {
+        case (.backup, _):
+            guard let settings = operation.backup else { break }
+            var result = BackupResult(
+                startedAt: operation.startedAt, endedAt: time, target: settings.target, mode: settings.mode)
+            let snapshot: VolumeStepResult.Snapshot? = operation.result?.snapshots[name]
+            (result.snapshot, result.bytes) = (snapshot?.id, snapshot?.bytes)
+            result.error = snapshot == nil ? operation.error ?? "the node reported no snapshot" : nil
+            result.warning = operation.result?.warning
+            record?.add(result)
+        case (.move, let error?):
+            guard error != VolumeOperation.noLongerNeeded else { break }
+            let returning: [ObjectID] = operation.runningServices + (stored?.moveFailure?.returningServices ?? [])
+            record?.moveFailure = TrackedVolume.MoveFailure(
+                count: (stored?.moveFailure?.count ?? 0) + 1, time: time, target: operation.node, reason: error,
+                returningServices: Set(returning).sorted())
+        case (.restore, _?): break
+        case (_, nil):
+            let copy: VolumeCopy = stored?.copy.successor(id: operation.id) ?? VolumeCopy(id: operation.id)
+            record = stored ?? TrackedVolume(name: name, stack: operation.stack, copy: copy, origin: .staged)
+            if operation.action == .move, let former = stored?.copy.id { record?.append(former, to: \.movedCopies) }
+            record?.replaceCopy(with: copy, origin: .staged, on: node, hasData: true)
+        }
+        return record
+    }
+}

@@ -1,0 +1,126 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// What a pending task's tracked volumes mean for its placement.
+struct TaskVolumes {
+    enum Rule {
+        /// No data binds the task, or its service gives that data up.
+        case anywhere(preferred: ObjectID?)
+        /// `mayReturn` lets it start on a node that it should leave, because the move has failed.
+        case withData(on: ObjectID, mayReturn: Bool)
+        /// The node is the target of a move.
+        case arriving(on: ObjectID)
+        case waits(VolumeWait, String)
+    }
+
+    private let task: SwarmTask
+    private let service: Service
+    private let names: [String]
+    /// The volume that messages name, and its node.
+    private(set) var subject: String
+    private(set) var owner: ObjectID?
+    private(set) var rule: Rule = .anywhere(preferred: nil)
+
+    /// Nil if the task has no tracked volume.
+    init?(of task: SwarmTask, in store: ObjectStore) {
+        guard task.spec.containerSpec?.mounts?.isEmpty == false, let slot = task.slot,
+            let service = store.services[task.serviceID ?? ""]
+        else { return nil }
+        let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
+        guard let first = names.first, store.tracksVolumes else { return nil }
+        (self.task, self.service, self.names, subject) = (task, service, names, first)
+        rule = findRule(in: store)
+    }
+
+    /// A pending task's error.
+    func message(_ cause: String) -> String { "no suitable node (volume \(subject) \(cause))" }
+
+    private mutating func findRule(in store: ObjectStore) -> Rule {
+        guard store.volumes.survey == nil else {
+            return .waits(.temporary, "may have moved since the swarm's backup; waiting for the nodes' reports")
+        }
+        for name in names {
+            guard let operation = store.volumes.activeOperation(on: name) else { continue }
+            subject = name
+            if operation.action == .move { return .arriving(on: operation.node) }
+            let isInPlace: Bool = store.volumes[name].map { store.isBinding($0) && !isLost($0, in: store) } ?? false
+            guard operation.excludesTasks || !isInPlace else { continue }
+            return .waits(.temporary, operation.action == .backup ? "is being backed up" : "is being restored")
+        }
+        let records: [TrackedVolume] = names.compactMap { store.volumes[$0] }
+        var binding: [TrackedVolume] = []
+        for record in records where store.isBinding(record) {
+            let policy: VolumeLossPolicy = store.lossPolicy(ofVolume: record.name)
+            if isLost(record, in: store), policy == .startEmpty, store.lossPolicy(of: service) == policy { continue }
+            (subject, owner) = (record.name, record.node)
+            if isLost(record, in: store) || policy == .wait && store.isLost(record) {
+                return .waits(.dataLost, Self.choices(for: record, in: store))
+            }
+            binding.append(record)
+        }
+        guard let last = binding.last, let node = last.node else {
+            return .anywhere(preferred: records.first { !$0.hasData }?.node ?? nodeOfReader(in: store))
+        }
+        if let other = binding.first(where: { $0.node != node }) {
+            return .waits(.needsMove, "is on \(last.hostname), and volume \(other.name) on \(other.hostname)")
+        }
+        // A task that replaces a running one has no reason to start where it should not.
+        let mayReturn: Bool = binding.contains { $0.moveFailure?.returningServices.contains(service.id) == true }
+        return .withData(on: node, mayReturn: mayReturn && !task.isReplacing)
+    }
+
+    /// By the task's own `reschedule.after`. Draining a silent node gives it up at once.
+    private func isLost(_ record: TrackedVolume, in store: ObjectStore) -> Bool {
+        guard !record.isMissing, let node = store.nodes[record.node ?? ""] else { return true }
+        return node.hasLost(task) || node.status.state != "ready" && node.spec.availability == "drain"
+    }
+
+    private static func choices(for record: TrackedVolume, in store: ObjectStore) -> String {
+        let state: String =
+            record.isMissing
+            ? "is gone from \(record.hostname)"
+            : "is on \(record.hostname), which \(store.nodes.contains(record.node ?? "") ? "is lost" : "was removed")"
+        return "\(state): wait for it, or run `swarmctl volume restore \(record.name)` or "
+            + "`swarmctl volume start-empty \(record.name)`"
+    }
+
+    /// A service that only reads a volume makes no record, and may have started before its writer.
+    private func nodeOfReader(in store: ObjectStore) -> ObjectID? {
+        let others: [VolumeIndex.User] = names.flatMap(store.followers(ofVolume:)).filter { $0.service != service.id }
+        return others.flatMap { store.tasks(ofService: $0.service) }.first(where: \.takesRoom)?.nodeID
+    }
+
+    /// Records that the volumes are on the task's node, unless they are on their way there. Returns the task's claims.
+    func claim(on node: Node, in draft: inout StoreDraft) -> [VolumeClaim] {
+        var claims: [VolumeClaim] = []
+        let stack: String? = service.spec.labels?[StackLabel.namespace]
+        for name in names {
+            var record: TrackedVolume =
+                draft.store.volumes[name]
+                ?? TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: task.id), origin: .existing)
+            record.append(service.spec.name, to: \.services)
+            if record.stack == nil, let stack, name.hasPrefix(stack + "_") { record.stack = stack }
+            if let move = draft.store.volumes.activeOperation(on: name), move.action == .move {
+                claims.append(VolumeClaim(name: name, copy: record.copy.successor(id: move.id), origin: .staged))
+            } else {
+                bring(&record, to: node)
+                claims.append(record.claim)
+            }
+            draft.put(record)
+        }
+        return claims
+    }
+
+    /// The data is given up only here, once a node takes the task. Until then its own node may still return.
+    private func bring(_ record: inout TrackedVolume, to node: Node) {
+        guard record.node != node.id || record.isMissing else { return }
+        if record.hasData {
+            record.replaceCopy(with: record.copy.successor(id: task.id), origin: .failover, on: node, hasData: false)
+        } else {
+            // The former node may have prepared that copy.
+            if record.node != nil { record.copy.id = task.id }
+            record.setOwner(node)
+        }
+    }
+}

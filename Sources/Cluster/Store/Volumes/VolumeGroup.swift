@@ -1,0 +1,70 @@
+package import SwarmModel
+
+/// Volumes that must be on one node, because tasks share them, and the slots that use them.
+package struct VolumeGroup {
+    package struct Member {
+        package let service: Service
+        /// The slot's tasks that are meant to run and have not ended, in the order of their IDs.
+        package let tasks: [SwarmTask]
+    }
+
+    /// By name.
+    package private(set) var volumes: [TrackedVolume] = []
+    package private(set) var members: [Member] = []
+
+    package var tasks: [SwarmTask] { members.flatMap(\.tasks) }
+    /// The members that need room on the group's node.
+    package var activeMembers: [Member] { members.filter { !$0.tasks.isEmpty } }
+
+    package init(of names: [String], in store: ObjectStore) {
+        var (queue, seen): ([String], Set<String>) = (names, [])
+        var seenSlots: Set<[String]> = []
+        while let name = queue.popLast() {
+            guard seen.insert(name).inserted, let volume = store.volumes[name] else { continue }
+            volumes.append(volume)
+            for user in store.followers(ofVolume: name) {
+                guard let service = store.services[user.service] else { continue }
+                var tasks: [SwarmTask] = []
+                store.forEachTask(ofService: service.id) { task in
+                    guard task.desiredState <= .complete, !task.status.state.isTerminal else { return }
+                    if user.slot == nil || task.slot == user.slot { tasks.append(task) }
+                }
+                tasks.sort { $0.id < $1.id }
+                let slot: Int = user.slot ?? tasks.first?.slot ?? 1
+                guard seenSlots.insert([service.id, String(slot)]).inserted else { continue }
+                members.append(Member(service: service, tasks: tasks))
+                queue += store.trackedVolumes(of: service, slot: slot)
+            }
+        }
+        volumes.sort { $0.name < $1.name }
+    }
+}
+
+extension ObjectStore {
+    /// Whether the volume's tasks must run on its node: it has data, or a task there may be about to write some.
+    package func isBinding(_ volume: TrackedVolume) -> Bool {
+        guard let node = volume.node else { return false }
+        return volume.hasData
+            || tasks(claiming: volume.name, on: node).contains { nodes[node]?.cannotStop($0) == false }
+    }
+}
+
+extension ObjectStore {
+    /// The services that still name the volume, and have had a task on its data.
+    package func servicesUsingData(of volume: TrackedVolume) -> [Service] {
+        followers(ofVolume: volume.name).compactMap { services[$0.service] }
+            .filter { volume.services.contains($0.spec.name) }
+    }
+
+    /// Whether a service that has never used the data has constraints that no node of its users can meet.
+    package func isKeptApart(_ service: Service, from volume: TrackedVolume) -> Bool {
+        guard !volume.services.contains(service.spec.name) else { return false }
+        let users: [Service] = servicesUsingData(of: volume)
+        guard !users.isEmpty else { return false }
+        let own: [Node] = nodes.sorted.filter { $0.satisfies(service.spec.taskTemplate.placement) }
+        return !own.isEmpty
+            && !own.contains { node in
+                node.id == volume.node || users.allSatisfy { node.satisfies($0.spec.taskTemplate.placement) }
+            }
+    }
+}

@@ -1,0 +1,221 @@
+import Orchestration
+import Scheduling
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Carries out a ``VolumeCommand`` on the leader. It changes no spec, so no policy for specs applies.
+struct VolumeRequests {
+    private var draft: StoreDraft
+    private let time: Timestamp
+    private let principal: Principal
+    /// For the operation or the copy that the command makes.
+    private let id: ObjectID
+
+    private var store: ObjectStore { draft.store }
+    private var new: NewVolumeOperation { NewVolumeOperation(id: id, cause: nil, in: store, at: time) }
+
+    init(store: ObjectStore, time: Timestamp, principal: Principal, id: ObjectID) {
+        (draft, self.time, self.principal, self.id) = (StoreDraft(store, maximumActions: .max), time, principal, id)
+    }
+
+    consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> RequestHandler.Outcome {
+        try store.require(Feature("tracking volumes", level: .volumes))
+        guard principal.role >= .operator else {
+            throw SwarmError(.permissionDenied, "\(principal) cannot change volumes: that needs an operator")
+        }
+        let operation: VolumeOperation?
+        do throws(SwarmError) { operation = try perform(command) } catch {
+            throw command.subject.map { SwarmError(error.code, "cannot \($0): \(error.message)") } ?? error
+        }
+        if let operation { draft.put(operation) }
+        return RequestHandler.Outcome(actions: draft.actions, response: operation.map { .created($0.id) } ?? .done)
+    }
+
+    private mutating func perform(_ command: VolumeCommand) throws(SwarmError) -> VolumeOperation? {
+        switch command {
+        case .move(let name, let node):
+            let group: VolumeGroup = try group(of: try record(name))
+            try requireSuitable(node, for: group)
+            return try new.move(group, to: node)
+        case .backup(let name, let target, let mode, let command):
+            return try backup(try record(name), target: target, mode: mode, command: command)
+        case .restore(let name, let source, let node, let stack): return try restore(name, source, node, stack)
+        case .startEmpty(let name, let node): try replace(try record(name), with: .empty, on: node)
+        case .adopt(let name, let node, _) where store.volumes[name] != nil:
+            try replace(try record(name), with: .existing, on: node)
+        case .adopt(let name, let node, let stack), .track(let name, let node, let stack):
+            try track(name, on: node, stack: stack)
+        case .cancel(let id): try cancel(id)
+        case .setLossPolicy(let policy):
+            guard principal.role == .admin, principal.stacks == nil, var cluster = store.cluster else {
+                throw SwarmError(.permissionDenied, "\(principal) cannot change the swarm: that needs an admin")
+            }
+            cluster.volumeOnLoss = policy
+            if policy == .wait { draft.require(.volumes) }
+            draft.put(.cluster(cluster))
+        case .report(let node, let report):
+            guard principal.identity == .daemon else { throw SwarmError(.permissionDenied, "only nodes can report") }
+            VolumeReportIntake(report, from: node).apply(to: &draft)
+        }
+        return nil
+    }
+
+    private func backup(
+        _ volume: TrackedVolume, target: String?, mode: BackupMode?, command: String?
+    ) throws(SwarmError) -> VolumeOperation {
+        let group: VolumeGroup = try group(of: volume)
+        let writers: [Service] = store.followers(ofVolume: volume.name).filter(\.mount.isWritable)
+            .compactMap { store.services[$0.service] }
+        let service: Service? =
+            writers.first { $0.spec.options.backupTarget != nil } ?? writers.first { !$0.spec.isJob } ?? writers.first
+        let options: ServiceOptions = service?.spec.options ?? ServiceOptions(labels: nil)
+        let all: [String] = store.resources(ofKind: BackupTarget.kind).map(\.spec.name)
+        guard let name = target ?? options.backupTarget ?? (all.count == 1 ? all.first : nil) else {
+            let remedy: String = all.isEmpty ? "Add one with `swarmctl volume target add`" : "Name one with --target"
+            throw SwarmError(.invalidArgument, "it has no backup target. \(remedy)")
+        }
+        var settings = VolumeBackupSettings(target: name, options: options, service: service?.id)
+        settings.mode = mode ?? (command == nil ? settings.mode : .command)
+        settings.command = settings.mode == .command ? command ?? settings.command : nil
+        guard command == nil || settings.mode == .command else {
+            throw SwarmError(.invalidArgument, "a command runs only in the mode command")
+        }
+        let bytes: Int = settings.command?.utf8.count ?? 0
+        guard settings.mode != .command || (1...4096).contains(bytes) && service != nil else {
+            throw SwarmError(
+                .invalidArgument, "the mode command needs a service that writes to it, and --command of 1 to 4096 bytes"
+            )
+        }
+        return try new.backup(volume, in: group, settings)
+    }
+
+    private func restore(
+        _ name: String, _ source: VolumeOperation.Restore, _ asked: ObjectID?, _ savedStack: String?
+    ) throws(SwarmError) -> VolumeOperation {
+        try TrackedVolume.checkName(name)
+        guard principal.covers(stack: savedStack) else { throw Self.unknown }
+        let volume: TrackedVolume? = store.volumes[name] == nil ? nil : try record(name)
+        let stack: String? = volume == nil ? try stack(ofNew: name, like: savedStack) : volume?.stack
+        let group: VolumeGroup = if let volume { try group(of: volume) } else { VolumeGroup(of: [], in: store) }
+        let home: ObjectID? = (volume ?? store.volumes[source.volume])?.node
+        let isHomeReady: Bool = store.nodes[home ?? ""]?.status.state == "ready"
+        let targets = MoveTargets(of: store, at: time)
+        guard let node = asked ?? (isHomeReady ? home : targets.best(for: group, excluding: [])) else {
+            throw SwarmError(.conflict, "no node is ready that suits its services. See `swarmctl node ls`")
+        }
+        // In place, the tasks come back to where they were.
+        if node != home || !isHomeReady { try requireSuitable(node, for: group) }
+        return try new.restore(name, from: source, on: node, stack: stack)
+    }
+
+    /// The former copy is set aside once its node learns of the new one.
+    private mutating func replace(
+        _ volume: TrackedVolume, with origin: VolumeOrigin, on node: ObjectID?
+    ) throws(SwarmError) {
+        try new.requireIdle([volume.name])
+        let group: VolumeGroup = try group(of: volume)
+        let holders: [SwarmTask] = store.tasks(claiming: volume.name, on: volume.node ?? "")
+        if let task = holders.first(where: { store.nodes[$0.nodeID ?? ""]?.status.state == "ready" }) {
+            throw SwarmError(
+                .conflict, "task \(task.displayName) uses it on \(volume.hostname). Scale its service to 0 first")
+        }
+        if let node { try requireSuitable(node, for: group) }
+        guard node != nil || !group.members.isEmpty || store.nodes.contains(volume.node ?? "") else {
+            return draft.removeVolume(volume.name)
+        }
+        var volume: TrackedVolume = volume
+        volume.replaceCopy(
+            with: volume.copy.successor(id: id), origin: origin, on: store.nodes[node ?? ""],
+            hasData: origin == .existing)
+        draft.put(volume)
+    }
+
+    private mutating func track(_ name: String, on id: ObjectID, stack: String?) throws(SwarmError) {
+        guard store.volumes[name] == nil else { return }
+        try TrackedVolume.checkName(name)
+        try new.requireIdle([name])
+        guard principal.covers(stack: stack) else { throw Self.unknown }
+        guard let node = store.nodes[id] else { throw SwarmError(.notFound, "node \(id) not found") }
+        try requireRoom(for: name)
+        var volume = TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: self.id), origin: .existing)
+        volume.replaceCopy(with: volume.copy, origin: .existing, on: node, hasData: true)
+        draft.put(volume)
+    }
+
+    private mutating func cancel(_ id: ObjectID) throws(SwarmError) {
+        guard var operation = store.volumes.operation(id: id), principal.covers(stack: operation.stack) else {
+            throw SwarmError(.notFound, "operation \(id) not found")
+        }
+        guard operation.isActive else { throw SwarmError(.conflict, "the \(operation.action.rawValue) has ended") }
+        operation.result = VolumeStepResult(error: "cancelled by \(principal)")
+        draft.put(operation)
+    }
+
+    // MARK: Checks
+
+    private static let unknown = SwarmError(.notFound, "the swarm has no record of it. See `swarmctl volume status`")
+    private static let perNode = SwarmError(
+        .conflict,
+        "several slots of a service write to it, each on its own node's copy. Put {{.Task.Slot}} into its name")
+
+    private func record(_ name: String) throws(SwarmError) -> TrackedVolume {
+        guard let volume = store.volumes[name], principal.covers(stack: volume.stack) else { throw Self.unknown }
+        guard !store.volumes.isPerNode(name) else { throw Self.perNode }
+        guard !volume.isExternal else {
+            throw SwarmError(.conflict, "it is a mount or a plugin's volume, whose data is not on \(volume.hostname)")
+        }
+        return volume
+    }
+
+    /// What happens to a volume also happens to the tasks that share it.
+    private func group(of volume: TrackedVolume) throws(SwarmError) -> VolumeGroup {
+        let group = VolumeGroup(of: [volume.name], in: store)
+        let stacks: [String?] =
+            group.volumes.map(\.stack) + group.members.map { $0.service.spec.labels?[StackLabel.namespace] }
+        guard stacks.allSatisfy(principal.covers(stack:)) else {
+            throw SwarmError(.permissionDenied, "it is shared with a stack that \(principal) may not change")
+        }
+        return group
+    }
+
+    /// A new volume belongs to the stack that its name begins with.
+    private func stack(ofNew name: String, like savedStack: String?) throws(SwarmError) -> String? {
+        let users: [String?] = store.volumes.users(of: name).map {
+            store.services[$0.service]?.spec.labels?[StackLabel.namespace]
+        }
+        let known: [String] = (users + [savedStack]).compactMap(\.self) + (principal.stacks ?? [])
+        let stack: String? = known.first { name.hasPrefix($0 + "_") }
+        guard (users + [stack]).allSatisfy(principal.covers(stack:)) else {
+            throw SwarmError(.permissionDenied, "\(principal) needs a name that begins with one of its stacks and _")
+        }
+        try requireRoom(for: name)
+        return stack
+    }
+
+    private func requireRoom(for name: String) throws(SwarmError) {
+        guard !store.volumes.isPerNode(name) else { throw Self.perNode }
+        guard store.volumes.count >= TrackedVolume.maximumCount else { return }
+        throw SwarmError(.conflict, "a swarm tracks at most \(TrackedVolume.maximumCount) volumes. Remove unused ones")
+    }
+
+    private func requireSuitable(_ id: ObjectID, for group: VolumeGroup) throws(SwarmError) {
+        guard let node = store.nodes[id] else { throw SwarmError(.notFound, "node \(id) not found") }
+        guard let obstacle = MoveTargets(of: store, at: time).obstacle(for: group, on: id) else { return }
+        throw SwarmError(.conflict, "node \(node.displayName) does not suit: \(obstacle)")
+    }
+}
+
+extension VolumeCommand {
+    /// Completes "cannot …".
+    fileprivate var subject: String? {
+        switch self {
+        case .move(let name, _): "move volume \(name)"
+        case .backup(let name, _, _, _): "back up volume \(name)"
+        case .restore(let name, _, _, _): "restore volume \(name)"
+        case .startEmpty(let name, _): "give up volume \(name)"
+        case .adopt(let name, _, _), .track(let name, _, _): "use volume \(name)"
+        case .cancel, .setLossPolicy, .report: nil
+        }
+    }
+}
