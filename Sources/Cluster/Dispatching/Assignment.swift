@@ -60,12 +60,12 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var nodeID: ObjectID
     /// `web.1`.
     package var taskName: String
-    /// Empty until the task serves.
+    /// Empty until the task's process has started.
     package var containerID: String
     package var hostname: String
     package var addresses: [ObjectID: IPv4Address]
-    /// Runs, is healthy and is to go on: names and balancers hold only such tasks. The others must be reachable, too:
-    /// a container may call out before anybody calls it, and while it drains.
+    /// Runs, is healthy and is to go on: balancers and a service's names hold only such tasks. The others must be
+    /// reachable, too: a container may call out before anybody calls it, and while it drains.
     package var isServing: Bool
     /// The node's address in the store, for who has not heard of it by gossip.
     package var nodeAddress: IPv4Address?
@@ -77,6 +77,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable {
     package var isQuarantined: Bool?
     /// True if the task's node is down, but the task has not been replaced. Its connections are kept.
     package var isAwaited: Bool?
+    /// Set if the task does not serve, but its own names may resolve. A leader of an older release never sets it.
+    package var nameClaim: NameClaim?
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -139,9 +141,11 @@ extension TaskEndpoint {
         guard task.nodeID != nil, task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
         let serves = task.isServing(on: node)
         self.init(
-            task, containerID: serves ? task.status.containerStatus?.containerID ?? "" : "",
-            node: node?.description.hostname ?? "")
+            task, containerID: task.status.containerStatus?.containerID ?? "", node: node?.description.hostname ?? "")
         isServing = serves
+        if !task.isAttachment, node?.status.state != "down" {
+            nameClaim = NameClaim(task.status, desired: task.desiredState, isQuarantined: task.quarantine != nil)
+        }
         if node?.status.state == "down", task.desiredState <= .running, task.options.rescheduleAfter != nil {
             isAwaited = true
         }

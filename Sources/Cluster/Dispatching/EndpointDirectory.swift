@@ -205,8 +205,8 @@ extension ServiceEndpoints {
         service.endpoints = endpoints.compactMap { endpoint in
             var endpoint = endpoint
             endpoint.addresses = endpoint.addresses.filter { own.contains($0.key) }
-            // Both are names; published ports need addresses alone.
-            if !hasNames { (endpoint.containerID, endpoint.hostname) = ("", "") }
+            // These are for names; published ports need addresses alone.
+            if !hasNames { (endpoint.containerID, endpoint.hostname, endpoint.nameClaim) = ("", "", nil) }
             return endpoint.addresses.isEmpty ? nil : endpoint
         }
         return service

@@ -110,8 +110,9 @@ package struct TaskMachine: Sendable, Equatable {
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }
 
-    /// Whether names and balancers may send traffic to the task.
+    /// Whether its service's names and balancers may send traffic to the task.
     package var isServing: Bool { step == .running && status.isServing(desired: desired, isQuarantined: isQuarantined) }
+    package var nameClaim: NameClaim? { NameClaim(status, desired: desired, isQuarantined: isQuarantined) }
     /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
     package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
     /// Whether the task has a process that is to end.

@@ -31,6 +31,13 @@ import Testing
         "prefix":0,"suffix":0},"record":{"aliases":[],"endpoints":[],"id":"w","isIPv4Only":false,"name":"web",\
         "ports":[{"name":"http","number":80,"transport":"tcp"}],"stack":"s","virtualIP":"10.0.0.2"}}]}}}}}
         """,
+        """
+        {"records":{"update":{"removedZones":[],"zones":{"n":{"containers":{"middle":[],"prefix":0,"suffix":0},\
+        "id":"n","isInternal":false,"name":"app","removedServices":[],"services":[{"endpoints":{"middle":[],\
+        "prefix":0,"suffix":0},"fallbacks":{"middle":[{"address":"10.0.0.3","aliases":[],"containerID":"c",\
+        "containerName":"web.1.t","fallbackRank":20,"taskName":"web.1"}],"prefix":0,"suffix":0},\
+        "record":{"aliases":[],"endpoints":[],"id":"w","isIPv4Only":false,"name":"web","ports":[]}}]}}}}}
+        """,
     ]
 
     private let sender: KeeperConnection

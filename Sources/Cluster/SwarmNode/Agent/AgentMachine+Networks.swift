@@ -164,8 +164,10 @@ extension AgentMachine {
         guard let machine = machines[id], machine.needsNetwork, let task = tasks[id] else { return nil }
         var entry = TaskNetworkIndex.Entry(containerID: machine.containerID, serviceID: task.serviceID)
         entry.hasHostModePorts = !machine.hostModePorts.isEmpty
-        if machine.isServing {
+        if machine.isServing || machine.nameClaim != nil {
             entry.endpoint = TaskEndpoint(task, containerID: machine.containerID, node: facts.hostname)
+            entry.endpoint?.isServing = machine.isServing
+            entry.endpoint?.nameClaim = machine.nameClaim
         }
         guard networkMode(task) == nil else { return entry }
         entry.sandbox = sandbox(for: task, machine.containerID)
@@ -273,6 +275,6 @@ extension TaskEndpoint {
             address: address, taskName: taskName,
             containerName: isAttachment ? taskName : "\(taskName).\(taskID)",
             containerID: containerID,
-            aliases: hostname.isEmpty ? [] : [hostname])
+            aliases: hostname.isEmpty ? [] : [hostname], fallbackRank: nameClaim?.rawValue)
     }
 }

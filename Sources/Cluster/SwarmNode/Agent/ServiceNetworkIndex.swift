@@ -13,7 +13,7 @@ struct ServiceNetworkIndex: Sendable {
     struct Input: Sendable {
         var surroundings = NetworkSurroundings()
         var services = KeyedList<ServiceEndpoints>()
-        /// The serving tasks of this node, by service.
+        /// The tasks of this node that serve or have names, by service.
         var localEndpoints: [ObjectID: [TaskEndpoint]] = [:]
         /// The DNS records of `localEndpoints`, by service and network.
         var localRecords: [ObjectID: [ObjectID: [EndpointRecord]]] = [:]

@@ -36,16 +36,19 @@ struct ServiceNetworking: Sendable {
     /// No service.
     init() {}
 
-    /// `local` has the serving endpoints of this node, which are newer than those in `service`. `localRecords` are
+    /// `local` has the endpoints of this node, which are newer than those in `service`. `localRecords` are
     /// their DNS records, and `excluded` identifies the outside endpoints that fail their probes.
     init(
         _ service: ServiceEndpoints, local: [TaskEndpoint], localRecords: [ObjectID: [EndpointRecord]],
         excluded: Set<ObjectID>, in surroundings: NetworkSurroundings
     ) {
+        let local = local.filter(\.isServing)
         var serving: [TaskEndpoint] = []
+        var claimants: [TaskEndpoint] = []
         for endpoint in service.endpoints where endpoint.nodeID != surroundings.nodeID {
             let isUnreachable = surroundings.unreachable.contains(endpoint.nodeID)
             if endpoint.isServing, !isUnreachable, !excluded.contains(endpoint.taskID) { serving.append(endpoint) }
+            if endpoint.nameClaim != nil, !isUnreachable { claimants.append(endpoint) }
             if endpoint.isExternal { externalIDs.append(endpoint.taskID) }
             // Gossip knows the data path. The store has only the address at which managers reach the node.
             let peer = surroundings.peers[endpoint.nodeID]
@@ -70,7 +73,7 @@ struct ServiceNetworking: Sendable {
             publishesDualStackTask = [service.endpoints, local].joined().contains { $0.isDualStack == true }
         }
         for network in surroundings.networks where service.networks.contains(network.id) {
-            let remote = (network.spec.leadsToOtherNodes ? serving : []).compactMap {
+            let remote = (network.spec.leadsToOtherNodes ? serving + claimants : []).compactMap {
                 $0.record(on: network.id, isAttachment: $0.taskID == service.id)
             }
             let own = localRecords[network.id] ?? []
@@ -83,7 +86,9 @@ struct ServiceNetworking: Sendable {
     ) -> ServiceRecord {
         var record = ServiceRecord(
             id: service.id, name: service.name, aliases: service.aliases[network] ?? [],
-            virtualIP: service.isRoundRobin ? nil : service.virtualIPs[network], endpoints: endpoints)
+            virtualIP: service.isRoundRobin ? nil : service.virtualIPs[network],
+            endpoints: endpoints.filter { $0.fallbackRank == nil })
+        record.fallbacks = endpoints.filter { $0.fallbackRank != nil }
         record.stack = service.stack
         record.isIPv4Only = !externalIDs.isEmpty
         record.ports = service.ports.compactMap { port in

@@ -17,7 +17,7 @@ struct TaskNetworkIndex: Sendable {
         var scope: ResolverScope?
         /// DNS servers that replace the host's.
         var upstreams: [String]?
-        /// Nil while the task takes no traffic.
+        /// Nil while the task neither serves nor has names.
         var endpoint: TaskEndpoint?
         var hasHostModePorts = false
     }

@@ -31,7 +31,13 @@ package struct DirectoryIndex: Sendable {
 /// The lookup tables of one network.
 struct ZoneIndex: Sendable {
     /// A lower rank hides a higher one; equal ranks are merged.
-    enum Rank: Comparable { case serviceName, serviceAlias, containerName, containerAlias }
+    enum Rank: Comparable {
+        case serviceName, serviceAlias, containerName, containerAlias
+        /// Any name of a task that does not serve.
+        case fallback(Int)
+
+        var isFallback: Bool { self > .containerAlias }
+    }
 
     /// One record's addresses for a name.
     struct Entry: Sendable, Equatable {
@@ -85,8 +91,12 @@ struct ZoneIndex: Sendable {
     }
 
     private mutating func replace(_ old: ServiceRecord?, with new: ServiceRecord?) {
-        var endpoints = (removed: old?.endpoints ?? [], added: new?.endpoints ?? [])
-        if old?.stack == new?.stack { endpoints = Self.difference(endpoints.removed, endpoints.added) }
+        func changes(_ list: (ServiceRecord) -> [EndpointRecord]) -> ([EndpointRecord], [EndpointRecord]) {
+            let (before, after) = (old.map(list) ?? [], new.map(list) ?? [])
+            return old?.stack == new?.stack ? Self.difference(before, after) : (before, after)
+        }
+        let (serving, fallbacks) = (changes(\.endpoints), changes(\.fallbacks))
+        let endpoints = (removed: serving.0 + fallbacks.0, added: serving.1 + fallbacks.1)
         if let old { edit(.remove, old) }
         for endpoint in endpoints.removed { edit(.remove, endpoint, stack: old?.stack) }
         if let new { edit(.add, new) }
@@ -125,12 +135,12 @@ struct ZoneIndex: Sendable {
 
     private mutating func edit(_ change: Edit, _ endpoint: EndpointRecord, stack: String?) {
         let swapped = endpoint.taskName.split(separator: ".").reversed().joined(separator: ".")
-        let addresses = [endpoint.address]
+        let (addresses, fallback) = ([endpoint.address], endpoint.fallbackRank.map(Rank.fallback))
         for name in [endpoint.containerName, String(endpoint.containerID.prefix(12)), endpoint.taskName, swapped] {
-            edit(change, name, Entry(rank: .containerName, addresses: addresses, stack: stack))
+            edit(change, name, Entry(rank: fallback ?? .containerName, addresses: addresses, stack: stack))
         }
         for name in endpoint.aliases {
-            edit(change, name, Entry(rank: .containerAlias, addresses: addresses, stack: stack))
+            edit(change, name, Entry(rank: fallback ?? .containerAlias, addresses: addresses, stack: stack))
         }
         Self.edit(change, endpoint.containerName, in: &pointers[endpoint.address])
     }

@@ -19,9 +19,11 @@ package struct DirectoryUpdate: Sendable, Codable {
     }
 
     private struct ServiceEdit: Sendable, Codable {
-        /// Without its endpoints.
+        /// Without its endpoints and fallbacks.
         let record: ServiceRecord
         let endpoints: ListEdit<EndpointRecord>
+        /// Nil if the service has none.
+        let fallbacks: ListEdit<EndpointRecord>?
     }
 
     private struct ZoneEdit: Sendable, Codable {
@@ -42,8 +44,10 @@ package struct DirectoryUpdate: Sendable, Codable {
                     continue
                 }
                 let edit: ListEdit<EndpointRecord> = ListEdit(from: change.old?.endpoints ?? [], to: record.endpoints)
-                record.endpoints = []
-                services.append(ServiceEdit(record: record, endpoints: edit))
+                let fallbacks: ListEdit<EndpointRecord>? =
+                    record.fallbacks.isEmpty ? nil : ListEdit(from: change.old?.fallbacks ?? [], to: record.fallbacks)
+                (record.endpoints, record.fallbacks) = ([], [])
+                services.append(ServiceEdit(record: record, endpoints: edit, fallbacks: fallbacks))
             }
         }
 
@@ -56,6 +60,7 @@ package struct DirectoryUpdate: Sendable, Codable {
             for edit in services {
                 var record: ServiceRecord = edit.record
                 record.endpoints = edit.endpoints.applied(to: zone.services[id: record.id]?.endpoints ?? [])
+                record.fallbacks = edit.fallbacks?.applied(to: zone.services[id: record.id]?.fallbacks ?? []) ?? []
                 zone.services.put(record)
             }
             return zone

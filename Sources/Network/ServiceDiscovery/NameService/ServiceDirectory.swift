@@ -42,6 +42,19 @@ package struct ServiceRecord: Sendable, Hashable, Identifiable, Codable {
     package var ports: [PortRecord] = []
     /// The virtual IP has no IPv6 form, also on a dual-stack network.
     package var isIPv4Only = false
+    /// Nil if there are none, as in the records of older releases.
+    private var storedFallbacks: [EndpointRecord]?
+
+    /// The tasks that do not serve. They have only their own names, and only where no serving task has the same.
+    package var fallbacks: [EndpointRecord] {
+        get { storedFallbacks ?? [] }
+        set { storedFallbacks = newValue.isEmpty ? nil : newValue }
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case id, name, aliases, virtualIP, endpoints, stack, ports, isIPv4Only
+        case storedFallbacks = "fallbacks"
+    }
 
     /// `id` defaults to the name.
     package init(
@@ -65,7 +78,7 @@ package struct PortRecord: Sendable, Hashable, Codable {
     }
 }
 
-/// A running task of a service.
+/// A task of a service.
 package struct EndpointRecord: Sendable, Hashable, Codable {
     package var address: IPv4Address
     /// `web.1`
@@ -75,12 +88,15 @@ package struct EndpointRecord: Sendable, Hashable, Codable {
     package var containerID: String
     /// Host name and aliases of this one task.
     package var aliases: [String]
+    /// Nil if the task serves. Among ``ServiceRecord/fallbacks`` with the same name, the lowest rank answers.
+    package var fallbackRank: Int?
 
     package init(
-        address: IPv4Address, taskName: String, containerName: String, containerID: String, aliases: [String] = []
+        address: IPv4Address, taskName: String, containerName: String, containerID: String, aliases: [String] = [],
+        fallbackRank: Int? = nil
     ) {
         (self.address, self.taskName, self.containerName) = (address, taskName, containerName)
-        (self.containerID, self.aliases) = (containerID, aliases)
+        (self.containerID, self.aliases, self.fallbackRank) = (containerID, aliases, fallbackRank)
     }
 }
 

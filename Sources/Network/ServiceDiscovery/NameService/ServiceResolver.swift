@@ -74,7 +74,10 @@ package enum ServiceResolver {
         if type == Question.ptr, let target = lookup.pointer(for: name) {
             records = [(type, target.wire + [0])]
         } else {
-            guard let match = lookup.find(name) else { return forward(query, scope) }
+            guard let match = lookup.find(name) else {
+                // Clients may cache an upstream server's denial for an hour, and the slot's task may come any moment.
+                return lookup.isSlotName(name) ? .answer(respond(query, .noSuchName)) : forward(query, scope)
+            }
             if type == Question.a || type == Question.any {
                 records += match.addresses.shuffled(using: &generator).map { (Question.a, $0.bytes) }
             }

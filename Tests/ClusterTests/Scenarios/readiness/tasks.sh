@@ -36,6 +36,11 @@ done
 eventually 30 "the box" runs box 1
 vip=$(ask box.1 ready)
 is "tasks in DNS before the first pass" "" "$(ask box.1 tasks.ready)"
+# answers_as NAME HOST: on another node, the name leads to the task with that host name.
+answers_as() { [ "$(servers box "http://$(ask box.1 "$1")")" = "$2" ]; }
+for name in ready.2 2.ready slot2; do eventually 10 "the starting task as $name" answers_as "$name" slot2; done
+ask box.1 -x "$(ask box.1 ready.2)" | finds '^ready\.2\.' || fail "a starting task has no PTR record"
+is "its name on its own node" "$(ask box.1 ready.2)" "$(cluster enter 2 ready.2 dig +short ready.2 @127.0.0.11)"
 tasks=$(ctl service ps -q ready | sort)
 for slot in 1 2; do in_slot "$slot" touch /www/ready; done
 eventually 20 "both tasks to serve" served_by "slot1 slot2" 2
@@ -45,6 +50,7 @@ ctl service rm on-host on-none on-ipv6 on-address >/dev/null
 echo "== readiness: a failing task leaves traffic, also across a restart of swarmd"
 in_slot 2 rm /www/ready
 eventually 20 "only task 1 to serve" served_by slot1 1
+eventually 10 "the failing task to keep its name" answers_as ready.2 slot2
 shows ready '^ready.2 Running .*"not ready: http 80: status 404"' || fail "service ps does not show the reason"
 cluster logs 2 | finds 'task is not ready.*status 404' || fail "the node did not log the reason"
 # The new probe passes in no task, and takes so long that only a kept verdict can explain what follows.

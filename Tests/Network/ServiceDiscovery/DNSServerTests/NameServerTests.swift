@@ -124,7 +124,7 @@ import Testing
             let server = try await serve(namespace, upstream: nil, replicas: 2)
             #expect(dig(namespace, "+short web.2") == "10.0.1.11")
             await server.replaceDirectory(directory(replicas: 1))
-            #expect(dig(namespace, "web.2").contains("SERVFAIL"))
+            #expect(dig(namespace, "web.2").contains("NXDOMAIN"))
             #expect(dig(namespace, "+short tasks.web") == "10.0.1.10")
             await server.shutdown()
         }

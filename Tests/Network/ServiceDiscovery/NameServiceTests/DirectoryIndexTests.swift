@@ -14,6 +14,12 @@ import Testing
             let virtualIP = generator.next() % 2 == 0 ? address("10.0.1.\(number + 2)") : nil
             let aliases = generator.next() % 2 == 0 ? ["web", "shared"] : []
             services.append(ServiceRecord(name: name, aliases: aliases, virtualIP: virtualIP, endpoints: endpoints))
+            services[services.count - 1].fallbacks = (1...4).filter { _ in generator.next() % 2 == 0 }.map { slot in
+                EndpointRecord(
+                    address: address("10.0.1.1\(number)\(slot)"), taskName: "\(name).\(slot)",
+                    containerName: "\(name).\(slot).u", containerID: "", aliases: ["shared"],
+                    fallbackRank: Int(generator.next() % 2))
+            }
             services[services.count - 1].stack = generator.next() % 4 == 0 ? "own" : nil
         }
         let solo = ContainerRecord(address: address("10.0.1.99"), names: ["solo", "db"])
@@ -26,7 +32,7 @@ import Testing
     /// The sorted records for each of a fixed list of queries; nil for a query that is forwarded.
     private func answers(_ index: DirectoryIndex) -> [[String]?] {
         let names = ["web", "tasks.web", "api.app", "db", "shared", "tasks.shared", "web.2", "3.api", "db4", "solo"]
-        let pointers = [2, 12, 23, 99].map { query("\($0).1.0.10.in-addr.arpa", type: Question.ptr) }
+        let pointers = [2, 12, 23, 99, 112].map { query("\($0).1.0.10.in-addr.arpa", type: Question.ptr) }
         var generator = SeededGenerator(seed: 1)
         var scope = ResolverScope(networks: ["n"])
         scope.stack = "own"

@@ -10,7 +10,12 @@ import Testing
             let endpoints: [EndpointRecord] = numbers().map {
                 EndpointRecord(address: IPv4Address($0 / 2), taskName: "t", containerName: "c", containerID: "i")
             }
-            return ServiceRecord(name: "s\(number)", aliases: numbers().map { "a\($0)" }, endpoints: endpoints)
+            var record = ServiceRecord(name: "s\(number)", aliases: numbers().map { "a\($0)" }, endpoints: endpoints)
+            record.fallbacks = numbers().dropFirst(2).map {
+                EndpointRecord(
+                    address: IPv4Address($0), taskName: "t", containerName: "c", containerID: "i", fallbackRank: 1)
+            }
+            return record
         }
         var copy = ServiceDirectory()
         for _ in 0..<200 {
