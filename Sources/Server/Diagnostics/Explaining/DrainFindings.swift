@@ -41,6 +41,11 @@ struct DrainFindings {
             if task.isCanary == true, task.isUp, task.quarantine == nil {
                 return "\(context.label(task)) serves until another canary task does"
             }
+            if task.isUp, task.quarantine == nil, task.volumeClaims?.isEmpty == false {
+                let hasFailed = context.volumeNames(of: task).contains { context.store.volumes[$0]?.moveFailure != nil }
+                return "\(context.label(task)) runs here until its data has moved"
+                    + (hasFailed ? ", and the last move failed" : "")
+            }
             return WaitFindings(context: context).line(SlottedTask(task: task, slot: [task]))
         }
         if let task = quarantined {

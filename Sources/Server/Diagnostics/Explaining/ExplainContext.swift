@@ -118,7 +118,7 @@ final class ExplainContext {
 }
 
 enum Topic: String {
-    case runs
+    case runs, volumes
     case scheduling, network, start, health, stop, restart, placement, update, quarantine, node, drain, reservations
 }
 

@@ -13,6 +13,8 @@ package struct Explainer {
         /// True for a caller with a stack limit, which also gets no totals that include other stacks.
         package var isLimited = false
         package var seesService: (Service) -> Bool = { _ in true }
+        /// For volumes. Nil stands for one outside any stack.
+        package var seesStack: (String?) -> Bool = { _ in true }
         package var seesTask: (SwarmTask) -> Bool = { _ in true }
 
         package init() {}

@@ -15,6 +15,7 @@ struct NodeExplanation {
         let holders = context.nodes.holders(on: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
         var findings = [state, reachability, runtime, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
         if node.spec.availability == "drain" { findings += DrainFindings(node: node, context: context).findings }
+        findings += VolumeFindings(context: context).findings(of: node)
         findings += [refusedTasks].compactMap(\.self) + services + [reservations(holders)]
         let running = holders.count { $0.status.state == .running }
         let tasks = Wording.count(running, "task") + (context.audience.isLimited ? " of your stacks" : "")
@@ -37,6 +38,9 @@ struct NodeExplanation {
                 : "It gets no new tasks. Its tasks are replaced only if it is marked down.",
             "A service with reschedule.after has its tasks replaced after that time instead.",
         ]
+        if context.store.volumes.owned(by: node.id).contains(where: { context.audience.seesStack($0.stack) }) {
+            finding.details.append("A task whose volume is here waits for it, unless volume.on-loss is start-empty.")
+        }
         let address = node.status.addr.map { " (\($0))" } ?? ""
         finding.remedies = ["Check that the machine\(address) is up, and run `swarmctl doctor` on it."]
         if node.isDown {

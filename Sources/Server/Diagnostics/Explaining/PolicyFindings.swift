@@ -3,6 +3,7 @@ import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
 /// What a service's `placement.*` and `rebalance` labels do to it now.
 struct PolicyFindings {
@@ -131,9 +132,33 @@ struct StickyFindings {
         }
         // Moving the other service's tasks loses nothing.
         if let fit, fit.unmet.allSatisfy({ if case .avoid = $0 { true } else { false } }) { return finding }
+        let tracked: [String] = context.volumeNames(of: tasks[0])
+        guard tracked.isEmpty else {
+            finding.remedies += context.volumes(named: tracked).prefix(1).flatMap {
+                $0.health.isLost ? $0.choices : ["Move the slot with its data: \($0.command("move --node NODE"))."]
+            }
+            return finding
+        }
+        let slot: String = "\(Wording.quoted(service)) \(tasks[0].slot ?? 0)"
+        if let remedy = rejoining(of: id, slot: slot) { finding.remedies.insert(remedy, at: 0) }
         finding.remedies.append(
-            "To start on another node WITHOUT those volumes, run "
-                + "`swarmctl service reassign \(Wording.quoted(service)) \(tasks[0].slot ?? 0)`.")
+            "To start on another node WITHOUT those volumes, run `swarmctl service reassign \(slot)`.")
         return finding
+    }
+
+    /// A machine that joins again, or that the swarm is restored on, has a new ID, but still has the slot's volumes.
+    private func rejoining(of id: ObjectID, slot: String) -> String? {
+        guard let old = context.store.nodes[id] else {
+            return
+                "If that machine has joined again, run `swarmctl service reassign --node ID \(slot)` with its new ID."
+        }
+        guard old.status.state != "ready" else { return nil }
+        let new: Node? = context.store.nodes.sorted.first {
+            $0.status.state == "ready" && $0.displayName == old.displayName
+        }
+        return new.map {
+            "A node with this host name has the new ID \($0.id). If it is the same machine, run "
+                + "`swarmctl service reassign --node \($0.id) \(slot)`."
+        }
     }
 }

@@ -27,6 +27,9 @@ struct ServiceExplanation {
             PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
         ]
         findings += others.compactMap(\.self) + PolicyFindings(service: service, context: context).findings
+        // A service that is scaled to 0 still has its data.
+        let slots: Set<Int> = Set(survey.slots.compactMap(\.tasks.last?.slot) + [1])
+        findings += VolumeFindings(context: context).findings(of: service, slots: slots.sorted())
         return Explanation(
             kind: .service, id: service.id, name: service.spec.name, summary: runs?.summary ?? summary,
             findings: findings)

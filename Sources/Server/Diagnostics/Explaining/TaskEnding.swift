@@ -49,6 +49,9 @@ enum TaskEnding: Hashable {
         if task.move?.state == .cancelled || task.move?.state == .failed, task.evictionDeadline == nil {
             return "because its move to this node was given up"
         }
+        if let operation = volumeOperation(thatStopped: task, context) {
+            return "for a \(operation.action.rawValue) of its volumes"
+        }
         if task.evictionDeadline != nil { return "because its node was drained" }
         if let replacement = task.replacement, replacement.outcome == .cancelled {
             return "because the \(replacement.reason.rawValue) no longer needed it, and the previous task stayed"
@@ -59,6 +62,17 @@ enum TaskEnding: Hashable {
         }
         if context.store.nodes[task.nodeID ?? ""]?.spec.availability == "drain" { return "on a node that is drained" }
         return "by the manager, which does not record why; a drain or an update does that"
+    }
+
+    /// Finished operations are kept for an hour.
+    private static func volumeOperation(thatStopped task: SwarmTask, _ context: ExplainContext) -> VolumeOperation? {
+        guard let names = task.volumeClaims?.map(\.name) else { return nil }
+        let time = task.hasEnded ? task.status.timestamp : context.now
+        return context.store.volumes.operations.last { operation in
+            operation.phase != .preparing && operation.backup?.mode ?? .stop == .stop
+                && operation.names.contains(where: names.contains) && operation.startedAt <= time
+                && time <= operation.endedAt ?? context.now
+        }
     }
 
     var isFailure: Bool { if case .failed = self { true } else { false } }

@@ -31,6 +31,9 @@ struct TaskExplanation {
         var findings = WaitFindings(context: context).findings([SlottedTask(task: task, slot: slot)])
         findings += task.hasEnded || !task.isWanted ? ownEnd : predecessorsEnd
         findings += updates + [PlacementFindings(context: context).finding(of: task)].compactMap(\.self)
+        if let service = context.store.services[task.serviceID ?? ""], let slot = task.slot, !task.hasEnded {
+            findings += VolumeFindings(context: context).findings(of: service, slots: [slot], template: task.spec)
+        }
         return Explanation(kind: .task, id: task.id, name: context.name(task), summary: summary, findings: findings)
     }
 

@@ -8,6 +8,7 @@ enum TaskWait: Hashable {
     case allocation
     case address(error: String)
     case node([Requirement])
+    case volume(VolumeWait)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
     case replacement, handover, storage, stop, quarantine, silentNode, downNode
 
@@ -18,11 +19,13 @@ enum TaskWait: Hashable {
         if status.state < .pending {
             self = status.err.map { .address(error: $0) } ?? .allocation
         } else if status.state < .assigned {
-            self = .node(context.requirements(of: task))
+            self = task.volumeWait.map(Self.volume) ?? .node(context.requirements(of: task))
         } else if nodeState != "ready" {
             self = nodeState == "down" || nodeState == nil ? .downNode : .silentNode
         } else if !task.isWanted {
             self = .stop
+        } else if task.volumeWait == .arriving {
+            self = .volume(.arriving)
         } else if task.quarantine != nil, status.state >= .starting {
             self = .quarantine
         } else if task.desiredState == .ready, let start = task.startAfter, start > context.now {
@@ -55,6 +58,10 @@ enum TaskWait: Hashable {
         case .allocation: waits("for the leader's next plan")
         case .address: waits("for an IP address")
         case .node: `is`("pending")
+        case .volume(.dataLost): waits("for data that is out of reach")
+        case .volume(.needsMove): waits("for data that has to move")
+        case .volume(.temporary): waits("for a volume")
+        case .volume(.arriving): waits("for data to arrive")
         case .restartDelay: waits("for the restart delay")
         case .predecessor: waits("for the previous task to stop")
         case .preparation: `is`("being prepared")

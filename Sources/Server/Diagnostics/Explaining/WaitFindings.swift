@@ -41,6 +41,7 @@ struct WaitFindings {
         let tasks = entries.map(\.task)
         if case .address = wait { return PendingFindings(context: context).address(tasks) }
         if case .node(let needs) = wait { return PendingFindings(context: context).scheduling(tasks, needs) }
+        if case .volume(let cause) = wait { return VolumeWaitFindings(tasks, context).finding(for: cause) }
         let (severity, topic, reason) = classify(wait, tasks)
         let message = context.sentence(tasks, wait.verbs.singular, wait.verbs.plural)
         var finding = context.finding(severity, topic, reason, message, tasks: tasks)
@@ -55,7 +56,7 @@ struct WaitFindings {
 
     private func classify(_ wait: TaskWait, _ tasks: [SwarmTask]) -> (ExplainFinding.Severity, Topic, String) {
         switch wait {
-        case .allocation, .address, .node: (.waiting, .scheduling, "awaits-scheduler")
+        case .allocation, .address, .node, .volume: (.waiting, .scheduling, "awaits-scheduler")
         case .restartDelay: (.waiting, .restart, "restart-delay")
         case .predecessor: (.waiting, .start, "awaits-predecessor")
         case .handover: (.waiting, .start, "awaits-handover")
@@ -89,7 +90,7 @@ struct WaitFindings {
         let left = context.left(until: end(of: wait, entry) ?? context.now)
         switch wait {
         case .allocation, .start, .routing: return nil
-        case .address, .node, .storage: return status.err
+        case .address, .node, .volume, .storage: return status.err
         case .handover: return "that task stops once both nodes respond, and it is not the last one that serves"
         case .restartDelay:
             let delay = task.restartBackoff.map { Duration.nanoseconds($0) } ?? task.spec.restartDelay

@@ -56,6 +56,9 @@ import Testing
         let finding = try swarm.finding("sticky-node")
         #expect(finding.severity == .problem && finding.message.contains("waits for node node1"))
         #expect(finding.remedies.last?.contains("swarmctl service reassign web 1") == true)
+        swarm.addNode(3) { $0.description.hostname = "node1" }
+        let remedy = try swarm.finding("sticky-node").remedies.first
+        #expect(remedy?.contains("`swarmctl service reassign --node id-node3 web 1`") == true)
     }
 
     @Test func `a move is shown while it runs and after it has failed`() throws {

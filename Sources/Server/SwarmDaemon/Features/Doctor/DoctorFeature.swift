@@ -1,4 +1,10 @@
+import Diagnostics
+import Dispatching
 import EngineHTTP
+import HostSystem
+import Reports
+import Store
+import SwarmNode
 
 /// `swarmctl doctor`, for one node, for the whole swarm, and against the CIS benchmark.
 struct DoctorFeature: DaemonFeature {
@@ -14,5 +20,16 @@ struct DoctorFeature: DaemonFeature {
         DoctorRoute.add(to: &router, api)
         ClusterDoctor.add(to: &router, api)
         CISRoute.add(to: &router, api)
+    }
+
+    func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
+        guard let machine = api.node.driver.machine else { return [] }
+        let (node, tasks) = (machine.nodeID, machine.agent.assignment.map { Array($0.tasks) } ?? [])
+        let (store, now) = (machine.isManager ? machine.store : nil, api.now())
+        // There may be thousands of volumes, so this leaves the node's loop.
+        return await Task.detached {
+            let missing: [String] = VolumeChecks.programs.filter { Program.find($0) == nil }
+            return VolumeChecks(node: node, tasks: tasks, store: store, missingPrograms: missing, at: now).findings
+        }.value
     }
 }

@@ -25,6 +25,7 @@ struct ExplainRoute: DaemonFeature {
             var audience = Explainer.Audience()
             (audience.seesOutput, audience.isLimited) = (request.principal.has(.logs), request.principal.stacks != nil)
             audience.seesService = { visible.includes($0) }
+            audience.seesStack = { request.principal.covers(stack: $0) }
             audience.seesTask = { visible.includes($0) }
             let loads = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
             var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)

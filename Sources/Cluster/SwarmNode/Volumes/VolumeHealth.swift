@@ -1,0 +1,75 @@
+import Jobs
+import Scheduling
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// What is wrong with a tracked volume. `explain`, `doctor`, the metrics and the dashboard all judge by it.
+package struct VolumeHealth {
+    package let volume: TrackedVolume
+    package let isLost: Bool
+    private let store: ObjectStore
+    private let followers: [VolumeIndex.User]
+
+    package init(of volume: TrackedVolume, in store: ObjectStore) {
+        (self.volume, self.store, isLost) = (volume, store, store.isLost(volume))
+        followers = store.followers(ofVolume: volume.name)
+    }
+
+    /// The services that follow the record, by name.
+    package var services: [Service] {
+        Set(followers.map(\.service)).compactMap { store.services[$0] }.sorted { $0.spec.name < $1.spec.name }
+    }
+
+    /// Their tasks that mount the volume, are wanted and have not ended, in the order of their IDs.
+    package var tasks: [SwarmTask] {
+        Set(followers.map(\.service)).sorted().flatMap { store.tasks(ofService: $0) }.filter { task in
+            task.desiredState <= .complete && !task.status.state.isTerminal
+                && followers.contains { $0.service == task.serviceID && $0.slot ?? task.slot == task.slot }
+        }
+    }
+
+    /// Whether the data is lost, and a task waits for the user's choice.
+    package var isAwaited: Bool { isLost && tasks.contains { $0.volumeWait == .dataLost } }
+
+    /// The last move's failure, as long as the data still has to leave its node.
+    package var failingMove: TrackedVolume.MoveFailure? {
+        guard let failure = volume.moveFailure, !isLost, let node = store.nodes[volume.node ?? ""] else { return nil }
+        let mustMove: Bool = tasks.contains { task in
+            let constraints: [String] =
+                store.services[task.serviceID ?? ""]?.spec.taskTemplate.placement?.constraints ?? []
+            return node.spec.availability == "drain" || task.volumeWait == .needsMove
+                || constraints.contains { (try? PlacementConstraint($0))?.matches(node) == false }
+        }
+        return mustMove ? failure : nil
+    }
+
+    /// The last attempt, if it failed.
+    package var failedBackup: BackupResult? { volume.backups.last.flatMap { $0.error == nil ? nil : $0 } }
+
+    /// When the next good backup should be complete; nil unless one of the services has a schedule.
+    ///
+    /// That is the first scheduled time after the last good backup, plus as long as that took. Without one, it is the
+    /// first scheduled time since the volume is tracked. So failed and skipped attempts do not postpone it.
+    package var backupDue: Timestamp? {
+        guard volume.hasData, let resource = store.resources[TrackedVolume.resourceID(of: volume.name)] else {
+            return nil
+        }
+        let last: BackupResult? = volume.lastGoodBackup
+        let schedules: [Schedule] = services.compactMap(\.spec.options.backupSchedule).compactMap { try? Schedule($0) }
+        let next: Timestamp? = schedules.compactMap { $0.next(after: last?.startedAt ?? resource.createdAt) }.min()
+        return next.map { $0 + (last.map { $0.endedAt - $0.startedAt } ?? .zero) }
+    }
+}
+
+extension ObjectStore {
+    /// What has become of a lost volume's node, or of the data on it.
+    package enum Loss: String, Sendable { case down, removed, missing }
+
+    /// Nil unless the volume is lost.
+    package func loss(of volume: TrackedVolume) -> Loss? {
+        guard isLost(volume) else { return nil }
+        guard let node = nodes[volume.node ?? ""] else { return .removed }
+        return node.status.state == "down" ? .down : .missing
+    }
+}

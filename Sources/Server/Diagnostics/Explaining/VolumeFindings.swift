@@ -1,0 +1,140 @@
+import Reports
+import Store
+import SwarmModel
+import SwarmNode
+
+/// Where the tracked volumes of a service, a task or a node are, what is being done with them, and what has failed.
+struct VolumeFindings {
+    let context: ExplainContext
+
+    func findings(of service: Service, slots: [Int], template: TaskSpec? = nil) -> [ExplainFinding] {
+        guard !context.store.volumes.mounts(of: service.id).isEmpty || template != nil else { return [] }
+        let names: [String] = slots.flatMap { context.store.trackedVolumes(of: service, slot: $0, in: template) }
+        let volumes: [VolumeText] = context.volumes(named: names)
+        let overview: ExplainFinding? = finding(
+            .info, "volumes", "the swarm tracks \(Wording.count(volumes.count, "volume"))", volumes
+        ) { "\($0.place), \($0.lastBackup)" }
+        return activity(of: volumes) + [overview, separate(service, slots: slots)].compactMap(\.self)
+    }
+
+    func findings(of node: Node) -> [ExplainFinding] {
+        let held: [VolumeText] = context.volumes(named: context.store.volumes.owned(by: node.id).map(\.name))
+        let incoming: [String] = context.store.volumes.activeOperations.filter { $0.node == node.id }.flatMap(\.names)
+        var overview: ExplainFinding? = finding(
+            .info, "volumes", "the node holds the data of \(Wording.count(held.count, "volume"))", held
+        ) { "\($0.place), \($0.lastBackup)" }
+        if node.spec.availability == "drain", !node.isDown {
+            overview?.remedies = [
+                "A drain leaves the volumes of sticky slots, and those without a task. Before you remove the node, "
+                    + "move them with `swarmctl volume move --node NODE VOLUME`."
+            ]
+        }
+        let lost: [VolumeText] = held.filter { $0.health.isAwaited }
+        var choice: ExplainFinding? = finding(
+            .problem, "volume-lost", "tasks wait for \(Wording.count(lost.count, "lost volume"))", lost, \.place)
+        choice?.remedies = context.choices(for: lost)
+        let all: [VolumeText] = context.volumes(named: held.map(\.volume.name) + incoming)
+        return [choice].compactMap(\.self) + activity(of: all) + [overview].compactMap(\.self)
+    }
+
+    private func activity(of volumes: [VolumeText]) -> [ExplainFinding] {
+        let kinds: [(VolumeOperation.Action, ExplainFinding.Severity)] = [
+            (.move, .waiting), (.restore, .waiting), (.backup, .info),
+        ]
+        let operations: [ExplainFinding?] = kinds.map { action, severity in
+            let busy: [VolumeText] = volumes.filter { $0.operation?.action == action }
+            var finding: ExplainFinding? = finding(
+                severity, "volume-\(action.rawValue)",
+                "a \(action.rawValue) of \(Wording.count(busy.count, "volume")) is in progress", busy
+            ) { $0.progress ?? "" }
+            finding?.remedies = busy.prefix(1).map {
+                "Follow it with \($0.command("status")), or end it with \($0.command("cancel"))."
+            }
+            return finding
+        }
+        return (operations + [failedMoves(of: volumes), failedBackups(of: volumes)]).compactMap(\.self)
+    }
+
+    private func failedMoves(of volumes: [VolumeText]) -> ExplainFinding? {
+        let failed: [VolumeText] = volumes.filter { $0.volume.moveFailure != nil && !$0.health.isLost }
+        let stuck: [VolumeText] = failed.filter { $0.health.failingMove != nil }
+        var finding: ExplainFinding? = finding(
+            stuck.isEmpty ? .info : .problem, "volume-move-failed",
+            "the last move of \(Wording.count(failed.count, "volume")) failed", failed
+        ) { text in
+            [text.volume.moveFailure.map { text.description(of: $0) + "." }, text.nextAttempt].compactMap(\.self)
+                .joined(separator: " ")
+        }
+        let staying: [SwarmTask] = stuck.flatMap(\.health.tasks).filter { task in
+            task.status.state == .running && context.audience.seesTask(task)
+                && context.store.nodes[task.nodeID ?? ""]?.spec.availability == "drain"
+        }
+        finding?.details += context.lines(staying.sortedByName.map(context.labelWithNode).withoutRepeats) {
+            "\($0) keeps running on the drained node until its data has moved."
+        }
+        finding?.remedies = context.first(stuck).map(\.moveRemedy)
+        return finding
+    }
+
+    /// A failure on request has been shown to whoever asked, so only a scheduled volume has a problem.
+    private func failedBackups(of volumes: [VolumeText]) -> ExplainFinding? {
+        let failed: [VolumeText] = volumes.filter { $0.health.failedBackup != nil }
+        var finding: ExplainFinding? = finding(
+            failed.contains { $0.health.backupDue != nil } ? .problem : .info, "volume-backup-failed",
+            "the last backup of \(Wording.count(failed.count, "volume")) failed", failed
+        ) { text in
+            text.health.failedBackup.map { text.description(of: $0, showsError: context.audience.seesOutput) } ?? ""
+        }
+        finding?.remedies = context.first(failed).compactMap { $0.health.failedBackup.map($0.remedy) }
+        return finding
+    }
+
+    private func separate(_ service: Service, slots: [Int]) -> ExplainFinding? {
+        let names: [String] = context.store.volumes.mounts(of: service.id).flatMap { slots.map($0.name(inSlot:)) }
+        let volumes: [VolumeText] = context.volumes(named: names).filter {
+            $0.volume.separateServices.contains(service.spec.name)
+        }
+        var finding: ExplainFinding? = finding(
+            .info, "volume-separate", "the service uses a separate copy of \(Wording.count(volumes.count, "volume"))",
+            volumes
+        ) { "The tracked \($0.place)." }
+        finding?.details.append(
+            "The service uses its own node's volume of that name, which the swarm does not protect, move or back up.")
+        finding?.remedies = ["To have it tracked, give it a name of its own, and copy the data there."]
+        return finding
+    }
+
+    /// Nil without volumes.
+    private func finding(
+        _ severity: ExplainFinding.Severity, _ reason: String, _ message: String, _ volumes: [VolumeText],
+        _ line: (VolumeText) -> String
+    ) -> ExplainFinding? {
+        guard !volumes.isEmpty else { return nil }
+        var finding: ExplainFinding = context.finding(severity, .volumes, reason, message)
+        finding.details = context.lines(volumes, line)
+        return finding
+    }
+}
+
+extension ExplainContext {
+    /// Those that have a record which the caller may see, by name.
+    func volumes(named names: [String]) -> [VolumeText] {
+        Set(names).sorted(by: Wording.precedes).compactMap { store.volumes[$0] }
+            .filter { !$0.isExternal && audience.seesStack($0.stack) }.map { VolumeText($0, in: store, at: now) }
+    }
+
+    /// The names of the task's volumes that have a record, whatever their stack.
+    func volumeNames(of task: SwarmTask) -> [String] {
+        guard let service = store.services[task.serviceID ?? ""], let slot = task.slot else { return [] }
+        return store.trackedVolumes(of: service, slot: slot, in: task.spec).filter { store.volumes[$0] != nil }
+    }
+
+    func choices(for lost: [VolumeText]) -> [String] { first(lost).flatMap(\.choices).withoutRepeats }
+}
+
+extension [String] {
+    var withoutRepeats: [String] {
+        var seen: Set<String> = []
+        return filter { seen.insert($0).inserted }
+    }
+}

@@ -1,0 +1,100 @@
+package import Reports
+package import Store
+package import SwarmCore
+package import SwarmModel
+import SwarmNode
+
+/// What `swarmctl doctor` says about tracked volumes on a node of a swarm.
+///
+/// The findings belong to the check `disk`, because older clients and managers cannot decode a new one.
+package struct VolumeChecks {
+    package static let programs: [String] = ["rsync", "restic"]
+    /// For each kind of finding about single volumes.
+    private static let maximumFindings: Int = 5
+
+    private let node: ObjectID
+    private let tasks: [SwarmTask]
+    private let store: ObjectStore?
+    private let missingPrograms: [String]
+    private let now: Timestamp
+
+    /// `tasks` are the node's own. A worker has no store.
+    package init(node: ObjectID, tasks: [SwarmTask], store: ObjectStore?, missingPrograms: [String], at now: Timestamp)
+    {
+        (self.node, self.store, self.missingPrograms, self.now) = (node, store, missingPrograms, now)
+        self.tasks = tasks.filter { $0.isWanted && !$0.hasEnded && $0.volumeClaims?.isEmpty == false }
+    }
+
+    package var findings: [Finding] {
+        guard let store else { return programFindings }
+        let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, in: store, at: now) }
+        let groups: [[Finding]] = [volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup)]
+        return programFindings + settings(of: store, volumes) + groups.flatMap(shortened)
+    }
+
+    private var programFindings: [Finding] {
+        let hasFailedMove: Bool =
+            store?.volumes.all.contains { $0.moveFailure?.target == node && $0.node != node } == true
+        let needsRsync: Bool = !tasks.isEmpty && store?.nodes.count != 1 || hasFailedMove
+        let needsRestic: Bool = tasks.contains { $0.options.backupTarget != nil }
+        return missingPrograms.map { program in
+            let (isNeeded, work): (Bool, String) =
+                program == "rsync" ? (needsRsync, "move to or from") : (needsRestic, "be backed up or restored on")
+            return finding(
+                isProblem: isNeeded, "\(program) is not installed, so volumes cannot \(work) this node",
+                "run `apt-get install \(program)`")
+        }
+    }
+
+    private func settings(of store: ObjectStore, _ volumes: [VolumeText]) -> [Finding] {
+        var findings: [Finding] = []
+        if store.cluster?.volumeOnLoss == nil, volumes.contains(where: { !$0.volume.isExternal }) {
+            findings.append(
+                .note(
+                    .disk,
+                    "as in earlier releases, a task whose volume's node is lost starts elsewhere without its data",
+                    remedy: "run `swarmctl swarm update --volume-on-loss wait`"))
+        }
+        let limit: Int = TrackedVolume.maximumCount
+        if volumes.count >= limit - limit / 10 {
+            findings.append(
+                finding(
+                    isProblem: volumes.count >= limit,
+                    "the swarm tracks \(volumes.count) of at most \(limit) volumes, and does not protect further ones",
+                    "find unused volumes with `swarmctl volume status`, and run `swarmctl volume rm` on their nodes"))
+        }
+        return findings
+    }
+
+    private func loss(_ text: VolumeText) -> Finding? {
+        guard text.health.isLost else { return nil }
+        let isAwaited: Bool = text.health.isAwaited
+        return finding(
+            isProblem: isAwaited, text.place + (isAwaited ? ", and a task waits for it" : ""),
+            text.choices.joined(separator: " "))
+    }
+
+    private func move(_ text: VolumeText) -> Finding? {
+        guard let failure = text.health.failingMove else { return nil }
+        let remedy: String = [text.moveRemedy, text.nextAttempt].compactMap(\.self).joined(separator: " ")
+        return finding(isProblem: true, text.description(of: failure), remedy)
+    }
+
+    private func backup(_ text: VolumeText) -> Finding? {
+        guard let failure = text.health.failedBackup else { return nil }
+        return finding(
+            isProblem: text.health.backupDue != nil, text.description(of: failure, showsError: true),
+            text.remedy(for: failure))
+    }
+
+    private func shortened(_ findings: [Finding]) -> [Finding] {
+        guard findings.count > Self.maximumFindings else { return findings }
+        let ordered: [Finding] = findings.filter { $0.status == .problem } + findings.filter { $0.status != .problem }
+        let rest: String = "and \(Wording.count(findings.count - Self.maximumFindings, "more volume")) like these"
+        return ordered.prefix(Self.maximumFindings) + [.note(.disk, rest, remedy: "see `swarmctl volume status`")]
+    }
+
+    private func finding(isProblem: Bool, _ message: String, _ remedy: String) -> Finding {
+        isProblem ? .problem(.disk, message, remedy: remedy) : .note(.disk, message, remedy: remedy)
+    }
+}
