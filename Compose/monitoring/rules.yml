@@ -144,3 +144,48 @@ groups:
         for: 10m
         labels: {severity: warn}
         annotations: {summary: "Container {{ $labels.name }} uses more than 90% of its memory limit."}
+
+  - name: volumes
+    rules:
+      - alert: VolumeLost
+        expr: max by (stack, volume, node_name) (swarmd_volume_lost and on (instance) swarmd_raft_has_leader == 1) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "A task waits for volume {{ $labels.volume }}, whose data on {{ $labels.node_name }} is out of reach."
+          description: >-
+            Wait for the node, or restore a backup with `swarmctl volume restore {{ $labels.volume }}`,
+            or give the data up with `swarmctl volume start-empty {{ $labels.volume }}`.
+      - alert: VolumeMoveFailing
+        expr: max by (stack, volume) (swarmd_volume_move_failures and on (instance) swarmd_raft_has_leader == 1) > 0
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: "Volume {{ $labels.volume }} has to leave its node, but its moves fail."
+          description: >-
+            Fix the cause that `swarmctl doctor` shows on a manager, or choose another node with
+            `swarmctl volume move --node NODE {{ $labels.volume }}`.
+      # Only for volumes with a schedule: whoever asks for a backup sees it fail.
+      - alert: VolumeBackupFailing
+        expr: |
+          max by (stack, volume) (
+            swarmd_volume_backup_failing and swarmd_volume_backup_due_timestamp_seconds
+            and on (instance) swarmd_raft_has_leader == 1
+          ) == 1
+        labels: {severity: warn}
+        annotations:
+          summary: "The last backup of volume {{ $labels.volume }} failed."
+          description: >-
+            Fix the cause that `swarmctl doctor` shows on a manager, and run
+            `swarmctl volume backup {{ $labels.volume }}`.
+      # The time follows each volume's own schedule, and exists before its first good backup.
+      - alert: VolumeBackupOverdue
+        expr: |
+          time() - max by (stack, volume) (
+            swarmd_volume_backup_due_timestamp_seconds and on (instance) swarmd_raft_has_leader == 1
+          ) > 3600
+        labels: {severity: page}
+        annotations:
+          summary: "A good backup of volume {{ $labels.volume }} is more than an hour overdue."
+          description: >-
+            See `swarmctl volume status {{ $labels.volume }}`, and run `swarmctl volume backup {{ $labels.volume }}`.

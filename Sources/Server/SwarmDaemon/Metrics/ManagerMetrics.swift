@@ -6,7 +6,7 @@ import SwarmModel
 import SwarmNode
 import Telemetry
 
-/// The metrics that only managers have: consensus, and the swarm's nodes and services.
+/// The metrics that only managers have: consensus, and the swarm's nodes, services and volumes.
 struct ManagerMetrics: Sendable {
     let store: ObjectStore
     let consensus: ConsensusStatus
@@ -25,6 +25,7 @@ struct ManagerMetrics: Sendable {
                 labels(ofNode: node.id), ["availability": node.spec.availability, "role": node.spec.role])
         }
         for service in store.services.sorted { add(service, to: &page) }
+        VolumeMetrics.add(store, to: &page)
     }
 
     private func addConsensus(to page: inout MetricsPage) {

@@ -229,3 +229,58 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warn, node: a, name: full}
             exp_annotations: {summary: "Container full uses more than 90% of its memory limit."}
+  - name: a volume is lost until its node returns, and another cannot move
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_raft_has_leader{instance="cut"}', values: 0x30}
+      - {series: 'swarmd_volume_lost{instance="a",stack="shop",volume="db",node_name="n2"}', values: 1x9 0x20}
+      - {series: 'swarmd_volume_lost{instance="cut",stack="shop",volume="db",node_name="n2"}', values: 1x30}
+      - {series: 'swarmd_volume_move_failures{instance="a",volume="stuck"}', values: 1+1x30}
+      - {series: 'swarmd_volume_move_failures{instance="a",volume="retried"}', values: 0x8 1 0x20}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: VolumeLost
+        exp_alerts:
+          - exp_labels: {severity: page, stack: shop, volume: db, node_name: n2}
+            exp_annotations:
+              summary: "A task waits for volume db, whose data on n2 is out of reach."
+              description: >-
+                Wait for the node, or restore a backup with `swarmctl volume restore db`,
+                or give the data up with `swarmctl volume start-empty db`.
+      - {eval_time: 15m, alertname: VolumeLost}
+      - eval_time: 9m
+        alertname: VolumeMoveFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, volume: stuck}
+            exp_annotations:
+              summary: "Volume stuck has to leave its node, but its moves fail."
+              description: >-
+                Fix the cause that `swarmctl doctor` shows on a manager, or choose another node with
+                `swarmctl volume move --node NODE stuck`.
+  - name: backups of volumes fail, and become overdue by their own schedules
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x90}
+      - {series: 'swarmd_volume_backup_failing{instance="a",volume="hourly"}', values: 1x90}
+      - {series: 'swarmd_volume_backup_due_timestamp_seconds{instance="a",volume="hourly"}', values: 600x90}
+      - {series: 'swarmd_volume_backup_failing{instance="a",volume="daily"}', values: 0x90}
+      - {series: 'swarmd_volume_backup_due_timestamp_seconds{instance="a",volume="daily"}', values: 86400x90}
+      - {series: 'swarmd_volume_backup_failing{instance="a",volume="manual"}', values: 1x90}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: VolumeBackupFailing
+        exp_alerts:
+          - exp_labels: {severity: warn, volume: hourly}
+            exp_annotations:
+              summary: "The last backup of volume hourly failed."
+              description: >-
+                Fix the cause that `swarmctl doctor` shows on a manager, and run `swarmctl volume backup hourly`.
+      - {eval_time: 65m, alertname: VolumeBackupOverdue}
+      - eval_time: 75m
+        alertname: VolumeBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: page, volume: hourly}
+            exp_annotations:
+              summary: "A good backup of volume hourly is more than an hour overdue."
+              description: "See `swarmctl volume status hourly`, and run `swarmctl volume backup hourly`."

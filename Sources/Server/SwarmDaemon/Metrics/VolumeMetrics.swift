@@ -1,0 +1,37 @@
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Telemetry
+
+/// The metrics of tracked volumes. They come from the store, so all managers report the same.
+enum VolumeMetrics {
+    static func add(_ store: ObjectStore, to page: inout MetricsPage) {
+        page.gauge("swarmd_tracked_volumes", "Volumes whose node the swarm records.", store.volumes.count)
+        for volume in store.volumes.all where !volume.isExternal {
+            let health: VolumeHealth = VolumeHealth(of: volume, in: store)
+            let labels: LabelSet = LabelSet([("volume", volume.name)] + (volume.stack.map { [("stack", $0)] } ?? []))
+            page.gauge(
+                "swarmd_volume_lost", "1 while a task waits for data that is out of reach.", health.isAwaited ? 1 : 0,
+                labels, ["node_name": volume.hostname])
+            page.gauge(
+                "swarmd_volume_move_failures", "Failed moves in a row, while the data still has to move.",
+                health.failingMove?.count ?? 0, labels)
+            if !volume.backups.isEmpty {
+                page.gauge(
+                    "swarmd_volume_backup_failing", "1 if the last attempt to back up failed.",
+                    health.failedBackup == nil ? 0 : 1, labels)
+            }
+            if let time = volume.lastGoodBackup?.startedAt {
+                page.gauge(
+                    "swarmd_volume_backup_last_success_timestamp_seconds", "When the last good backup began.",
+                    time.seconds, labels)
+            }
+            if let time = health.backupDue {
+                page.gauge(
+                    "swarmd_volume_backup_due_timestamp_seconds", "When the schedule expects the next good backup.",
+                    time.seconds, labels)
+            }
+        }
+    }
+}
