@@ -218,6 +218,12 @@ END
 BEGIN("views.css")
 #embed "Page/views.css"
 END
+BEGIN("volumes-view.js")
+#embed "Page/volumes-view.js"
+END
+BEGIN("volumes.js")
+#embed "Page/volumes.js"
+END
 {NULL, NULL}};
 
 static int is_listed(int index) { return index >= 0 && (size_t)index < sizeof files / sizeof *files; }

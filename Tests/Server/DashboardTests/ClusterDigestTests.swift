@@ -39,6 +39,27 @@ import Testing
         #expect(line["Services"].elements.map { [$0["Running"].double, $0["Desired"].double] } == [[1, 2]])
     }
 
+    @Test mutating func `a volume follows its node, and only its stack sees it`() throws {
+        for service in ["ledger", "loose"] {
+            try swarm.changeService(service) { service in
+                service.spec.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: "data", target: "/d")]
+            }
+        }
+        var volume = TrackedVolume(name: "data", stack: "bank", copy: VolumeCopy(id: "c"), origin: nil)
+        (volume.node, volume.hasData) = ("n2", true)
+        var draft = StoreDraft(swarm.store, maximumActions: .max)
+        draft.put(volume)
+        for action in draft.actions { swarm.commit(action) }
+        #expect(try change()["Volumes"].elements.map { $0["Services"].ids } == [["ledger", "loose"]])
+        swarm.commit(.remove(.node, "n2"))
+        let changes = digest.update(to: swarm.view)
+        let own = try JSON(changes.members(for: .viewer(of: "bank")))["Volumes"].elements
+        #expect(own.map { $0["Lost"].string } == ["removed"] && own.map { $0["Services"].ids } == [["ledger"]])
+        #expect(try JSON(changes.members(for: Self.shop))["Volumes"] == .null)
+        swarm.commit(.remove(.resource, TrackedVolume.resourceID(of: "data")))
+        #expect(try change()["Removed"]["Volumes"].ids == ["data"])
+    }
+
     @Test mutating func `only a caller that may read logs gets the output of a probe`() throws {
         let message = "not ready: exit code 1: private"
         try swarm.changeTask("web.1") { $0.status.err = message }

@@ -1,10 +1,12 @@
 // Describes an event of the Engine API in words.
+import { capitalize } from "./format.js";
 
 /**
  * @typedef {object} Entry One row of the list of events.
  * @property {string} key The same whenever the same event is received.
  * @property {number} time Milliseconds since 1970.
  * @property {string} type Such as "service" or "node".
+ * @property {boolean} [isLocal] It concerns this node's own volume, not one that the swarm tracks.
  * @property {string} id
  * @property {string} name
  * @property {import("./components.js").Tone} tone
@@ -68,6 +70,20 @@ function schedulerHeadline(action, { run, state, "autoscale.metric": metric }) {
   return metric ? ["info", "Autoscaled"] : undefined;
 }
 
+/** @type {Map<string, Headline>} */
+const VOLUME_ACTIONS = new Map([
+  ["lost", ["bad", "Data out of reach"]],
+  ["found", ["ok", "Data available again"]],
+  ["failover", ["warn", "Failed over without its data"]],
+  ["start-empty", ["warn", "Started empty"]],
+  ["separate", ["warn", "Separate copy in use"]],
+]);
+
+/** @param {string} action @param {Record<string, string>} attributes @returns {Headline | undefined} */
+function volumeHeadline(action, { state }) {
+  return state ? [OUTCOMES.get(state) ?? "info", `${capitalize(action)} ${state}`] : VOLUME_ACTIONS.get(action);
+}
+
 /** @param {string} value @returns {string} An image's digest is cut to twelve digits. */
 const shorten = (value) => value.replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
 
@@ -90,16 +106,17 @@ export function describe(event) {
   });
   if (argument.length > 0) details.push(argument.join(": "));
   if (action.endsWith("die") && attributes.exitCode) details.push(`exit code ${attributes.exitCode}`);
-  const scheduled = event.Type === "service" ? schedulerHeadline(action, attributes) : undefined;
+  const scheduled = event.Type === "service" ? schedulerHeadline(action, attributes)
+    : event.Type === "volume" ? volumeHeadline(action, attributes) : undefined;
   const extras = Object.keys(attributes).filter((name) => scheduled && !/^(name|run|state)$|\.(old|new)$/.test(name));
   details.push(...extras.sort().map((name) => `${name.replace("autoscale.", "")} ${attributes[name]}`));
   const scaled = changed.join() === "replicas.new" ? ["info", "Scaled"] : undefined;
   const joined = event.Type === "node" && action === "create" ? ["ok", "Joined"] : undefined;
   const [tone, title] = CHANGES.get(main ?? "") ?? scheduled ?? scaled ?? joined ?? ACTIONS.get(action)
-    ?? ["idle", action.charAt(0).toUpperCase() + action.slice(1)];
+    ?? ["idle", capitalize(action)];
   return {
     key: [event.timeNano, event.Type, id, event.Action, ...pairs, ...(scheduled ? [title, ...details] : [])].join(" "),
-    time: Math.floor(event.timeNano / 1e6),
+    time: Math.floor(event.timeNano / 1e6), isLocal: event.Type === "volume" && !scheduled,
     type: event.Type, id, name: attributes.name || id.slice(0, 12), tone, title, detail: details.join(", "),
   };
 }

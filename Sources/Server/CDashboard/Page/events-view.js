@@ -12,7 +12,7 @@ import { store } from "./store.js";
 /** @typedef {import("./event-text.js").Entry} Entry */
 
 const EVENTS_MAX = 2000;
-const CLUSTER_TYPES = ["service", "task", "node", "network", "secret", "config"];
+const CLUSTER_TYPES = ["service", "task", "node", "network", "secret", "config", "volume"];
 
 /** The API has no events for tasks, so their failures come from the task history. @returns {Entry[]} */
 function taskFailures() {
@@ -40,8 +40,9 @@ const COLUMNS = [
 /** @param {Entry[]} entries @param {URLSearchParams} query @returns {Entry[]} */
 function filtered(entries, query) {
   const [type, words] = [query.get("type"), (query.get("q") ?? "").toLowerCase()];
+  const isLocal = (/** @type {Entry} */ entry) => entry.isLocal || !CLUSTER_TYPES.includes(entry.type);
   return entries.filter((entry) =>
-    (type === "local" ? !CLUSTER_TYPES.includes(entry.type) : (type ? [type] : CLUSTER_TYPES).includes(entry.type))
+    (isLocal(entry) ? type === "local" : !type || type === entry.type)
     && (!query.has("problems") || entry.tone === "bad" || entry.tone === "warn")
     && `${entry.name} ${entry.title} ${entry.detail}`.toLowerCase().includes(words));
 }

@@ -2,6 +2,7 @@
 import { compareNames, count } from "./format.js";
 import * as model from "./model.js";
 import { store } from "./store.js";
+import { needsAttention, volumeState } from "./volumes.js";
 
 /**
  * @typedef {object} Finding
@@ -67,10 +68,22 @@ function serviceFindings(service) {
   return [{ ...base, tone, title: `${service.Name} ${summary}`, detail, task }];
 }
 
+/** @param {import("./store.js").Volume} volume @returns {Finding} */
+function volumeFinding(volume) {
+  const { tone, label } = volumeState(volume);
+  const service = volume.Services?.find((id) => store.services.has(id));
+  return {
+    id: `volume:${volume.ID}`, tone, title: `Volume ${volume.ID}: ${label.toLowerCase()}`,
+    detail: volume.Lost ? "Wait for the node, restore a backup, or start empty" : "",
+    href: service ? model.links.service(service) : "#/volumes",
+  };
+}
+
 /** @returns {Finding[]} The most severe first. */
 export function findings() {
   const all = [...store.nodes.values()].flatMap(nodeFindings);
   all.push(...[...store.services.values()].flatMap(serviceFindings));
+  all.push(...[...store.volumes.values()].filter(needsAttention).map(volumeFinding));
   return all.sort((a, b) => severities.indexOf(a.tone) - severities.indexOf(b.tone)
     || Number(store.nodes.has(b.id)) - Number(store.nodes.has(a.id)) || compareNames(a.title, b.title));
 }

@@ -9,6 +9,7 @@ const paths = {
   nodes: "M4 4h16v6.5H4zM4 13.5h16V20H4zM7.5 7.25h.01M7.5 16.75h.01",
   jobs: "M4 5h16v15H4zM4 10h16M8 3v4M16 3v4M9 15l2 2l4-4",
   scaling: "M3 19h5v-5h5V9h4V5h4",
+  volumes: "M4 6a8 3 0 0 0 16 0a8 3 0 0 0-16 0v12a8 3 0 0 0 16 0V6M4 12a8 3 0 0 0 16 0",
   map: "M3 9.5h5v5H3zM16 3h5v5h-5zM16 16h5v5h-5zM8 12h4M16 5.5h-4v13h4",
   logs: "M4 6h16M4 10h10M4 14h16M4 18h7",
   events: `${ring}M12 7v5l3 2`,

@@ -18,6 +18,7 @@ export const routes = [
   { path: "/tasks/:id/terminal", name: "terminal", title: "Terminal", section: "services", right: "exec" },
   { path: "/jobs", name: "jobs", title: "Jobs" },
   { path: "/scaling", name: "scaling", title: "Scaling" },
+  { path: "/volumes", name: "volumes", title: "Volumes" },
   { path: "/nodes", name: "nodes", title: "Nodes" },
   { path: "/nodes/:id", name: "node", title: "Node", section: "nodes" },
   { path: "/map", name: "map", title: "Map" },

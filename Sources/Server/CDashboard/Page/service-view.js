@@ -14,6 +14,7 @@ import { followScaling } from "./scaling.js";
 import { store } from "./store.js";
 import { taskTable } from "./tasks.js";
 import { followUsage, usageCharts } from "./usage.js";
+import { needsAttention, sortedVolumes, volumeState, volumeTable } from "./volumes.js";
 
 /** @typedef {import("./store.js").Service} Service */
 /** @typedef {import("./router.js").ViewContext} ViewContext */
@@ -107,6 +108,7 @@ function show(view, { ID: id, Name: name }) {
   const tasks = taskTable(view, { showsNode: true, usage }, () => refresh());
   const explanation = followExplanation(view, "service", id, later);
   const revisions = followRevisions(view, id, later);
+  const volumePager = new Pager(10, later);
   const [runs, scaling] = [followRuns(view, id, later), followScaling(view, id, later)];
   /** @type {import("./deployment.js").Measurement & {Share: string} | undefined} */
   let measured;
@@ -121,14 +123,18 @@ function show(view, { ID: id, Name: name }) {
     const service = store.services.get(id);
     if (!service) return missingPage("service", name, "services");
     const { tone, label } = model.serviceState(service);
+    const volumes = sortedVolumes(id);
+    const troubles = volumes.filter(needsAttention).map((volume) => volumeState(volume).label);
     return [
       header(service),
       deploymentCard(service, measured?.Share === service.Canary?.Share ? measured : undefined),
-      explanation((tone === "bad" || tone === "warn") && label),
+      explanation((tone === "bad" || tone === "warn" || troubles.length > 0) && [label, ...troubles].join()),
       runs(),
       scaling(),
       keep(charts),
       tasks(store.tasksOfService(id)),
+      volumes.length > 0 && card({ title: "Volumes", name: "volumes", flush: true },
+        volumeTable(volumePager.shown(volumes)), volumePager.footer(volumes)),
       h("div.columns.even", details(service), revisions(service)),
     ];
   });

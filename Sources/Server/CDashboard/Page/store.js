@@ -1,4 +1,4 @@
-// The cluster's nodes, services and tasks, kept current by the stream /swarmd/watch.
+// The cluster's nodes, services, tasks and volumes, kept current by the stream /swarmd/watch.
 import { jsonLines, request, sleep } from "./api.js";
 import { setServerTime } from "./format.js";
 
@@ -65,6 +65,22 @@ import { setServerTime } from "./format.js";
  * @property {boolean} [NotReady]
  * @property {boolean} [Quarantined]
  */
+/**
+ * @typedef {object} Volume
+ * @property {string} ID Its name.
+ * @property {string} [Stack]
+ * @property {string} [NodeID]
+ * @property {string} [Hostname] Of the node, which may have been removed.
+ * @property {string[]} [Services] The IDs of those that use it.
+ * @property {boolean} [HasData]
+ * @property {"down" | "removed" | "missing"} [Lost]
+ * @property {boolean} [Awaited] A task waits for the lost data.
+ * @property {number} [MoveFailures] While the data still has to move.
+ * @property {{Action: "move" | "backup" | "restore", Phase: string, NodeID: string}} [Operation]
+ * @property {{Time: string, Target: string}} [LastBackup] The last good one.
+ * @property {boolean} [BackupFailed] The last attempt failed.
+ * @property {string} [BackupDue] When its schedule expects the next good backup.
+ */
 
 /** The server sends a heartbeat every 5 s. */
 const silenceMilliseconds = 15000;
@@ -86,6 +102,8 @@ class Store {
   services = new Map();
   /** @type {Map<string, Task>} */
   tasks = new Map();
+  /** @type {Map<string, Volume>} */
+  volumes = new Map();
   /** @type {{ID?: string, NodeID?: string, LeaderID?: string}} `NodeID` is the manager that serves the page. */
   cluster = {};
   /** @type {"loading" | "live" | "lost"} */
@@ -181,7 +199,8 @@ class Store {
     if (message.Type === "heartbeat") return;
     if (message.Type === "snapshot") this.#clear();
     Object.assign(this, { cluster: message.Cluster ?? this.cluster, connection: "live", problem: "" });
-    for (const [kind, objects] of Object.entries({ Nodes: this.nodes, Services: this.services, Tasks: this.tasks })) {
+    const kinds = { Nodes: this.nodes, Services: this.services, Tasks: this.tasks, Volumes: this.volumes };
+    for (const [kind, objects] of Object.entries(kinds)) {
       for (const object of message[kind] ?? []) objects.set(object.ID, object);
       for (const id of message.Removed?.[kind] ?? []) objects.delete(id);
     }
@@ -189,7 +208,7 @@ class Store {
   }
 
   #clear() {
-    for (const objects of [this.nodes, this.services, this.tasks]) objects.clear();
+    for (const objects of [this.nodes, this.services, this.tasks, this.volumes]) objects.clear();
     this.#tasksByOwner = undefined;
   }
 

@@ -1,13 +1,17 @@
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
-/// The encoded summary of every node, service and task. An object is encoded again only after it has changed.
+/// The encoded summary of every node, service, task and tracked volume.
+///
+/// An object is encoded again only after it has changed. Volumes are the exception: they depend on the others.
 struct ClusterDigest: Sendable {
     enum Kind: String, CaseIterable {
         case nodes = "Nodes"
         case services = "Services"
         case tasks = "Tasks"
+        case volumes = "Volumes"
     }
 
     struct Entry: Sendable {
@@ -15,14 +19,18 @@ struct ClusterDigest: Sendable {
         var summary: RawJSON
         /// For viewers, if they get another.
         var redacted: RawJSON?
-        /// Nil for a node, which every caller sees.
+        /// For callers with a stack limit, if they get another.
+        var limited: RawJSON?
+        /// Every caller sees a node.
+        var isShared = false
         var service: ObjectID?
         var stack: String?
         var isOutdated = false
 
         /// Nil if the object is hidden.
         func summary(for audience: Audience) -> RawJSON? {
-            guard service == nil || audience.stacks.contains(stack) else { return nil }
+            guard isShared || audience.stacks.contains(stack) else { return nil }
+            if let limited, audience.stacks != .all { return limited }
             return audience.seesOutput ? summary : redacted ?? summary
         }
     }
@@ -33,7 +41,7 @@ struct ClusterDigest: Sendable {
         fileprivate var objects: [Kind: [(id: ObjectID, old: Entry?, new: Entry?)]] = [:]
 
         fileprivate mutating func note(_ kind: Kind, _ id: ObjectID, from old: Entry?, to new: Entry?) {
-            if old?.summary != new?.summary || old?.stack != new?.stack {
+            if old?.summary != new?.summary || old?.limited != new?.limited || old?.stack != new?.stack {
                 objects[kind, default: []].append((id, old, new))
             }
         }
@@ -64,11 +72,13 @@ struct ClusterDigest: Sendable {
     private var nodes: [ObjectID: Entry] = [:]
     private var services: [ObjectID: Entry] = [:]
     private var tasks: [ObjectID: Entry] = [:]
+    /// By name.
+    private var volumes: [String: Entry] = [:]
 
     func snapshot(for audience: Audience) -> JSONObject {
         var members = JSONObject()
         members.add("Cluster", cluster)
-        for (kind, entries) in [(Kind.nodes, nodes), (.services, services), (.tasks, tasks)] {
+        for (kind, entries) in [(Kind.nodes, nodes), (.services, services), (.tasks, tasks), (.volumes, volumes)] {
             members.add(kind.rawValue, entries.values.compactMap { $0.summary(for: audience) })
         }
         return members
@@ -97,13 +107,31 @@ struct ClusterDigest: Sendable {
             changes.note(.services, id, from: services[id], to: entry)
             services[id] = entry
         }
+        updateVolumes(store, &changes)
         return changes
+    }
+
+    private mutating func updateVolumes(_ store: ObjectStore, _ changes: inout Changes) {
+        var former: [String: Entry] = volumes
+        volumes = [:]
+        for volume in store.volumes.all where !volume.isExternal {
+            let health = VolumeHealth(of: volume, in: store)
+            let users: [Service] = health.services
+            let own: [Service] = users.filter { $0.stack == volume.stack }
+            let entry = Entry(
+                version: store.index, summary: Summaries.volume(health, users: users, in: store),
+                limited: own.count == users.count ? nil : Summaries.volume(health, users: own, in: store),
+                stack: volume.stack)
+            changes.note(.volumes, volume.name, from: former.removeValue(forKey: volume.name), to: entry)
+            volumes[volume.name] = entry
+        }
+        for (name, entry) in former { changes.note(.volumes, name, from: entry, to: nil) }
     }
 
     private mutating func updateNodes(_ store: ObjectStore, _ changes: inout Changes) {
         store.nodes.forEach { node in
             guard nodes[node.id]?.version != node.version.index else { return }
-            let entry = Entry(version: node.version.index, summary: Summaries.node(node))
+            let entry = Entry(version: node.version.index, summary: Summaries.node(node), isShared: true)
             changes.note(.nodes, node.id, from: nodes.updateValue(entry, forKey: node.id), to: entry)
         }
         for id in nodes.keys.filter({ !store.nodes.contains($0) }) {

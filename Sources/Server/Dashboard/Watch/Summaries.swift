@@ -97,6 +97,41 @@ enum Summaries {
         return RawJSON(json: object.json)
     }
 
+    /// It has no error texts: the explanation of a service gives them to those who may see them.
+    static func volume(_ health: VolumeHealth, users: [Service], in store: ObjectStore) -> RawJSON {
+        let volume: TrackedVolume = health.volume
+        var object = JSONObject()
+        object.add("ID", volume.name)
+        object.add("Stack", volume.stack)
+        object.add("NodeID", volume.node)
+        object.add("Hostname", unlessEmpty: volume.hostname)
+        object.add("Services", unlessEmpty: users.map(\.id))
+        object.add("HasData", ifTrue: volume.hasData)
+        object.add("Lost", store.loss(of: volume)?.rawValue)
+        object.add("Awaited", ifTrue: health.isAwaited)
+        object.add("MoveFailures", health.failingMove?.count)
+        object.add("Operation", store.volumes.activeOperation(on: volume.name).map(operation))
+        object.add("LastBackup", volume.lastGoodBackup.map(backup))
+        object.add("BackupFailed", ifTrue: health.failedBackup != nil)
+        object.add("BackupDue", health.backupDue)
+        return RawJSON(json: object.json)
+    }
+
+    private static func operation(_ operation: VolumeOperation) -> JSONObject {
+        var object = JSONObject()
+        object.add("Action", operation.action.rawValue)
+        object.add("Phase", operation.phase.rawValue)
+        object.add("NodeID", operation.node)
+        return object
+    }
+
+    private static func backup(_ backup: BackupResult) -> JSONObject {
+        var object = JSONObject()
+        object.add("Time", backup.startedAt)
+        object.add("Target", backup.target)
+        return object
+    }
+
     private static func failedRun(_ failure: JobFailure) -> JSONObject {
         var object = JSONObject()
         object.add("Number", failure.run)

@@ -4,6 +4,7 @@ import { graphCard } from "/page/job-diagram.js";
 import { graphs, instants, layout, runAt } from "/page/job-graph.js";
 import { runTable } from "/page/runs.js";
 import { decisionText, scalingCard } from "/page/scaling.js";
+import { volumeState, volumeTable } from "/page/volumes.js";
 
 const markup = '<b class="injected">x</b>';
 const [monday, tuesday] = ["2026-01-05T02:00:00Z", "2026-01-06T02:00:00Z"];
@@ -64,5 +65,23 @@ export default {
     equal(shown("update", step), ["info", "Autoscaled", "replicas 1 → 2, metric cpu, value 90"]);
     equal(shown("autoscale", { "autoscale.state": "at-max" }), ["warn", "Autoscaling needs attention", "state at-max"]);
     equal(shown("rebalance", { state: "completed", from: "a", to: "b" }), ["ok", "Move completed", "from a, to b"]);
+  },
+  "a volume shows its worst state, and its names as text"() {
+    const states = [
+      { Lost: "down", Awaited: true, MoveFailures: 1 }, { Lost: "removed" }, { MoveFailures: 2 },
+      { HasData: true, BackupFailed: true }, { HasData: true, BackupDue: "2001-01-01T00:00:00Z" },
+    ].map((volume) => Object.values(volumeState(volume)).join(" "));
+    equal(states, ["bad Node down", "idle Node removed", "warn Move failed", "ok Available", "warn Backup overdue"]);
+    const table = volumeTable([{ ID: "data", Hostname: markup, LastBackup: { Time: monday, Target: markup } }]);
+    equal([table.querySelector(".injected"), texts(table, "td").slice(0, 2)], [null, ["data", markup]]);
+  },
+  "events of tracked volumes belong to the cluster"() {
+    const shown = (Action, Attributes) => {
+      const { tone, title, isLocal } = describe({ Type: "volume", Action, Actor: { Attributes }, timeNano: 1 });
+      return [tone, title, isLocal];
+    };
+    equal(shown("backup", { state: "failed" }), ["bad", "Backup failed", false]);
+    equal(shown("lost", { node: "a" }), ["bad", "Data out of reach", false]);
+    equal(shown("create", { driver: "local" }), ["info", "Created", true]);
   },
 };
