@@ -169,7 +169,7 @@ package struct SwarmEvent: Sendable, Equatable {
     /// `swarm` or `local`.
     package var scope: String
     package var time: Timestamp
-    /// The stack of a service, network, secret or config. It decides who receives the event, and is not sent.
+    /// The stack of an object of the swarm. It decides who receives the event, and is not sent.
     package var stack: String?
 
     package init(

@@ -120,8 +120,9 @@ extension VolumeInfo: Redactable {
 }
 
 extension SwarmEvent: Redactable {
-    /// `exec_create: mysql -pSECRET` becomes `exec_create`.
+    /// `exec_create: mysql -pSECRET` becomes `exec_create`. A backup's error may quote its command's output.
     mutating func redact() {
         if action.hasPrefix("exec_") { action = String(action.prefix { $0 != ":" }) }
+        if type == "volume", action == "backup" { attributes["error"] = nil }
     }
 }

@@ -12,6 +12,8 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
     package var epoch: UInt64
     /// What was asked, where the change itself does not tell, such as `service.rollback`.
     package var action: String?
+    /// The volume that was named, because the change may include others.
+    package var volume: String?
     /// As ``Principal/traceParent``. Every manager reads it here, so a trace continues under a new leader.
     package var traceParent: String?
 
@@ -27,6 +29,7 @@ package struct ChangeAuthor: Sendable, Equatable, Codable {
         case hostname = "h"
         case epoch = "e"
         case action = "a"
+        case volume = "v"
         case traceParent = "t"
     }
 }
@@ -42,15 +45,27 @@ struct ChangeAuthorPacker: Sendable {
         if case .attachment = request { return nil }
         if case .resource(.update(_, _, let spec)) = request, spec.kind == PersistOption.kind { return nil }
         if case .joinSwarm(let join) = request, store.nodes.contains(join.nodeID) { return nil }
+        let command = VolumeCommand(request)
+        if let command, command.auditAction == nil { return nil }
         var hostname = ""
         store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
         let caller = Principal(principal.identity, role: principal.role, credential: principal.credential)
-        var author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: Self.action(request))
-        author.traceParent = principal.traceParent
+        let action = command?.auditAction ?? Self.action(request)
+        var author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: action)
+        (author.volume, author.traceParent) = (command.flatMap(Self.volume), principal.traceParent)
         if let last, last.author == author { return last.packed }
         let packed = (try? Packed.encode(author, expecting: 224)).flatMap(PackedValue.init(bytes:))
         last = (author, packed)
         return packed
+    }
+
+    private static func volume(_ command: VolumeCommand) -> String? {
+        switch command {
+        case .move(let name, _), .backup(let name, _, _, _), .restore(let name, _, _, _), .startEmpty(let name, _),
+            .adopt(let name, _, _):
+            name
+        default: nil
+        }
     }
 
     private static func action(_ request: ControlRequest) -> String? {

@@ -15,7 +15,27 @@ extension AuditObject {
         case .secret(let secret): self.init("secret", name: secret.spec.name, id: secret.id, labels: secret.spec.labels)
         case .config(let config): self.init("config", name: config.spec.name, id: config.id, labels: config.spec.labels)
         case .task(let task): self.init("task", name: task.displayName, id: task.id, labels: task.serviceLabels)
-        case .resource(let resource): self.init(resource.spec, id: resource.id)
+        case .resource(let resource):
+            self = Self.volumes(in: object).first ?? AuditObject(resource.spec, id: resource.id)
+        }
+    }
+
+    /// The volume of a record, or those of an operation. A backup's command is left out, as it may hold a password.
+    static func volumes(in object: StoreObject?) -> [AuditObject] {
+        guard case .resource(let resource)? = object else { return [] }
+        if let volume = try? resource.spec.payload(as: TrackedVolume.self) {
+            let detail: String = volume.node.map { "node " + $0 } ?? ""
+            return [AuditObject(TrackedVolume.kind, name: volume.name, stack: volume.stack ?? "", detail: detail)]
+        }
+        guard let operation = try? resource.spec.payload(as: VolumeOperation.self) else { return [] }
+        let facts: [(String, String?)] = [
+            ("node", operation.node), ("target", operation.backup?.target ?? operation.restore?.target),
+            ("mode", operation.backup?.mode.rawValue), ("from", operation.restore?.volume),
+            ("snapshot", operation.restore?.snapshot), ("copy", operation.restore?.oldCopy),
+        ]
+        let detail: String = facts.compactMap { name, value in value.map { name + " " + $0 } }.joined(separator: ", ")
+        return operation.names.map {
+            AuditObject(TrackedVolume.kind, name: $0, id: operation.id, stack: operation.stack ?? "", detail: detail)
         }
     }
 
@@ -26,7 +46,8 @@ extension AuditObject {
         case .createNetwork(let spec): self.init("network", name: spec.name, labels: spec.labels)
         case .createSecret(let spec): self.init("secret", name: spec.name, labels: spec.labels)
         case .createConfig(let spec): self.init("config", name: spec.name, labels: spec.labels)
-        case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind: return nil
+        case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind || spec.kind == VolumeCommand.kind:
+            return nil
         case .resource(.create(let spec)) where spec.kind != Quarantine.kind && spec.kind != JobCommand.kind:
             self.init(spec, id: "")
         default: return nil
@@ -44,6 +65,7 @@ extension AuditObject {
             case Quarantine.kind:
                 (store.services[reference] ?? store.services.named(reference)).map { .service($0) }
                     ?? store.tasks[reference].map { .task($0) }
+            case TrackedVolume.kind: store.resources[TrackedVolume.resourceID(of: reference)].map { .resource($0) }
             case "node": store.nodes[reference].map { .node($0) }
             default:
                 (store.resources[reference] ?? store.resource(ofKind: kind, named: reference)).map { .resource($0) }

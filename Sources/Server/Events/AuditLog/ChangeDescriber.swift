@@ -47,6 +47,10 @@ package struct ChangeDescriber: Sendable {
         else { return nil }
         record.time = authored.time
         record.position = AuditPosition(stream: record.position.stream, sequence: authored.index, after: authored.after)
+        if let volume = Self.volume(of: record, in: authored.changes) {
+            record.object = volume
+            return record
+        }
         record.object = AuditObject(object)
         var verb = "update"
         if let before = change.before, let after = change.after {
@@ -64,6 +68,15 @@ package struct ChangeDescriber: Sendable {
         return record
     }
 
+    /// The volume that a command named. Its operation, which has an ID, says more than its record.
+    private static func volume(of template: AuditRecord, in changes: [StoreChange]) -> AuditObject? {
+        guard template.action.hasPrefix("volume.") else { return nil }
+        let name: String = template.object.name
+        let written: [AuditObject] = changes.flatMap { AuditObject.volumes(in: $0.after) }
+            .filter { name.isEmpty || $0.name == name }
+        return written.last { !$0.id.isEmpty } ?? written.first
+    }
+
     /// A request may first record a feature level. What it asked for comes next, and then what follows from that.
     private static func isSubject(_ change: StoreChange) -> Bool {
         guard case .resource(let resource) = change.after else { return true }
@@ -76,6 +89,7 @@ package struct ChangeDescriber: Sendable {
         var record = AuditRecord(author.action ?? "", .ok, at: .zero)
         record.setCaller(author.principal.identity, author.principal)
         (record.node, record.nodeID) = (author.hostname, author.nodeID)
+        record.object.name = author.volume ?? ""
         record.position.stream = AuditPosition.logPrefix + String(author.epoch)
         if authors.count >= Self.authorsMax { authors.removeAll(keepingCapacity: true) }
         authors[packed] = record

@@ -13,9 +13,14 @@ enum ChangedFields {
         case (.node(let old), .node(let new)): paths(old.spec, new.spec)
         case (.secret(let old), .secret(let new)): labels(old.spec.labels, new.spec.labels)
         case (.config(let old), .config(let new)): labels(old.spec.labels, new.spec.labels)
+        case (.resource(let old), .resource(let new)) where new.spec.kind == BackupTarget.kind:
+            // The keys of its maps are a user's text too.
+            paths(old.spec.payload, new.spec.payload, under: "", depth: depthMax - 1)
         case (.resource(let old), .resource(let new)):
             paths(old.spec.payload, new.spec.payload, under: "", depth: 0) + labels(old.spec.labels, new.spec.labels)
-        case (.cluster(let old), .cluster(let new)): paths(old.spec, new.spec) + credentials(old, new)
+        case (.cluster(let old), .cluster(let new)):
+            paths(old.spec, new.spec) + credentials(old, new)
+                + (old.volumeOnLoss == new.volumeOnLoss ? [] : ["VolumeOnLoss"])
         default: []
         }
     }

@@ -46,6 +46,10 @@ package enum Redaction {
         }
     }
 
+    package static func values(in target: BackupTarget) -> [String] {
+        [target.address, target.password, target.sshKey ?? ""] + target.environment.values
+    }
+
     /// Replaces each `start`, together with the bytes after it that `continues` accepts, if those are enough.
     private static func hiding(_ start: [UInt8], in bytes: [UInt8], followedBy minimum: Int, continues: (UInt8) -> Bool)
         -> [UInt8]

@@ -21,6 +21,7 @@ package struct RouteAction: Sendable, Equatable {
         "GET /images/{name...}/get": ("image", "save"),
         "PUT /containers/{id}/archive": ("container", "copy-to"),
         "DELETE /containers/{id}/{alias}": ("container", "unlink"),
+        "DELETE /swarmd/volumes/{name}/copies/{id}": ("volume", "discard"),
         "POST /auth": ("registry", "login"),
         "POST /build": ("image", "build"),
         "POST /commit": ("container", "commit"),
@@ -64,6 +65,8 @@ package struct RouteAction: Sendable, Equatable {
         } else {
             verb = method == "POST" ? "create" : "update"
         }
+        // The settings are the swarm's own.
+        if kind == "volume-setting", !isRead { (kind, verb) = ("swarm", "update") }
     }
 
     /// Two routes do one of two things, depending on a parameter.
@@ -88,6 +91,7 @@ package struct RouteAction: Sendable, Equatable {
         case "container.port-forward": object.detail = value("port")
         case "container.copy-from", "container.copy-to": object.detail = value("path")
         case "container.commit": (object.name, object.detail) = (value("container"), tagged(value("repo")))
+        case "volume.discard": (object.name, object.detail) = (captures["name"] ?? "", "copy " + object.name)
         case "image.pull": object.name = tagged(value("fromImage"))
         case "image.import": object.name = tagged(value("repo"))
         case "image.push": object.name = tagged(object.name)

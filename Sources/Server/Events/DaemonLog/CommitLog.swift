@@ -8,7 +8,9 @@ package enum CommitLog {
     static let maximumAge: Duration = .seconds(10)
 
     /// `hostname` looks up a node by its ID.
-    package static func entries(for commit: Commit, at now: Timestamp, hostname: (ObjectID) -> String?) -> [LogEntry] {
+    package static func entries(
+        for commit: Commit, volumes: [VolumeEvent] = [], at now: Timestamp, hostname: (ObjectID) -> String?
+    ) -> [LogEntry] {
         var entries: [LogEntry] = []
         for change in commit.changes {
             switch (change.before, change.after) {
@@ -23,6 +25,7 @@ package enum CommitLog {
             default: break
             }
         }
+        entries += volumes.map(\.logEntry)
         if !entries.isEmpty, now - commit.time > maximumAge {
             for index in entries.indices { entries[index].fields["committed"] = commit.time.description }
         }

@@ -10,7 +10,7 @@ package struct LogRateLimiter: Sendable {
     package static let maximumPerKind = 100
     package static let maximumPerSubject = 10
     /// The first of these fields that an entry has is its subject.
-    private static let subjectKeys = ["service.name", "node.id", "peer.id"]
+    private static let subjectKeys = ["service.name", "node.id", "peer.id", "volume.name"]
 
     private struct Subject: Hashable {
         var key: String

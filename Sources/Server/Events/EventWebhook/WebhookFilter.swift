@@ -1,7 +1,7 @@
 /// One term of `--webhook-events`: `TYPE` or `TYPE.ACTION`, and optionally `:ATTRIBUTE=VALUE`.
 package struct WebhookFilter: Sendable, Equatable {
-    package static let types: [String] = ["service", "node", "network", "secret", "config"]
-    /// Every type has these.
+    package static let types: [String] = ["service", "node", "network", "secret", "config", "volume"]
+    /// Every type but `volume` has these.
     private static let changes: [String] = ["create", "update", "remove"]
     /// Only services have these.
     private static let serviceActions: [String] = ["run", "autoscale", "rebalance"]
@@ -17,7 +17,8 @@ package struct WebhookFilter: Sendable, Equatable {
         let pair: [Substring] = parts.dropFirst().first?.split(separator: "=", maxSplits: 1) ?? []
         (type, action) = (String(names[0]), names.dropFirst().first.map(String.init))
         (attribute, value) = (pair.first.map(String.init), pair.dropFirst().first.map(String.init))
-        let actions: [String] = Self.changes + (type == "service" ? Self.serviceActions : [])
+        let actions: [String] =
+            type == "volume" ? VolumeEvent.actions : Self.changes + (type == "service" ? Self.serviceActions : [])
         guard Self.types.contains(type), action.map(actions.contains) ?? true, parts.count == 1 || pair.count == 2
         else { return nil }
     }

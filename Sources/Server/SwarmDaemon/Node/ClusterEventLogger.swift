@@ -16,8 +16,9 @@ final class ClusterEventLogger {
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
     /// Takes new commits only. Those that a start replays were logged before it.
-    func log(_ commit: Commit) {
-        for entry in CommitLog.entries(for: commit, at: context.clock.timestamp(), hostname: { hostname(of: $0) }) {
+    func log(_ commit: Commit, volumes: [VolumeEvent]) {
+        let now = context.clock.timestamp()
+        for entry in CommitLog.entries(for: commit, volumes: volumes, at: now, hostname: { hostname(of: $0) }) {
             context.logger.log(entry)
         }
     }

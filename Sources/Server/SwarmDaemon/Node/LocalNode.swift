@@ -1,3 +1,4 @@
+import Events
 import Logging
 import Ports
 import Store
@@ -151,7 +152,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     func didCommit(_ commit: Commit) {
         for feature in features { feature.willPublish(commit) }
         defer { for feature in features { feature.didCommit(commit) } }
-        clusterLog.log(commit)
+        let volumeEvents = VolumeEvent.all(in: commit, driver.store)
+        clusterLog.log(commit, volumes: volumeEvents)
         logs.notifyWatchers(of: commit)
         context.events.publishMoves(in: commit, driver)
         for change in commit.changes {
@@ -162,6 +164,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             case .node, .network, .secret, .config: context.events.publish(.change(change, commit.time))
             }
         }
+        for event in volumeEvents { context.events.publish(event.event(at: commit.time)) }
     }
 
     func needsManagerCertificate() { certificates.renewSoon() }

@@ -97,6 +97,10 @@ import Testing
         ("DELETE /swarmd/image-policies", "image-policy.remove", true), ("GET /swarm", "swarm.inspect", true),
         ("GET /containers/json", "container.list", false), ("GET /services/{id}/logs", "service.logs", false),
         ("GET /nodes/{id}", "node.inspect", false), ("POST /containers/{id}/wait", "container.wait", false),
+        ("POST /swarmd/volumes/{name}/start-empty", "volume.start-empty", true),
+        ("DELETE /swarmd/volumes/{name}/copies/{id}", "volume.discard", true),
+        ("POST /swarmd/volume-settings", "swarm.update", true),
+        ("POST /swarmd/backup-targets", "backup-target.create", true),
     ])
     func `a route's action follows from its pattern`(route: String, name: String, isRecorded: Bool) {
         let words = route.split(separator: " ").map(String.init)

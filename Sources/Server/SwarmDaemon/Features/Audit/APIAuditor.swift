@@ -93,7 +93,9 @@ struct APIAuditor: RequestAuditor {
             return
         }
         if !object.name.isEmpty, let stored = AuditObject(object.kind, object.name, in: await driver.store) {
+            let detail = object.detail
             object = stored
+            if object.kind == TrackedVolume.kind { object.detail = detail }
         }
         if let noted = notes.object { object.detail = "\(noted.kind) \(noted.name)" }
     }
@@ -101,6 +103,8 @@ struct APIAuditor: RequestAuditor {
     private static func secrets(in notes: RequestNotes.Content) -> [String] {
         switch notes.request {
         case .createService(let spec, _), .updateService(_, _, let spec, _): Redaction.values(in: spec.taskTemplate)
+        case .resource(.create(let spec)), .resource(.update(_, _, let spec)):
+            (try? spec.payload(as: BackupTarget.self)).map(Redaction.values(in:)) ?? []
         default: notes.container.map(Redaction.values(in:)) ?? []
         }
     }

@@ -90,6 +90,8 @@ final class Audit: DaemonFeature {
         case .leaveSwarm: await announceLeaving(principal)
         default:
             guard let notes = RequestNotes.current else { break }
+            // What the daemon submits on the way has no author, so the request still needs a record of its own.
+            if let command = VolumeCommand(request), command.auditAction == nil { break }
             let isInLog = areManagersCurrent.load(ordering: .relaxed) ? true : await isLeaderCurrent()
             notes.change { ($0.request, $0.isInLog) = (request, isInLog) }
         }
