@@ -85,12 +85,5 @@ on_host() { nsenter -t "$(cat "$CLUSTER_DIR/n$1/holder.pid")" -m -n -- "${@:2}";
 # serve_in_background ARGS...: runs `cluster ARGS...` until `stop_servers`.
 serve_in_background() { "$root/Scripts/cluster" "$@" </dev/null >/dev/null 2>&1 & background_servers+=($!); }
 stop_servers() { kill "${background_servers[@]}" 2>/dev/null || true; background_servers=(); }
-# conda_program NAME [PACKAGE]: prints the path of a program from conda-forge, which is installed on first use.
-conda_program() {
-  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-$1
-  mkdir -p "${prefix%/*}"
-  [ -x "$prefix/bin/$1" ] ||
-    flock "${prefix%/*}/conda.lock" micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "${2:-$1}" >&2 ||
-    fail "micromamba could not install $1"
-  echo "$prefix/bin/$1"
-}
+# shellcheck source=Scripts/lib.d/conda.sh
+source "$root/Scripts/lib.d/conda.sh"

@@ -15,6 +15,7 @@ package() {
 }
 package runc
 package jq
+package rsync
 package rival "Conflicts: jq"
 package containerd "Depends: runc"
 package docker.io "Depends: containerd (>= 1.4), runc (>= 1.0)" "Conflicts: docker-ce, docker-ce-cli"
@@ -28,7 +29,7 @@ install -m 644 "$root/Scripts/package.d/triggers" "$CLUSTER_DIR/trees/swarmd/DEB
 install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/usr/lib/swarmd" "$root"/Scripts/package.d/{docker,docker-command}
 package swarmd "$(sed -n 's/^Depends: @LIBRARIES@,/Depends:/p' "$root/Scripts/package.d/control")"
 # One package stands for all the other dependencies.
-others=$("$root/Scripts/install-dependencies" --list | grep -vxE 'runc|jq|containerd|docker.io' | paste -sd,)
+others=$("$root/Scripts/install-dependencies" --list | grep -vxE 'runc|jq|rsync|containerd|docker.io' | paste -sd,)
 package others "Provides: $others, init-system-helpers"
 (cd "$repository" && dpkg-scanpackages . >Packages 2>/dev/null)
 cat >"$APT_CONFIG" <<END
@@ -59,16 +60,16 @@ installed() {
 
 host
 "$root/Scripts/install-dependencies"
-is "a bare host" "containerd docker.io jq runc" "$(installed)"
+is "a bare host" "containerd docker.io jq rsync runc" "$(installed)"
 [ ! -e "$DPKG_ROOT/usr/sbin/policy-rc.d" ] || fail "services are still forbidden to start"
 apt-get install -qq swarmd >/dev/null
-is "the package beside docker.io" "containerd docker.io jq runc swarmd" "$(installed)"
+is "the package beside docker.io" "containerd docker.io jq rsync runc swarmd" "$(installed)"
 
 host docker-ce
 "$root/Scripts/install-dependencies"
-is "a host with Docker CE" "containerd.io docker-ce docker-ce-cli jq" "$(installed)"
+is "a host with Docker CE" "containerd.io docker-ce docker-ce-cli jq rsync" "$(installed)"
 apt-get install -qq swarmd >/dev/null
-is "the package beside Docker CE" "containerd.io docker-ce docker-ce-cli jq swarmd" "$(installed)"
+is "the package beside Docker CE" "containerd.io docker-ce docker-ce-cli jq rsync swarmd" "$(installed)"
 is "Docker's client after our installation" "Docker's client" "$(<"$DPKG_ROOT/usr/bin/docker")"
 
 # The package provides a docker command only while there is no other.
@@ -81,6 +82,7 @@ apt-get install -qq docker-ce-cli >/dev/null
 apt-get remove -qq swarmd >/dev/null
 is "Docker's client, installed later, after our removal" "Docker's client" "$(<"$DPKG_ROOT/usr/bin/docker")"
 host swarmd
+is "the package with its dependencies" "containerd rsync runc swarmd" "$(installed)"
 provides_docker || fail "no docker command on a host with only our package"
 install -D /dev/stdin "$CLUSTER_DIR/snap/docker" <<<$'#!/bin/sh\necho "snap $1"'
 is "a client later in PATH" "snap a b" "$(PATH=$DPKG_ROOT/usr/bin:$CLUSTER_DIR/snap "$DPKG_ROOT/usr/bin/docker" "a b")"
@@ -90,7 +92,7 @@ apt-get remove -qq swarmd >/dev/null
 host containerd.io
 "$root/Scripts/install-dependencies" --run-only
 "$root/Scripts/install-dependencies" && fail "docker.io was accepted beside containerd.io"
-is "a host with containerd.io alone" "containerd.io" "$(installed)"
+is "a host with containerd.io alone" "containerd.io rsync" "$(installed)"
 
 host rival
 output=$("$root/Scripts/install-dependencies" 2>&1) && fail "a conflict was not refused"
