@@ -1,0 +1,111 @@
+"""A database's client, which knows every row that was acknowledged.
+
+rows.py write ENGINE HOST FILE   inserts rows until SIGTERM, and appends the number of each acknowledged one to FILE
+rows.py check ENGINE HOST FILE   prints the numbers in FILE that the database lacks. Fails if there are any, or if the
+                                 table and its index disagree.
+
+ENGINE is `postgres`, on port 5432 without a password, or `sqlite`: its shell, on port 5433.
+"""
+
+import contextlib
+import os
+import pathlib
+import socket
+import struct
+import sys
+import time
+
+MAXIMUM_SECONDS: int = 3600
+PAUSE_SECONDS: float = 0.01
+
+
+class Postgres:
+    PORT: int = 5432
+    # The first line reads the table, and the second its index.
+    READ: tuple[str, str] = (
+        "set enable_indexscan = off; set enable_bitmapscan = off; select n from written order by n",
+        "reset all; set enable_seqscan = off; select n from written order by n",
+    )
+
+    def __init__(self, host: str, timeout: float) -> None:
+        self.socket = socket.create_connection((host, self.PORT), 0.5)
+        self.socket.settimeout(timeout)
+        self.input = self.socket.makefile("rb")
+        self.begin()
+
+    def begin(self) -> None:
+        self.send(b"", struct.pack("!I", 3 << 16) + b"user\0postgres\0\0")
+
+    def query(self, text: str) -> list[str]:
+        """The first column. Any failure is an OSError, after which the statement may or may not have been done."""
+        return self.send(b"Q", text.encode() + b"\0")
+
+    def send(self, kind: bytes, body: bytes) -> list[str]:
+        self.socket.sendall(kind + struct.pack("!I", len(body) + 4) + body)
+        rows: list[str] = []
+        while len(head := self.input.read(5)) == 5:
+            body = self.input.read(int.from_bytes(head[1:], "big") - 4)
+            if head[:1] == b"E":
+                raise OSError(body.replace(b"\0", b" ").decode(errors="replace"))
+            if head[:1] == b"Z":
+                return rows
+            if head[:1] == b"D":
+                rows.append(body[6:].decode())
+        raise OSError("the connection has ended")
+
+    def close(self) -> None:
+        self.input.close()
+        self.socket.close()
+
+
+class SQLite(Postgres):
+    """The shell must run with -bail, so that it ends at the first error."""
+
+    PORT = 5433
+    READ = ("select n from written not indexed order by n", "select n from written indexed by numbers order by n")
+
+    def begin(self) -> None:
+        self.query("pragma busy_timeout = 5000; pragma journal_mode = wal")
+
+    def query(self, text: str) -> list[str]:
+        self.socket.sendall(f"{text}; select 'done';\n".encode())
+        rows: list[str] = []
+        for line in self.input:
+            if line == b"done\n":
+                return rows
+            rows.append(line.decode().strip())
+        raise OSError("the connection has ended")
+
+
+def write(engine: type[Postgres], host: str, path: str) -> None:
+    deadline = time.monotonic() + MAXIMUM_SECONDS
+    record = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError), contextlib.closing(engine(host, 3)) as database:
+            # A task that starts on an empty volume takes rows too, so that `check` finds the earlier ones missing.
+            database.query("create table if not exists written (n bigint, filler text)")
+            database.query("create index if not exists numbers on written (n)")
+            while time.monotonic() < deadline:
+                # Microseconds, so that no number is used twice and each tells when its row was written.
+                number = time.monotonic_ns() // 1000
+                database.query(f"insert into written values ({number}, '{os.urandom(200).hex()}')")
+                os.write(record, b"%d\n" % number)
+                time.sleep(PAUSE_SECONDS)
+        time.sleep(5 * PAUSE_SECONDS)
+
+
+def check(engine: type[Postgres], host: str, path: str) -> None:
+    acknowledged = pathlib.Path(path).read_text().split()
+    database = engine(host, 30)
+    # A row that is written between the two reads is in the second only.
+    table, index = (database.query(text) for text in engine.READ)
+    missing = sorted(set(acknowledged) - set(table))
+    if missing or not acknowledged:
+        sys.exit(f"{len(missing)} of {len(acknowledged)} acknowledged rows are missing: {' '.join(missing[:5])}")
+    if index[: len(table)] != table:
+        sys.exit(f"the table has {len(table)} rows, and its index {len(index)} others")
+    print(f"all {len(acknowledged)} acknowledged rows are there")
+
+
+if __name__ == "__main__":
+    {"write": write, "check": check}[sys.argv[1]]({"postgres": Postgres, "sqlite": SQLite}[sys.argv[2]], *sys.argv[3:])

@@ -1,0 +1,90 @@
+# shellcheck shell=bash disable=SC2154
+# PostgreSQL under a client's writes, through a drain, a backup to S3, the loss of its node and a restore.
+shared=$root/Scripts/trials.d acknowledged=$CLUSTER_DIR/acknowledged
+if command -v micromamba >/dev/null; then
+  weed=$(conda_program weed seaweedfs) address=s3:http://198.18.0.200:8333/backups
+  mkdir "$CLUSTER_DIR/s3"
+  serve_in_background client "$weed" server -s3 -ip=198.18.0.200 -dir="$CLUSTER_DIR/s3" -master.telemetry=false \
+    -master.volumeSizeLimitMB=64 -volume.max=30 -volume.minFreeSpace=0 -volume.preStopSeconds=0 \
+    -filer.localSocket="$CLUSTER_DIR/s3/filer.sock" -s3.localSocket="$CLUSTER_DIR/s3/s3.sock"
+else
+  echo "skipped: S3, because micromamba is missing. The backup goes to a directory."
+  address=$CLUSTER_DIR/offsite
+fi
+"$shared/database-image" "$(cluster sock 1)" "$(cluster sock 2)" "$(cluster sock 3)"
+
+has_more_rows() { (($(wc -l <"$acknowledged") > $1 + 20)); }
+await_rows() { eventually 60 "the database to take rows" has_more_rows "$(wc -l <"$acknowledged")"; }
+# has_rows FILE
+has_rows() { cluster client python3 "$shared/rows.py" check postgres 198.18.0.11 "$1" || fail "rows of $1 are lost"; }
+
+# Only the nodes' availability decides where the tasks start, and where they go.
+availability pause node1
+availability pause node3
+succeeds stack deploy -c "$shared/database.yml" --resolve-image never shop
+: >"$acknowledged"
+serve_in_background client python3 "$shared/rows.py" write postgres 198.18.0.11 "$acknowledged"
+await_rows
+is "the volume" "node2 ok wait" "$(volume shop_data '"\(.Node) \(.State) \(.OnLoss)"')"
+
+echo "a drain"
+availability active node3
+availability drain node2
+keeper cache cache --label com.swarmd.volume.on-loss=start-empty
+keeper scratch scratch
+await_volume shop_data '.Node == "node3" and .State == "ok" and .Users[0].Running'
+await_rows
+has_rows "$acknowledged"
+await_starts cache 3
+await_starts scratch 3
+availability active node1
+availability active node2
+
+echo "a backup under writes"
+[[ $address != s3:* ]] || eventually 30 "S3" cluster client curl -s -m 2 http://198.18.0.200:8333
+add_target offsite "$address"
+server=$(task shop_db .ID)
+cp "$acknowledged" "$CLUSTER_DIR/before-backup"
+succeeds volume backup --target offsite shop_data
+snapshot=$(volume shop_data .LastBackup.Snapshot)
+ctl volume backups --target offsite shop_data | finds "${snapshot:0:8}" || fail "snapshot $snapshot is not listed"
+[ -n "$(metric swarmd_volume_backup_last_success_timestamp_seconds shop_data)" ] || fail "the backup has no metric"
+await_rows
+is "the task after the pause" "$server" "$(task shop_db .ID)"
+
+echo "the node is lost"
+cluster kill 3 >/dev/null
+shows_choices() {
+  ctl service ps --no-trunc --format '{{.Error}}' shop_db |
+    finds 'no suitable node (volume shop_data .*node3.*volume restore.*volume start-empty'
+}
+eventually 60 "service ps to show the choices" shows_choices
+explanation=$(ctl explain shop_db || true)
+for words in node3 'volume restore' 'volume start-empty'; do
+  finds "$words" <<<"$explanation" || fail "explain lacks '$words': $explanation"
+done
+is "the metric" 1 "$(metric swarmd_volume_lost shop_data)"
+await_volume cache '.Node != "node3"'
+await_starts cache "$(home cache)"
+is "the tasks that wait" "pending pending" "$({ task shop_db .Status.State; task scratch .Status.State; } | xargs)"
+is "the volume" lost "$(volume shop_data .State)"
+succeeds volume start-empty --node node2 scratch
+await_starts scratch 2
+
+echo "a restore on another node"
+succeeds volume restore --target offsite --node node1 shop_data
+await_rows
+has_rows "$CLUSTER_DIR/before-backup"
+is "the metric after the restore" 0 "$(metric swarmd_volume_lost shop_data)"
+
+echo "the node returns"
+server=$(task shop_db .ID)
+cluster start 3 >/dev/null
+# It has rows that the backup lacks, so it must never be deleted by itself.
+await_volume shop_data 'any(.OldCopies[]; .Node == "node3" and .ExpiresAt == null)'
+[ ! -e "$(data shop_data 3)/PG_VERSION" ] || fail "a container on node 3 could still see the old copy"
+is "the task and its volume" "$server node1" "$(task shop_db .ID) $(volume shop_data .Node)"
+await_rows
+stop_servers
+ctl service rm cache scratch >/dev/null
+succeeds stack rm shop

@@ -1,0 +1,59 @@
+# shellcheck shell=bash disable=SC2154
+# Backups of small volumes to a directory, in every mode, and every way back.
+keeper notes notes
+keeper timed timed
+add_target local "$repository"
+node=$(await_home notes)
+fill "$(data notes)"
+saved=$(manifest "$(data notes)") outside=$(manifest "$CLUSTER_DIR/outside")
+
+echo "the mode stop, and a restore in place"
+succeeds volume backup --target local --mode stop notes
+await_starts notes "$node $node"
+snapshot=$(volume notes .LastBackup.Snapshot)
+# The task's links must not lead the restore out of the volume.
+rm -r "$(data notes)/private"
+ln -s "$CLUSTER_DIR/outside" "$(data notes)/private"
+echo later >"$(data notes)/later"
+changed=$(manifest "$(data notes)")
+succeeds volume restore --target local notes
+await_starts notes "$node $node"
+is "the restored files" "$saved" "$(manifest "$(data notes)")"
+is "the directory that the links point to" "$outside" "$(manifest "$CLUSTER_DIR/outside")"
+
+echo "the replaced data comes back"
+await_volume notes '[.OldCopies[].ExpiresAt] == [null]'
+succeeds volume restore --copy "$(volume notes '.OldCopies[0].ID')" notes
+await_starts notes "$node $node $node"
+is "the files from before the restore" "$changed" "$(manifest "$(data notes)")"
+
+echo "under another name, and with restic alone"
+running_task=$(task notes .ID) other=$(next_to "$node")
+succeeds volume restore --target local --snapshot "${snapshot:0:8}" --node "node$other" --as second-notes notes
+keeper reader second-notes
+await_starts second-notes "$node $other"
+is "the files under the other name" "$saved" "$(manifest "$(data second-notes)")"
+bare_restic restore "$snapshot" --target "$CLUSTER_DIR/alone"
+is "the files that restic restores" "$saved" "$(manifest "$CLUSTER_DIR/alone/notes")"
+
+echo "the mode command"
+refused 'status 3|code 3' ctl volume backup --target local --mode command --command 'echo half; exit 3' notes
+is "the snapshots after a failed command" 1 "$(snapshots notes)"
+is "the metric" 1 "$(metric swarmd_volume_backup_failing notes)"
+succeeds volume backup --target local --mode command --command 'cat /data/later' notes
+bare_restic restore "$(volume notes .LastBackup.Snapshot)" --target "$CLUSTER_DIR/dump"
+is "the command's output" later "$(find "$CLUSTER_DIR/dump" -type f -exec cat {} +)"
+is "the task after all that" "$running_task" "$(task notes .ID)"
+
+echo "a schedule, with retention"
+await_home timed >/dev/null
+succeeds service update --detach --label-add com.swarmd.backup.target=local --label-add com.swarmd.backup.keep=1 \
+  --label-add 'com.swarmd.backup.schedule=@every 2s' timed
+await_volume timed '.LastBackup != null'
+await_volume timed ".LastBackup.Snapshot != \"$(volume timed .LastBackup.Snapshot)\""
+succeeds service update --detach --label-rm com.swarmd.backup.schedule timed
+await_volume timed '.Operation == null'
+is "the failure and the warning" "null null" "$(volume timed '"\(.FailedBackup) \(.LastBackup.Warning)"')"
+is "the snapshots that are kept, and those of the other volume" "1 2" "$(snapshots timed) $(snapshots notes)"
+await_starts timed "$(home timed)"
+ctl service rm notes reader timed >/dev/null
