@@ -1,6 +1,6 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
-import deaths, endurance, followers, lossless, outages, security, speed
+import deaths, endurance, followers, lossless, outages, security, speed, volume_moves, volume_speed
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -16,6 +16,8 @@ TRIALS = {
     "rolling-kill": (endurance.rolling_kill, 5, 3, 1, "kill -9 of daemons in turn for 600 s (--seconds) under writes"),
     "lossless": (lossless.rolling_updates, 3, 3, 100, "rolling updates, with 2,000 requests for each; none may fail"),
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
+    "volume-moves": (volume_moves.moves, 3, 3, 20, "PostgreSQL moves under writes and random kills (--seed); then SQLite"),
+    "volume-speed": (volume_speed.speed, 3, 3, 3, "moves and backups beside bare rsync and restic (BENCH_VOLUME_MB)"),
     "sealing": (security.sealing, 5, 3, 1, "searches LAN traffic and data directories for unencrypted secrets"),
     "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must fail with a clear error"),
     "spread-of-change": (speed.spread_of_change, 5, 3, 20, "time until a new task is in every node's DNS and balancer"),
@@ -77,6 +79,7 @@ if __name__ == "__main__":
     parser.add_argument("--rate", type=float, default=0, help="requests a second meanwhile, summed over all nodes' ports")
     parser.add_argument("--moved", action="store_true", help="managers-down, one round: restart at other addresses")
     parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
+    parser.add_argument("--seed", type=int, help="volume-moves: repeat the choices of an earlier run")
     parser.add_argument("--keep", action="store_true", help="keep the cluster afterwards")
     parser.add_argument("--nodes", type=int, help="number of nodes")
     options = parser.parse_args()
