@@ -29,6 +29,8 @@ services:
         # The socket can only list and inspect.
         com.swarmd.api.role: viewer
         com.swarmd.publish.address: "${PROMETHEUS_ADDRESS:-127.0.0.1}"
+        # If its node is lost, new alerts matter more than old samples.
+        com.swarmd.volume.on-loss: start-empty
       # Only managers know all nodes.
       placement: {constraints: ["node.role == manager"]}
 
@@ -44,6 +46,8 @@ services:
         target: /etc/alertmanager/alertmanager.yml
     volumes: ["alerts:/alertmanager"]
     deploy:
+      labels:
+        com.swarmd.volume.on-loss: start-empty
       placement: {constraints: ["node.role == manager"]}
 
   grafana:
@@ -67,7 +71,6 @@ services:
     deploy:
       labels:
         com.swarmd.publish.address: "${GRAFANA_ADDRESS:-127.0.0.1}"
-      placement: {constraints: ["node.role == manager"]}
 
 networks:
   monitoring:
