@@ -47,7 +47,7 @@ check_feature_level() {
   local message
   # A release with extensions has level 5, so none of these features is refused beside it.
   if [ -z "$2" ] || has_extensions; then
-    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 6)) ""
+    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 7)) ""
     SWARM_BIN=$new cluster ctl "$1" swarm features
     return
   fi
@@ -73,4 +73,12 @@ check_new_feature() {
     fail "the old release joined a swarm that uses a newer feature"
   echo "$message"
   finds 'supports level 1: upgrade it' <<<"$message" || fail "the old release was refused without the reason"
+}
+
+# The swarm finds the volume of a task that the release started, and keeps failing over until its admin decides.
+check_volumes() {
+  eventually 30 "the running service's volume to be tracked" reports '/swarmd/volumes?name=data' \
+    '.Volumes[0] | .State == "ok" and .Node == "node1" and .Generation == 1 and .Users[0].Running'
+  is "the swarm's setting for lost volumes" start-empty "$(api 1 /swarmd/volume-settings | jq -r .OnLoss)"
+  is "containers after their volumes were tracked" "$containers_before" "$(containers)"
 }
