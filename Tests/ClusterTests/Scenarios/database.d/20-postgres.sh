@@ -86,5 +86,12 @@ await_volume shop_data 'any(.OldCopies[]; .Node == "node3" and .ExpiresAt == nul
 is "the task and its volume" "$server node1" "$(task shop_db .ID) $(volume shop_data .Node)"
 await_rows
 stop_servers
+if [[ $address == s3:* ]]; then
+  echo "the target goes away"
+  is_closed() { ! cluster client curl -s -m 2 http://198.18.0.200:8333; }
+  eventually 20 "S3 to end" is_closed
+  refused 'refused|reach' ctl volume backup --target offsite scratch
+  await_volume scratch '.FailedBackup != null and .Users[0].Running'
+fi
 ctl service rm cache scratch >/dev/null
 succeeds stack rm shop

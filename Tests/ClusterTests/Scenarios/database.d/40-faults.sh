@@ -38,11 +38,12 @@ killer=$!
 succeeds volume backup --detach --target local steady
 wait $killer || fail "the backup never froze the task: $(volume steady tojson)"
 eventually 10 "the daemon's end" test ! -e "/proc/$daemon"
+eventually 10 "the task to be thawed without its daemon" is_thawed
 rm "$(data steady "$node")/hole"
 cluster start "$node" >/dev/null
 await_healthy
 await_volume steady '.Operation == null'
-eventually 10 "the task to be thawed" is_thawed
+is_thawed || fail "the restarted daemon left the task frozen"
 is_untouched "a crash during a pause"
 volume_is steady '.LastBackup != null' || succeeds volume backup --target local steady
 
@@ -51,17 +52,15 @@ cp -a "$repository" "$CLUSTER_DIR/damaged"
 # Only the random file fills a pack of this size.
 pack=$(find "$CLUSTER_DIR/damaged/data" -type f -size +3M -print -quit)
 dd if=/dev/zero of="$pack" bs=4k seek=1 count=1 conv=notrunc status=none
-add_target damaged "$CLUSTER_DIR/damaged"
-refused 'damaged' ctl volume restore --target damaged steady
+add_target spare "$CLUSTER_DIR/damaged"
+refused '[Rr]estor.* failed' ctl volume restore --target spare steady
 
 echo "a wrong password, and a target that does not answer"
 echo wrong >"$CLUSTER_DIR/wrong-password"
-# back_up_to NAME ADDRESS PASSWORD-FILE: the fault may show in either step.
-back_up_to() { ctl volume target add --password-file "$3" "$1" "$2" && ctl volume backup --target "$1" steady; }
-refused 'password' back_up_to wrong "$repository" "$CLUSTER_DIR/wrong-password"
-refused 'refused|reach' back_up_to closed s3:http://198.18.0.200:9/backups "$RESTIC_PASSWORD_FILE"
-is_untouched "the failed restore and backups"
-is_thawed || fail "a failed backup left the task frozen"
+refused password ctl volume target add --password-file "$CLUSTER_DIR/wrong-password" bad "$repository"
+refused 'refused|reach' ctl volume target add --password-file "$RESTIC_PASSWORD_FILE" bad s3:http://198.18.0.200:9/b
+refused 'target bad' ctl volume backup --target bad steady
+is_untouched "a damaged snapshot"
 for secret in "$AWS_SECRET_ACCESS_KEY" "$(<"$RESTIC_PASSWORD_FILE")"; do
   ! { cat "$CLUSTER_DIR"/n?/log; api 1 /swarmd/audit; api 1 /swarmd/volumes; } | finds -F "$secret" ||
     fail "a log or a status shows '$secret'"

@@ -25,10 +25,10 @@ cluster ctl 3 swarm leave --force >/dev/null
 echo "swarm restore on the same machine, from the backup in the target"
 passphrase=(--passphrase-file "$RESTIC_PASSWORD_FILE")
 succeeds swarm backup --target local "${passphrase[@]}"
-bare_restic restore latest --target "$CLUSTER_DIR/swarm-backup"
+bare_restic dump --tag swarm-state latest /swarm.backup >"$CLUSTER_DIR/swarm.backup"
 former=$(volume ledger .NodeID)
 ctl swarm leave --force >/dev/null
-succeeds swarm restore "$(find "$CLUSTER_DIR/swarm-backup" -type f)" --advertise-addr 198.18.0.11 "${passphrase[@]}"
+succeeds swarm restore "$CLUSTER_DIR/swarm.backup" --advertise-addr 198.18.0.11 "${passphrase[@]}"
 await_volume ledger ".NodeID == $(api 1 /info | jq .Swarm.NodeID) and .NodeID != \"$former\""
 await_starts ledger "1 1"
 
