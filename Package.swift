@@ -117,6 +117,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
                 // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
                 product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
             ]),
+        Module("VolumeEngines", .adapter, ["SwarmModel", "HostSystem"]),
         Module("ImageBuilding", .adapter, ["BuildPlanning", "ContainerdRuntime"]),
     ],
     .cluster: [
@@ -157,7 +158,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
             "SwarmDaemon", .adapter,
             [
                 "DNSServer", "Peering", "PeerRelay", "ImageBuilding", "Transport", "Persistence", "Diagnostics",
-                "Monitoring", "Dashboard",
+                "Monitoring", "Dashboard", "VolumeEngines",
             ],
             nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
         Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CDashboard"], [logging]),

@@ -2,9 +2,9 @@ import FoundationEssentials
 import Glibc
 
 /// Reads files under /proc and /sys. A file that cannot be read counts as empty.
-enum SystemFile {
+package enum SystemFile {
     /// The content without a final newline.
-    static func text(_ path: String) -> String {
+    package static func text(_ path: String) -> String {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return "" }
         defer { close(descriptor) }
@@ -18,7 +18,7 @@ enum SystemFile {
 
     static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
-    static func names(in directory: String) -> [String] {
+    package static func names(in directory: String) -> [String] {
         (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
     }
 }
