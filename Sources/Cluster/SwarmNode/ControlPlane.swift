@@ -240,6 +240,8 @@ package protocol ControlPlane: Sendable {
     var runtime: any ContainerRuntime { get }
     var images: any ImageStore { get }
     var volumes: any VolumeStore { get }
+    /// Of these volumes of this node, those that a service of the swarm names. Throws if no manager can tell.
+    func volumesNamedByServices(among names: [String]) async throws(SwarmError) -> [String]
     func now() -> Timestamp
     /// Tells local observers (`GET /events`) of something that happened on this node.
     func publish(_ event: SwarmEvent) async

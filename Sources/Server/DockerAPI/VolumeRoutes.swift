@@ -79,7 +79,11 @@ extension EngineRoutes {
         if !all { filters["label", default: []].append("com.docker.volume.anonymous") }
         var removed: [String] = []
         // Other nodes may be using a plugin's volume.
-        for volume in try await matching(filters, request) where volume.driver == "local" {
+        let local = try await matching(filters, request).filter { $0.driver == "local" }
+        let named = local.filter { $0.labels["com.docker.volume.anonymous"] == nil }.map(\.name)
+        // A service without a task here may still come back for its data.
+        let needed = Set(try await node.volumesNamedByServices(among: named))
+        for volume in local where !needed.contains(volume.name) {
             guard kept.isEmpty || !Lookup.matches(volume.labels, kept),
                 await node.volumes.volumeUsers(volume.name).isEmpty
             else { continue }

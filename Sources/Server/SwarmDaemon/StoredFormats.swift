@@ -11,7 +11,7 @@ import SwarmCore
 struct StoredFormats {
     /// Directories with one subdirectory per object, and the JSON records in each.
     private static let records = [
-        ("containers", ["record.json"]), ("volumes", ["volume.json", "opts.json"]),
+        ("containers", ["record.json"]), ("volumes", ["volume.json", "opts.json", "copy.json"]),
         ("plugin-volumes", ["volume.json"]), ("log-buffers", ["envelope.json", "checkpoint.json"]),
     ]
 

@@ -30,6 +30,7 @@ struct LocalVolumes: Sendable {
     /// Removes nothing if the volume cannot be unmounted, because that would delete the files of a share.
     func remove(_ name: String) {
         guard MountTable.clear(dataPath(of: name)) else { return }
+        VolumeCopies(volumes: self).noteRemoval(of: name)
         try? FileManager.default.removeItem(atPath: directory + "/" + name)
     }
 

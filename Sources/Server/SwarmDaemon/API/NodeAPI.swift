@@ -16,7 +16,10 @@ struct NodeAPI: ControlPlane {
 
     var facts: NodeFacts { node.context.facts }
     func now() -> Timestamp { node.context.clock.timestamp() }
-    func publish(_ event: SwarmEvent) { node.context.events.publish(event) }
+    func publish(_ event: SwarmEvent) async {
+        node.context.events.publish(event)
+        if event.type == "volume", event.action == "destroy" { await node.feature(VolumeFeature.self)?.volumeWasRemoved() }
+    }
     func events(since: Timestamp?) -> AsyncStream<[SwarmEvent]> { node.context.events.events(since: since) }
 
     // MARK: The swarm
@@ -61,6 +64,10 @@ struct NodeAPI: ControlPlane {
         _ scope: LogScope, _ options: LogOptions, to deliver: @escaping @Sendable ([GatheredLine]) async throws -> Void
     ) async throws {
         try await node.logs.gather(scope, options, to: deliver)
+    }
+
+    func volumesNamedByServices(among names: [String]) async throws(SwarmError) -> [String] {
+        try await node.feature(VolumeFeature.self)?.namedByServices(names) ?? []
     }
 
     // MARK: Containers

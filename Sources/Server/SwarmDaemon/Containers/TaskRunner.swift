@@ -17,6 +17,9 @@ final class TaskRunner {
     private static let operationPollInterval: Duration = .milliseconds(20)
 
     let files: PersistedFiles
+    /// Throws unless this node has the copies of its volumes that a task claims. It runs before the container is
+    /// created, and again before it starts.
+    var checkVolumes: (@Sendable ([VolumeClaim], _ isStarting: Bool) async throws(SwarmError) -> Void)?
     private let context: NodeContext
     private let driver: NodeDriver
     private let events: ContainerEvents
@@ -39,7 +42,9 @@ final class TaskRunner {
         case .createContainer(let task, let asked):
             let request = HostGateway.resolve(asked, to: context.facts.defaultAddress)
                 .inheriting(context.ports.network.hostResolver())
+            let (claims, checkVolumes) = (claims(of: task), checkVolumes)
             run(task, .createContainer, in: .create) { () throws(SwarmError) in
+                if !claims.isEmpty { try await checkVolumes?(claims, false) }
                 try await runtime.create(request)
                 if let info = try? await runtime.inspect(request.id) { events.publish("create", info) }
                 return .created
@@ -79,10 +84,14 @@ final class TaskRunner {
     }
 
     private func start(_ task: ObjectID, _ id: String) {
+        let (claims, checkVolumes) = (claims(of: task), checkVolumes)
         run(task, .startContainer, in: .start) { [runtime = context.runtime] () throws(SwarmError) in
-            .started(pid: try await runtime.start(id))
+            if !claims.isEmpty { try await checkVolumes?(claims, true) }
+            return .started(pid: try await runtime.start(id))
         }
     }
+
+    private func claims(of task: ObjectID) -> [VolumeClaim] { driver.machine?.agent.volumeClaims(ofTask: task) ?? [] }
 
     private func restoreAndStart(_ task: ObjectID, _ id: String, of generation: Int) async {
         do throws(SwarmError) { try await files.restore(id) } catch {

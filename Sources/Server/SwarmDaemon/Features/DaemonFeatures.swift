@@ -11,6 +11,7 @@ enum DaemonFeatures {
         ImagePolicyFeature.self,
         ImageExchange.self,
         BuildFeature.self,
+        VolumeFeature.self,
         PersistedFileFeature.self,
         ExternalEndpointsRoute.self,
         NetworkPolicyFeature.self,

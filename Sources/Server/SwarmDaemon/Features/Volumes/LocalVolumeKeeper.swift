@@ -1,0 +1,174 @@
+import ContainerdRuntime
+import Execution
+import HostSystem
+import Logging
+import Ports
+import SwarmCore
+import SwarmModel
+
+/// Makes all changes to this node's tracked volumes, one at a time and off the node's loop.
+actor LocalVolumeKeeper {
+    nonisolated let copies: VolumeCopies
+    private let runtime: ContainerdRuntimeService
+    private let context: NodeContext
+    private let thread = BlockingThread()
+    /// Names that tasks have claimed, and that turned out not to be plain local volumes.
+    private var external: Set<String> = []
+    private var isEmptyingTrash: Bool = false
+    /// At first, an earlier daemon may have left some.
+    private var hasTrash: Bool = true
+
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe thread.asUnownedSerialExecutor() }
+
+    init(_ runtime: ContainerdRuntimeService, _ context: NodeContext) {
+        (copies, self.runtime, self.context) = (runtime.volumeCopies, runtime, context)
+    }
+
+    /// Throws unless the node has the claimed copies. Returns whether the swarm should hear of a change.
+    func satisfy(_ claims: [VolumeClaim], isStarting: Bool) async throws(SwarmError) -> Bool {
+        var isNews: Bool = false
+        for claim in claims {
+            if await isExternal(claim.name) {
+                // A volume whose data was here must not be swapped for a mount unnoticed.
+                guard claim.origin == .existing || claim.origin == .failover || copies.state(of: claim.name).removed != nil
+                else { throw Self.externalError(claim.name) }
+                isNews = external.insert(claim.name).inserted || isNews
+                continue
+            }
+            external.remove(claim.name)
+            let before: VolumeMarker? = copies.state(of: claim.name).marker
+            try copies.satisfy(claim, isStarting: isStarting, at: context.clock.timestamp())
+            if isStarting, before != VolumeMarker(copy: claim.copy, hasStarted: true) { isNews = true }
+        }
+        return isNews
+    }
+
+    func report() throws(SwarmError) -> VolumeReport {
+        var report: VolumeReport = try copies.report(at: context.clock.timestamp())
+        report.external = external.sorted()
+        return report
+    }
+
+    /// Does all of the orders but the jobs. `busy` are the operations that still write to their staging directories.
+    ///
+    /// Returns whether the next report differs.
+    func follow(_ orders: VolumeOrders, after report: VolumeReport, busy: Set<ObjectID>) async -> Bool {
+        let now: Timestamp = context.clock.timestamp()
+        for claim in orders.unconfirmed {
+            let isAdoptable: Bool = claim.origin == .existing && copies.state(of: claim.name).exists
+            let isExternal: Bool = await isExternal(claim.name)
+            guard claim.origin == .staged || isAdoptable || isExternal else { continue }
+            do throws(SwarmError) { _ = try await satisfy([claim], isStarting: true) } catch { warn(claim.name, error) }
+        }
+        for outdated in orders.outdated where await users(of: outdated.name, writingOnly: false).isEmpty {
+            guard copies.state(of: outdated.name).marker?.copy == outdated.copy else { continue }
+            attempt(outdated.name) { () throws(SwarmError) in
+                try copies.setAside(outdated.name, wasMoved: outdated.wasMoved, at: now)
+            }
+        }
+        for copy in orders.deletable.isEmpty ? [] : copies.oldCopies() where orders.deletable.contains(copy.name) {
+            guard let end = copy.expiresAt, end <= now, !orders.jobs.contains(where: { $0.reads(copy) }) else { continue }
+            attempt(copy.name) { () throws(SwarmError) in try copies.discardOldCopy(copy) }
+        }
+        for name in orders.forgotten where copies.state(of: name).removed ?? "" == report.removed[name] {
+            copies.forgetRemoval(of: name)
+        }
+        // The orders are newer than these directories, so an operation that they do not name has ended.
+        let needed: Set<ObjectID> = busy.union(orders.jobs.map(\.operation.id) + orders.unconfirmed.map(\.copy.id))
+        for operation in report.staged where !needed.contains(operation) {
+            attempt(operation) { () throws(SwarmError) in try copies.discardStaging(by: operation) }
+        }
+        emptyTrash()
+        guard !orders.unconfirmed.isEmpty || !orders.outdated.isEmpty, var next = try? self.report() else { return false }
+        next.steps = report.steps
+        return next != report
+    }
+
+    /// Returns false if the node has no such copy.
+    func discard(_ name: VolumeCalls.OldCopyName) throws(SwarmError) -> Bool {
+        guard let copy = copies.oldCopies().first(where: { $0.id == name.id && $0.name == name.volume }) else {
+            return false
+        }
+        try copies.discardOldCopy(copy)
+        hasTrash = true
+        emptyTrash()
+        return true
+    }
+
+    /// The directory of a volume that an operation reads, if it is the copy that the operation expects.
+    func source(_ item: VolumeOperation.Item) throws(SwarmError) -> String {
+        let state: LocalCopy = copies.state(of: item.name)
+        guard state.exists, state.marker?.copy == item.copy, !copies.isExternal(item.name) else {
+            throw SwarmError(
+                .failedPrecondition,
+                "\(context.facts.hostname) does not have the current copy of volume \(item.name). See "
+                    + "`swarmctl volume status \(item.name)`")
+        }
+        return copies.dataPath(of: item.name)
+    }
+
+    /// Throws if a running container could write to the volume. With `exceptTasks`, the planner stops those later.
+    func requireNoWriter(of name: String, exceptTasks: Bool = false) async throws(SwarmError) {
+        let writers: [ContainerInfo] = await users(of: name, writingOnly: true)
+        guard let writer = writers.first(where: { !exceptTasks || $0.request?.standalone != nil }) else { return }
+        throw SwarmError(
+            .conflict, "container \(writer.name) writes to volume \(name) on \(context.facts.hostname). Stop it first")
+    }
+
+    /// Throws if new data could not take the place of what the node has under the name.
+    func requireReplaceable(_ name: String, exceptTasks: Bool) async throws(SwarmError) {
+        guard await !isExternal(name) else { throw Self.externalError(name) }
+        try await requireNoWriter(of: name, exceptTasks: exceptTasks)
+    }
+
+    /// The containers that run on the volume; unless `writingOnly`, also those that may start on it.
+    private func users(of name: String, writingOnly: Bool) async -> [ContainerInfo] {
+        var found: [ContainerInfo] = []
+        for id in await runtime.volumeUsers(name) {
+            guard let info = try? await runtime.inspect(id) else { continue }
+            let writes: Bool = info.mounts.contains { $0.name == name && $0.isWritable }
+            let runs: Bool = info.state == .running || info.state == .paused
+            if writingOnly ? writes && runs : info.state != .exited || info.request?.standalone != nil {
+                found.append(info)
+            }
+        }
+        return found
+    }
+
+    private func isExternal(_ name: String) async -> Bool {
+        if copies.isExternal(name) { return true }
+        let state: LocalCopy = copies.state(of: name)
+        guard !state.exists, state.staged.isEmpty else { return false }
+        return (try? await runtime.volume(name))?.driver ?? "local" != "local"
+    }
+
+    private static func externalError(_ name: String) -> SwarmError {
+        SwarmError(
+            .failedPrecondition,
+            "volume \(name) is a mount or a plugin's volume on this node, and not the swarm's copy. Remove it here")
+    }
+
+    private func attempt(_ subject: String, _ change: () throws(SwarmError) -> Void) {
+        hasTrash = true
+        do throws(SwarmError) { try change() } catch { warn(subject, error) }
+    }
+
+    private func warn(_ volume: String, _ error: SwarmError) {
+        context.logger.warning("failed to update a volume; retrying", metadata: ["volume": "\(volume)", "error": "\(error)"])
+    }
+
+    /// Deleting a large tree must not hold up a task's start.
+    private func emptyTrash() {
+        guard hasTrash, !isEmptyingTrash else { return }
+        (hasTrash, isEmptyingTrash) = (false, true)
+        Task { [copies] in
+            try? await BlockingWork.run { copies.emptyTrash() }
+            isEmptyingTrash = false
+            emptyTrash()
+        }
+    }
+}
+
+extension VolumeJob {
+    fileprivate func reads(_ copy: VolumeInventory.OldCopy) -> Bool { operation.restore?.oldCopy == copy.id }
+}

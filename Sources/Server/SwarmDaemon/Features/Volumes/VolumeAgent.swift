@@ -1,0 +1,125 @@
+import Execution
+import Logging
+import SwarmCore
+import SwarmModel
+import Synchronization
+
+/// Reports this node's volumes to a manager, and carries out the orders that come back.
+///
+/// A manager wakes the node when its orders change. A node without tracked volumes otherwise sends nothing.
+@NodeLoop
+final class VolumeAgent {
+    typealias Exchange = @NodeLoop (VolumeReport) async throws(SwarmError) -> VolumeOrders
+
+    /// Between reports while nothing happens. It bounds how late a lost directory or an expired copy is noticed.
+    private static let idleInterval: Duration = .seconds(60)
+    private static let jobInterval: Duration = .seconds(5)
+
+    private let context: NodeContext
+    private let keeper: LocalVolumeKeeper
+    private let runner: VolumeJobRunner
+    private let exchange: Exchange
+    private let wakes = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    private var table = VolumeJobTable()
+    private var workers: [ObjectID: Task<Void, Never>] = [:]
+    private var orders = VolumeOrders()
+    private var isReportWanted: Bool = false
+    /// Counts sessions, so that the orders of one that has closed are dropped.
+    private var session: Int = 0
+    private nonisolated let progressByOperation = Mutex<[ObjectID: VolumeProgress]>([:])
+
+    init(_ context: NodeContext, _ runner: VolumeJobRunner, exchange: @escaping Exchange) {
+        (self.context, keeper, self.runner, self.exchange) = (context, runner.keeper, runner, exchange)
+    }
+
+    nonisolated var progress: [ObjectID: VolumeProgress] { progressByOperation.withLock { $0 } }
+
+    /// `evenIfEmpty` also asks for orders if the node has nothing to report.
+    func reportSoon(evenIfEmpty: Bool = true) {
+        isReportWanted = isReportWanted || evenIfEmpty
+        wakes.continuation.yield()
+    }
+
+    /// Ends all work. Staged data stays until a manager says that it is not needed.
+    func sessionClosed() {
+        session += 1
+        orders = VolumeOrders()
+        perform(table.follow([]))
+    }
+
+    /// Runs until the task is cancelled, and then waits for the work to end, so that no task stays frozen.
+    func run() async {
+        var backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(15))
+        var generator = SystemRandomNumberGenerator()
+        var cancelTimer: CancelTimer?
+        for await _ in wakes.stream {
+            cancelTimer?()
+            let isSettled: Bool = await report()
+            if isSettled { backoff.reset() }
+            let interval: Duration = orders.jobs.isEmpty ? Self.idleInterval : Self.jobInterval
+            let delay: Duration = isSettled ? interval : min(backoff.next(using: &generator), interval)
+            cancelTimer = context.clock.schedule(after: delay) { self.reportSoon(evenIfEmpty: false) }
+        }
+        cancelTimer?()
+        let running: [Task<Void, Never>] = Array(workers.values)
+        sessionClosed()
+        for worker in running { await worker.value }
+    }
+
+    /// Returns false if the node should report again soon.
+    private func report() async -> Bool {
+        let (isWanted, session): (Bool, Int) = (isReportWanted || orders != VolumeOrders(), session)
+        isReportWanted = false
+        do throws(SwarmError) {
+            var report: VolumeReport = try await keeper.report()
+            report.steps = table.steps
+            guard isWanted || report != VolumeReport() else { return true }
+            let answer: VolumeOrders = try await exchange(report)
+            guard session == self.session else { return false }
+            let hasChanged: Bool = await keeper.follow(answer, after: report, busy: table.busy)
+            await runner.backups.removeStaging(except: table.busy.union(answer.jobs.map(\.operation.id)))
+            guard session == self.session else { return false }
+            orders = answer
+            perform(table.follow(answer.jobs))
+            if hasChanged { reportSoon() }
+            return answer.isSettled
+        } catch {
+            isReportWanted = isReportWanted || isWanted
+            context.logger.debug("failed to report the volumes; retrying", metadata: ["error": "\(error)"])
+            return false
+        }
+    }
+
+    private func perform(_ effects: [VolumeJobTable.Effect]) {
+        for effect in effects {
+            switch effect {
+            case .cancel(let id): workers[id]?.cancel()
+            case .start(let job):
+                let id: ObjectID = job.operation.id
+                workers[id] = Task { [runner] in
+                    let result: VolumeStepResult = await runner.run(job) { progress in
+                        self.progressByOperation.withLock { $0[id] = progress }
+                    }
+                    progressByOperation.withLock { $0[id] = nil }
+                    workers[id] = nil
+                    table.finish(id, result)
+                    reportSoon()
+                }
+            }
+        }
+    }
+
+    /// Lets only the target of a move read a volume, and its final pass only once the tasks have stopped.
+    func offer(_ request: VolumeTransfer.Request, to caller: ObjectID) async throws(SwarmError) -> VolumeTransfer.Offer {
+        // The target may have heard of the phase first.
+        for attempt in 0..<50 {
+            let move: VolumeOperation? = orders.outgoing.first { $0.id == request.operation && $0.node == caller }
+            if let move, request.pass == .first || move.phase == .finishing {
+                return try await runner.offer(request, in: move)
+            }
+            if attempt == 0 { reportSoon() }
+            await context.clock.sleep(for: .milliseconds(20))
+        }
+        throw SwarmError(.unavailable, "\(context.facts.hostname) has no order to send volume \(request.volume) there")
+    }
+}

@@ -1,0 +1,156 @@
+import ContainerdRuntime
+import HostSystem
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import VolumeEngines
+
+/// Connects this node's tracked volumes to the swarm. The leader's planner decides about them.
+@NodeLoop
+final class VolumeFeature: DaemonFeature {
+    private static let callTimeout: Duration = .seconds(10)
+    /// For the sizes of all volumes of one inventory.
+    private nonisolated static let measuringTime: Duration = .seconds(2)
+    /// The leader wakes the nodes that it waits for on every so many ticks, in case a call was lost.
+    private static let ticksPerReminder: Int = 3
+
+    private let node: NodeParts
+    private let transfer: VolumeTransfer
+    /// Nil on a node without a real runtime.
+    private var local: (keeper: LocalVolumeKeeper, agent: VolumeAgent)?
+    private var ticks: Int = 0
+    /// The session and the epoch for which the node has begun to report.
+    private var reportedSession: [UInt64]?
+
+    init(_ node: NodeParts) { (self.node, transfer) = (node, VolumeTransfer(node)) }
+
+    func start(on host: DaemonHost) async {
+        let keeper = LocalVolumeKeeper(host.runtime, node.context)
+        let backups = VolumeBackupRunner(node, host, stagingDirectory: keeper.copies.backupDirectory)
+        await backups.recover()
+        let runner = VolumeJobRunner(keeper: keeper, transfer: transfer, backups: backups)
+        let agent = VolumeAgent(node.context, runner) { report throws(SwarmError) in try await self.send(report) }
+        local = (keeper, agent)
+        transfer.offer = { request, caller throws(SwarmError) in try await agent.offer(request, to: caller) }
+        node.tasks.checkVolumes = { claims, isStarting throws(SwarmError) in
+            do throws(SwarmError) {
+                if try await keeper.satisfy(claims, isStarting: isStarting) { await agent.reportSoon() }
+            } catch {
+                await agent.reportSoon()
+                throw error
+            }
+        }
+    }
+
+    func run(_ api: NodeAPI) async { await local?.agent.run() }
+    func sessionClosed() { local?.agent.sessionClosed() }
+    /// The swarm should learn of it before a task asks for the volume.
+    func volumeWasRemoved() { local?.agent.reportSoon(evenIfEmpty: false) }
+
+    func didStep() {
+        guard let machine = node.driver.machine, machine.session.session != nil else { return }
+        let generation = UInt64(node.driver.generation)
+        guard reportedSession?[0] != generation || reportedSession?[1] != machine.epoch else { return }
+        reportedSession = [generation, machine.epoch]
+        local?.agent.reportSoon(evenIfEmpty: false)
+    }
+
+    // MARK: Calls
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(VolumeCalls.report) { report, caller throws(SwarmError) in
+            try await self.answer(report, of: caller.node.id, in: caller.store)
+        }
+        calls.on(VolumeCalls.named) { names, caller in VolumeDispatch(caller.store).named(among: names, on: caller.node) }
+        calls.on(VolumeCalls.wake) { request, _ in
+            await self.local?.agent.reportSoon()
+            return request
+        }
+        calls.on(VolumeCalls.inventory) { query, _ throws(SwarmError) in try await self.inventory(query) }
+        calls.on(VolumeCalls.discard) { name, _ throws(SwarmError) in try await self.local?.keeper.discard(name) ?? false }
+    }
+
+    /// Of these volumes of the node, those that prune must keep.
+    func namedByServices(_ names: [String]) async throws(SwarmError) -> [String] {
+        guard !names.isEmpty, node.lifecycle.state != .inactive else { return [] }
+        do throws(SwarmError) {
+            guard node.driver.isManager else {
+                return try await ManagerClient(driver: node.driver)
+                    .call(VolumeCalls.named, names, timeout: Self.callTimeout)
+            }
+            let store: ObjectStore = try await node.driver.read()
+            guard let own = store.nodes[node.driver.machine?.nodeID ?? ""] else { return names }
+            return VolumeDispatch(store).named(among: names, on: own)
+        } catch {
+            // The managers are of an earlier release.
+            if error.code == .unimplemented { return [] }
+            throw SwarmError(
+                .unavailable,
+                "cannot prune named volumes: no manager says which of them services use (\(error.message)). Nothing "
+                    + "was removed. Try again, or use `volume rm`")
+        }
+    }
+
+    private func send(_ report: VolumeReport) async throws(SwarmError) -> VolumeOrders {
+        guard let id = node.driver.machine?.nodeID else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        guard node.driver.isManager else {
+            return try await ManagerClient(driver: node.driver).call(VolumeCalls.report, report, timeout: Self.callTimeout)
+        }
+        return try await answer(report, of: id, in: node.driver.read())
+    }
+
+    private nonisolated func answer(_ report: VolumeReport, of id: ObjectID, in known: ObjectStore)
+        async throws(SwarmError) -> VolumeOrders
+    {
+        var store: ObjectStore = known
+        if VolumeReportIntake(report, from: id).changes(store) {
+            let request: ControlRequest = try VolumeCommand.report(node: id, report).request()
+            _ = try await node.driver.write(needsManager: true) { .request(ticket: $0, request, freshTokens: nil) }
+            store = try await node.driver.read()
+        }
+        return VolumeDispatch(store).orders(for: id, after: report)
+    }
+
+    private func inventory(_ query: VolumeCalls.InventoryQuery) async throws(SwarmError) -> VolumeInventory {
+        guard let (keeper, agent) = local else { return VolumeInventory() }
+        return try await BlockingWork.run { [copies = keeper.copies] in
+            var inventory = VolumeInventory()
+            inventory.volumes = copies.inventory(of: query.names)
+            inventory.oldCopies = copies.oldCopies().filter { query.names?.contains($0.name) ?? true }
+            inventory.progress = agent.progress
+            inventory.missingPrograms = ["rsync", "restic"].filter { Program.find($0) == nil }
+            let deadline: ContinuousClock.Instant = .now + Self.measuringTime
+            func size(of path: String) -> Int64? {
+                query.measures && deadline > .now ? DiskSpace.used(by: path, timeout: deadline - .now) : nil
+            }
+            for (index, volume) in inventory.volumes.enumerated() {
+                inventory.volumes[index].bytes = size(of: copies.dataPath(of: volume.name))
+            }
+            for (index, copy) in inventory.oldCopies.enumerated() { inventory.oldCopies[index].bytes = size(of: copy.path) }
+            return inventory
+        }
+    }
+
+    // MARK: The leader
+
+    func didCommit(_ commit: Commit) {
+        guard node.driver.machine?.isLeader == true else { return }
+        wake(VolumeDispatch(node.driver.store).nodes(concernedBy: commit))
+    }
+
+    func tick() {
+        ticks += 1
+        guard node.driver.machine?.isLeader == true, ticks.isMultiple(of: Self.ticksPerReminder) else { return }
+        wake(VolumeDispatch(node.driver.store).awaitedNodes)
+    }
+
+    private func wake(_ nodes: Set<ObjectID>) {
+        guard !nodes.isEmpty else { return }
+        Task { [calls = node.nodeCalls] in
+            _ = await calls.callAll(VolumeCalls.wake, on: nodes.sorted(), timeout: .seconds(2), totalTimeout: .seconds(5)) {
+                _ in VolumeCalls.Wake()
+            }
+        }
+    }
+}
