@@ -92,12 +92,13 @@ package final class PeerTransport: Sendable {
 
     /// - Parameters:
     ///   - loop: where the connections are served.
+    ///   - bulk: takes over the bulk connections that arrive on the port.
     ///   - receive: called in order per peer and stream; must not block.
     ///   - answer: answers calls; `from` is nil when a stranger calls. Several run at once.
     package init(
         configuration: Configuration, identity: NodeIdentity,
         loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next(), logger: Logger,
-        now: @escaping @Sendable () -> Timestamp,
+        now: @escaping @Sendable () -> Timestamp, bulk: BulkTransport? = nil,
         receive: @escaping @Sendable (PeerMessage, _ from: NodePrincipal) -> Void,
         answer:
             @escaping @Sendable (PeerCall, _ from: NodePrincipal?, _ address: String) async
@@ -106,7 +107,7 @@ package final class PeerTransport: Sendable {
         let shared = SharedState()
         let core = TransportCore(
             loop: loop, configuration: configuration, identity: identity, shared: shared, logger: logger,
-            callbacks: TransportCore.Callbacks(now: now, receive: receive, answer: answer))
+            callbacks: TransportCore.Callbacks(now: now, receive: receive, answer: answer, bulk: bulk))
         (self.configuration, self.loop, self.shared, self.logger) = (configuration, loop, shared, logger)
         self.core = NIOLoopBoundBox.makeBoxSendingValue(core, eventLoop: loop)
     }

@@ -16,6 +16,7 @@ final class TransportCore {
         var now: @Sendable () -> Timestamp
         var receive: @Sendable (PeerMessage, NodePrincipal) -> Void
         var answer: @Sendable (PeerCall, NodePrincipal?, String) async -> Result<[UInt8], SwarmError>
+        var bulk: BulkTransport?
     }
 
     static let tickInterval = TimeAmount.milliseconds(250)
@@ -112,6 +113,7 @@ final class TransportCore {
         let connection = PeerConnection(core: self, opener: .peer)
         let tls = NIOSSLServerHandler(
             context: contexts.server, customVerificationCallback: connection.proof.callback())
+        if let bulk = callbacks.bulk { try channel.pipeline.syncOperations.addHandler(BulkHandover(to: bulk)) }
         try channel.pipeline.syncOperations.addHandlers(tls, connection)
         connections[ObjectIdentifier(connection)] = connection
         shared.count { $0.connectionsAccepted += 1 }
