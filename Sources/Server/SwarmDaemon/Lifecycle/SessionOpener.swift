@@ -51,7 +51,8 @@ struct SessionOpener {
             gossipPort: context.configuration.gossipPort, identity: identity, gossipKeys: gossipKeys,
             receive: { [driver] in driver.receive($0, of: generation) },
             openCalls: calls.names { $0.caller == Anyone.self }, slowCalls: calls.names(where: \.isSlow),
-            answer: { [calls] in await calls.answer($0, from: CallOrigin(principal: $1, address: $2)) })
+            answer: { [calls] in await calls.answer($0, from: CallOrigin(principal: $1, address: $2)) },
+            serveBulk: { [driver] connection throws(SwarmError) in try await driver.serveBulk(connection) })
         let log = try await openLog(&credentials.record, identity, isNew: mode == .new, of: generation)
         let agentState = AgentStateStore(path: context.paths.agent, ring: ring) { error in
             logger.warning("failed to save or load this node's task assignments", metadata: ["error": "\(error)"])

@@ -8,6 +8,7 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import Transport
 
 /// What the driver leaves to the node's other parts.
 @NodeLoop
@@ -38,6 +39,8 @@ final class NodeDriver {
     weak var delegate: (any NodeDriverDelegate)?
     /// Sees gossip from other nodes before the machine does.
     var observeGossip: (@NodeLoop (MembershipEvent) -> Void)?
+    /// Answers the bulk connections of other nodes.
+    var serveBulk: BulkTransport.Serve = { _ throws(SwarmError) in throw ClusterCallServer.unimplemented("transfer") }
     private(set) var machine: NodeMachine?
     private(set) var session: SwarmSession?
     /// Cached after each step. Every request asks, and even a comparison with nil would copy the machine.

@@ -94,6 +94,7 @@ struct PeerListener: Sendable {
     var slowCalls: Set<String>
     /// The principal is nil for a caller without a certificate.
     var answer: @Sendable (PeerCall, NodePrincipal?, _ address: String) async -> Result<[UInt8], SwarmError>
+    var serveBulk: BulkTransport.Serve
 }
 
 /// One session's connections and gossip.
@@ -103,6 +104,8 @@ protocol PeerLinks: Sendable {
     func call(
         _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
     ) async throws(SwarmError) -> [UInt8]
+    /// A connection of its own for a large transfer. This node must be able to reach the other.
+    func openBulk(to route: PeerRoute) async throws(SwarmError) -> BulkConnection
     /// The node is reachable again: connects to it without further backoff.
     func reconnect(_ route: PeerRoute)
     func gossip(_ effect: MembershipEffect)

@@ -26,10 +26,12 @@ struct SocketPeerNetwork: PeerNetwork {
         var settings = PeerTransport.Configuration()
         (settings.listenHost, settings.listenPort) = (listener.host, listener.port)
         (settings.strangerCalls, settings.patientCalls) = (listener.openCalls, listener.slowCalls)
+        let bulk = BulkTransport(identity: listener.identity, logger: logger, now: now, serve: listener.serveBulk)
         let links = Links(
+            bulk: bulk,
             peers: PeerTransport(
                 configuration: settings, identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger,
-                now: now, receive: { receive(.peer($0, from: $1.nodeID)) }, answer: listener.answer),
+                now: now, bulk: bulk, receive: { receive(.peer($0, from: $1.nodeID)) }, answer: listener.answer),
             gossip: GossipTransport(
                 listenHost: "0.0.0.0", port: listener.gossipPort, ring: listener.gossipKeys,
                 identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger, now: now,
@@ -56,6 +58,7 @@ struct SocketPeerNetwork: PeerNetwork {
     }
 
     private struct Links: PeerLinks {
+        let bulk: BulkTransport
         let peers: PeerTransport
         let gossip: GossipTransport
 
@@ -67,6 +70,8 @@ struct SocketPeerNetwork: PeerNetwork {
             try await peers.call(call, to: route, needsManager: needsManager, timeout: timeout)
         }
 
+        func openBulk(to route: PeerRoute) async throws(SwarmError) -> BulkConnection { try await bulk.open(to: route) }
+
         func reconnect(_ route: PeerRoute) { peers.returned(route) }
 
         func gossip(_ effect: MembershipEffect) {
@@ -75,6 +80,7 @@ struct SocketPeerNetwork: PeerNetwork {
         }
 
         func replaceIdentity(_ identity: NodeIdentity) {
+            bulk.replaceIdentity(identity)
             peers.replaceIdentity(identity)
             gossip.replaceIdentity(identity)
         }
@@ -82,6 +88,7 @@ struct SocketPeerNetwork: PeerNetwork {
         func replaceGossipKeys(_ keys: KeyRing) { gossip.replaceRing(keys) }
 
         func shutdown() async {
+            bulk.shutdown()
             await gossip.shutdown()
             await peers.shutdown()
         }

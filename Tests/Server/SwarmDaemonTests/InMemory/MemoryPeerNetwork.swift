@@ -121,6 +121,10 @@ struct MemoryPeerNetwork: PeerNetwork {
             return try await to.answer(call, from.identity.principal, host + ":40000").get()
         }
 
+        func openBulk(to route: PeerRoute) throws(SwarmError) -> BulkConnection {
+            throw SwarmError(.unimplemented, "the network in memory has no bulk connections")
+        }
+
         func reconnect(_ route: PeerRoute) {}
         func gossip(_ effect: MembershipEffect) { NodeLoop.enqueue { network.gossip(effect, from: host) } }
         func replaceIdentity(_ new: NodeIdentity) { NodeLoop.enter { network.listeners[host]?.identity = new } }
