@@ -1,5 +1,3 @@
-package import SwarmCore
-
 /// A restic repository, with the secrets that open it. A node gets them only while it backs up or restores.
 package struct BackupTarget: ResourcePayload, Equatable {
     package static let kind: String = "backup-target"
@@ -16,6 +14,4 @@ package struct BackupTarget: ResourcePayload, Equatable {
     package var caCertificates: String?
 
     package init(address: String, password: String) { (self.address, self.password) = (address, password) }
-
-    package func validate() throws(SwarmError) {}
 }

@@ -1,0 +1,84 @@
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import VolumeEngines
+
+@Suite struct ResticDecisionTests {
+    private func snapshot(_ id: String, _ time: String, host: String = "a", _ tags: String...) -> ResticSnapshot {
+        ResticSnapshot(id: id, time: Timestamp("2026-\(time):00:00Z") ?? .zero, host: host, tags: tags)
+    }
+
+    private func expired(_ all: [ResticSnapshot], _ keep: String, sparing: [String] = []) throws -> [String] {
+        ResticSnapshot.expired(all, keeping: try #require(BackupRetention(keep)), sparing: sparing).map(\.id)
+    }
+
+    @Test func `retention keeps the newest snapshot of each period`() throws {
+        // 2 March is a Monday.
+        let all = [
+            snapshot("1", "02-27T10"), snapshot("2", "02-28T10"), snapshot("3", "03-01T23"), snapshot("4", "03-02T01"),
+            snapshot("5", "03-02T09"),
+        ]
+        #expect(try expired(all, "2") == ["1", "2", "3"])
+        #expect(try expired(all, "3d") == ["1", "4"])
+        #expect(try expired(all, "2w") == ["1", "2", "4"])
+        #expect(try expired(all, "2h,2m") == ["1", "3"])
+        #expect(try expired(all, "1y", sparing: ["2"]) == ["1", "3", "4"])
+    }
+
+    @Test func `repeated and rejected snapshots do not count`() throws {
+        let all = [
+            snapshot("1", "03-01T01"), snapshot("2", "03-01T02", "operation=x"),
+            snapshot("3", "03-01T03", "operation=x"),
+            snapshot("4", "03-01T04"), snapshot("5", "03-01T05", "rejects=4"), snapshot("6", "03-01T06", "rejects=0"),
+        ]
+        #expect(try expired(all, "2") == ["2", "4", "6"])
+    }
+
+    @Test func `the latest snapshot is this swarm's, and a prefix must be unique`() throws {
+        let all = [snapshot("ab", "03-01T01"), snapshot("ac", "03-01T02", host: "b")]
+        func choose(_ asked: String?, _ swarm: String = "a") throws -> String {
+            try ResticSnapshot.choose(asked, from: all, swarm: swarm, subject: "db").id
+        }
+        #expect(try [choose(nil), choose("latest", "new"), choose("AC")] == ["ab", "ac", "ac"])
+        #expect(throws: SwarmError(.invalidArgument, "")) { try choose("a") }
+        for unknown in ["f", ""] { #expect(throws: SwarmError(.notFound, "")) { try choose(unknown) } }
+    }
+
+    @Test func `a stack's name cannot add a tag`() {
+        let tags = ResticSnapshot.tags(volume: "db", stack: "é,volume=x %", mode: .stop, operation: "1", bytes: nil)
+        #expect(!tags.joined().contains(","))
+        #expect(ResticSnapshot(id: "", time: .zero, host: "", tags: tags).stack == "é,volume=x %")
+    }
+
+    @Test func `only a storage that answers says that a repository is missing`() {
+        func kind(_ reason: String) -> ResticFailure.Kind {
+            ResticFailure.kind(of: ["Fatal: unable to open config file: " + reason, "Is there a repository at"])
+        }
+        #expect(kind("Stat: The specified bucket does not exist") == .missing)
+        #expect(kind("Stat: The access key ID you provided does not exist in our records.") == .credentials)
+        #expect(kind("Stat: dial tcp: lookup s3: no such host") == .unreachable)
+        #expect(kind("context canceled") == .unknown)
+    }
+
+    @Test func `errors hold no secret`() {
+        var target = BackupTarget(address: "rest:https://u:hunter2@host/", password: "sesame")
+        target.environment = ["AWS_SECRET_ACCESS_KEY": "swordfish"]
+        let failure = ResticFailure(kind: .unreachable, lines: ["dial tcp u:hunter2@host sesame swordfish"])
+        let text = failure.error("store", target, node: "n").description
+        #expect(text.hasSuffix("Check rest:https://u:***@host/ (restic: dial tcp u:***@host *** ***)"))
+    }
+
+    @Test func `a run is given up without progress, but not while it waits for its stream`() {
+        func at(_ seconds: Int) -> Instant { .zero + .seconds(seconds) }
+        var watch = ResticWatch(ResticLimits(), at: .zero)
+        #expect(watch.check(total: 9, starvedAt: nil, at: at(49)) == nil)
+        #expect(watch.check(total: 9, starvedAt: nil, at: at(50)) == .unreachable)
+        _ = watch.read(output: #"{"message_type":"status","bytes_done":1}"#, at: at(50))
+        #expect(watch.check(total: 1 << 20, starvedAt: nil, at: at(340)) == nil)
+        _ = watch.read(output: #"{"message_type":"status","bytes_done":1,"seconds_elapsed":600}"#, at: at(600))
+        #expect(watch.check(total: 1 << 20 + 999, starvedAt: nil, at: at(640)) == .stalled(.seconds(300)))
+        #expect(watch.check(total: 0, starvedAt: 5, at: at(1000)) == nil)
+        #expect(watch.check(total: 0, starvedAt: 5, at: at(4600)) == .silentCommand(.seconds(3600)))
+    }
+}
