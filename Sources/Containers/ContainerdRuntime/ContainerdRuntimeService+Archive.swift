@@ -129,6 +129,8 @@ extension ContainerdRuntimeService {
         _ containerID: String, _ path: String, keepsKinds: Bool,
         _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) async throws(SwarmError) {
+        keepThawed(containerID)
+        defer { table[containerID].operations.thawedCalls -= 1 }
         try await withTree(of: containerID) { tree in
             try await tree.write(path, container: containerID, keepsKinds: keepsKinds, archive)
         }

@@ -189,6 +189,7 @@ extension ContainerdRuntimeService {
 
     /// Starts the process of a task that containerd has, and notes it.
     func startProcess(of containerID: String) async throws(SwarmError) -> Int {
+        interruptHolds(by: containerID)
         let pid: Int
         do throws(SwarmError) { pid = try await client.startProcess(containerID) } catch {
             // The answer may be lost, or the previous daemon's call may have come first.
@@ -216,6 +217,8 @@ extension ContainerdRuntimeService {
     private func kill(_ containerID: String, signal: String, isUrgent: Bool) async throws(SwarmError) {
         _ = try table.record(of: containerID)
         let number = try SignalName.number(signal)
+        // A frozen process handles no signal.
+        if table[containerID].isPaused { interruptHolds(by: containerID) }
         let state = table[containerID].state
         // First, for the process may have ended before containerd has answered.
         if table[containerID].pid != nil {
@@ -244,6 +247,8 @@ extension ContainerdRuntimeService {
         _ containerID: String, signal: String?, gracePeriod: Duration?
     ) async throws(SwarmError) {
         guard let record = table[containerID].record else { return }
+        keepThawed(containerID)
+        defer { table[containerID].operations.thawedCalls -= 1 }
         let gracePeriod = gracePeriod ?? .seconds(10)
         // Two signals by way of containerd may take longer than this.
         let isUrgent = gracePeriod < .seconds(1)
@@ -341,6 +346,7 @@ extension ContainerdRuntimeService {
     func discard(_ id: String) async {
         table[id].operations.deletions += 1
         defer { table[id].operations.deletions -= 1 }
+        if table[id].isPaused { interruptHolds(by: id) }
         await client.killTask(id)
         // If containerd could not kill it, it must still not outlive its record and its files.
         _ = runc.process(of: id)?.signal(SIGKILL)

@@ -31,6 +31,7 @@ package actor ContainerdRuntimeService {
     /// Kept up by events, so that looking at a container asks nobody.
     var table = ContainerTable()
     var execs = ExecTable()
+    var writerHolds: [String: WriterHold] = [:]
     /// Stopped containers whose records cannot be read. They are not listed, and their files are kept.
     private(set) var unreadable: Set<String> = []
     var isReleasing = false

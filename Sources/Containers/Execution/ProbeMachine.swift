@@ -22,6 +22,8 @@ package struct ProbeMachine: Sendable {
         case changed(ProbeChange)
         case finished(run: UInt64, ProbeOutcome)
         case deadlineReached
+        /// All containers that a backup has frozen now. They keep their verdicts, and are probed when they thaw.
+        case frozen(containers: Set<String>)
     }
 
     package enum Effect: Sendable, Equatable {
@@ -60,6 +62,7 @@ package struct ProbeMachine: Sendable {
     /// A connection's timeout, or the start of the next probe. Queued checks and running commands have no deadline.
     private var deadlines = DeadlineQueue()
     private var queue = ProbeQueue()
+    private var frozen: Set<String> = []
 
     package init() {}
 
@@ -95,6 +98,13 @@ package struct ProbeMachine: Sendable {
         case .changed(.remove(let id)):
             effects += interrupt(id)
             entries[id] = nil
+        case .frozen(let containers):
+            let changed: Set<String> = exchange(&frozen, with: containers).symmetricDifference(containers)
+            for id in targetIDs where entries[id]?.target.containerID.map(changed.contains) == true {
+                effects += interrupt(id)
+                entries[id]?.position = 0
+                enqueue(id)
+            }
         case .finished(let run, let outcome):
             if let id = queue.finish(run), entries[id]?.run == run { effects += record(outcome, of: id, at: now) }
         case .deadlineReached:
@@ -120,7 +130,7 @@ package struct ProbeMachine: Sendable {
     }
 
     private mutating func enqueue(_ id: ObjectID) {
-        guard let entry = entries[id] else { return }
+        guard let entry = entries[id], entry.target.containerID.map(frozen.contains) != true else { return }
         queue.append(id, service: entry.target.serviceID, isCommand: entry.check.isCommand)
     }
 

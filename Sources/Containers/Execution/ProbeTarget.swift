@@ -66,6 +66,7 @@ package struct ProbeTarget: Sendable, Equatable {
     package var settings: ProbeSettings
 
     var isExternal: Bool { if case .external = location { true } else { false } }
+    var containerID: String? { if case .container(let id, _, _) = location { id } else { nil } }
 
     package init(name: String, serviceID: ObjectID, location: Location, settings: ProbeSettings) {
         (self.name, self.serviceID, self.location, self.settings) = (name, serviceID, location, settings)

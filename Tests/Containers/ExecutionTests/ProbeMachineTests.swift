@@ -72,6 +72,16 @@ import Testing
         #expect(try wake() == .seconds(1))
     }
 
+    @Test mutating func `a frozen container keeps its verdict, and is probed when it thaws`() throws {
+        try set("a", .ready, ["tcp": "80", "failures": "1"])
+        send(.frozen(containers: ["a"]))
+        answer(.failed("timed out"))
+        #expect(cancelled.count == 1 && reports.isEmpty && running.isEmpty && machine.deadline == nil)
+        send(.frozen(containers: []))
+        answer(.failed("refused"))
+        #expect(reports == ["a tcp 80: refused"])
+    }
+
     @Test mutating func `a starting target is probed often at first, and never less often than the interval`() throws {
         try set("a", .starting)
         #expect(running.count == 1)

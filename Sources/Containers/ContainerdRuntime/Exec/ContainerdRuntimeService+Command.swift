@@ -7,7 +7,7 @@ package struct CommandResult: Sendable, Equatable {
     package static let outputBytesMax = 4096
 
     package var exitCode: Int
-    /// The beginning of its standard output and error.
+    /// The beginning of its standard output and error, or the end of a streamed command's errors.
     package var output: String
 
     package init(exitCode: Int, output: String) { (self.exitCode, self.output) = (exitCode, output) }
@@ -23,6 +23,8 @@ extension ContainerdRuntimeService {
     ///
     /// Cancelling the calling task ends the command and its children. The call throws if the command cannot start.
     package func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult {
+        keepThawed(containerID)
+        defer { table[containerID].operations.thawedCalls -= 1 }
         let (info, work) = try await startCommand(command, in: containerID, isCheck: false, causesEvent: false)
         let outcome = await withTaskCancellationHandler {
             await work.value
@@ -31,6 +33,43 @@ extension ContainerdRuntimeService {
         }
         guard case .exited(let result) = outcome else { throw SwarmError(.unavailable, Self.lostExit) }
         return result
+    }
+
+    /// Runs a command and hands on its output, as fast as `deliver` takes it. The result has the end of its errors.
+    ///
+    /// The command and its children are ended if `deliver` throws or the task is cancelled.
+    package func streamCommand(
+        _ command: [String], in containerID: String, to deliver: @Sendable ([UInt8]) async throws(SwarmError) -> Void
+    ) async throws(SwarmError) -> CommandResult {
+        let execID = try await exec(containerID, ExecRequest(command: command))
+        execs[execID]?.causesEvent = false
+        // So the next daemon ends it, if this one crashes.
+        execs[execID]?.isCheck = true
+        defer { execs[execID] = nil }
+        let streams = try await startExec(execID, ExecStart())
+        defer { streams.detach() }
+        var errors: [UInt8] = []
+        do {
+            var chunks = streams.output.makeAsyncIterator()
+            while let (stream, bytes) = try await chunks.next(isolation: self) {
+                if stream == .stderr {
+                    errors = (errors + bytes).suffix(CommandResult.outputBytesMax)
+                } else {
+                    try await deliver(bytes)
+                }
+            }
+            // A cancelled stream ends like a complete one.
+            try Task.checkCancellation()
+            // The command may have closed its output, and still run.
+            while execs[execID]?.info.isRunning == true { try await Self.awaitTurn() }
+        } catch {
+            if let info = execs[execID]?.info { await Task { await self.terminate(info) }.value }
+            throw error as? SwarmError ?? SwarmError(.unavailable, "the command was interrupted")
+        }
+        guard let entry = execs[execID], entry.exitedAt != nil, let exitCode = entry.info.exitCode else {
+            throw SwarmError(.unavailable, Self.lostExit)
+        }
+        return CommandResult(exitCode: exitCode, output: String(decoding: errors, as: UTF8.self))
     }
 
     /// Runs a check. As in Docker, its timeout begins when its process has started. Cancelling the task ends it.

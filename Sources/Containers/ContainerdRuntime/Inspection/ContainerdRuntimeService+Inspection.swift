@@ -78,6 +78,10 @@ extension ContainerdRuntimeService {
         guard table[containerID].isPaused else {
             throw SwarmError(.conflict, "Container \(containerID) is not paused")
         }
+        keepThawed(containerID)
+        defer { table[containerID].operations.thawedCalls -= 1 }
+        // A backup had frozen it, of which containerd knows nothing.
+        guard table[containerID].isPaused else { return }
         try await containerd("Tasks.Resume") { try await client.resume(containerID) }
         // A signal that waited for this may have ended it before containerd answered.
         if table[containerID].resumed() { watchHealth(of: containerID) }

@@ -61,6 +61,15 @@ struct ControlGroup: Sendable {
         file("freezer", "freezer.state") == "FROZEN\n" || table("", "cgroup.events")["frozen"] == 1
     }
 
+    /// The freezer of the container's whole group. An init system moves itself to a group below it.
+    func freezer(of containerID: String) -> Freezer? {
+        let isUnified: Bool = paths["freezer"] == nil
+        let parts: [Substring] = paths[isUnified ? "" : "freezer"]?.split(separator: "/") ?? []
+        guard let end = parts.firstIndex(where: { $0 == containerID }) else { return nil }
+        let path: String = parts[...end].joined(separator: "/")
+        return Freezer(directory: mount + (isUnified ? "/" : "/freezer/") + path, isUnified: isUnified)
+    }
+
     // MARK: Counters
 
     func fill(_ statistics: inout ContainerStatistics) {

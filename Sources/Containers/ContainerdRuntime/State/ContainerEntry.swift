@@ -30,6 +30,8 @@ struct ContainerEntry: Sendable {
         /// No exec may start while this is set.
         var isPausing = false
         var isChangingLimits = false
+        /// Stops, hooks and other calls during which a backup must not freeze the container.
+        var thawedCalls = 0
     }
 
     /// The task of a run that has ended. It holds a shim, a mount and a control group until it is deleted.

@@ -21,12 +21,19 @@ final class ReadinessMonitor {
     private var runs: [UInt64: Task<Void, Never>] = [:]
     private var timer: (at: Instant, cancel: CancelTimer)?
     private var counters: [String: Counter] = [:]
+    private var frozen: [ObjectID: Set<String>] = [:]
 
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
     func apply(_ change: ProbeChange) {
         step(.changed(change))
         updateGauges()
+    }
+
+    /// Suspends the probes of the containers that a backup freezes, until it names others or none.
+    func setFrozen(_ containers: Set<String>, by operation: ObjectID) {
+        frozen[operation] = containers.isEmpty ? nil : containers
+        step(.frozen(containers: Set(frozen.values.joined())))
     }
 
     /// The next session's agent lists its targets again.
