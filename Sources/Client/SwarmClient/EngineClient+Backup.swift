@@ -1,3 +1,4 @@
+package import APITypes
 import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
@@ -17,6 +18,12 @@ extension EngineClient {
         } catch {
             throw SwarmError(.unavailable, "failed to receive the backup from \(host)", cause: "\(error)")
         }
+    }
+
+    /// Has the daemon send the encrypted file to a backup target.
+    package func backup(to target: String, passphrase: [UInt8]) async throws(SwarmError) -> SwarmBackupUpload {
+        try Self.decode(
+            try await bytes(.post, "/swarmd/backup/upload", ["target": target], headers: [Self.header(passphrase)]))
     }
 
     package func restore(from file: FileBytes, passphrase: [UInt8], _ query: Query) async throws(SwarmError)

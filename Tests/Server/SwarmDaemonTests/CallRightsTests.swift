@@ -26,7 +26,7 @@ struct CallRightsTests {
         "peering.directory", "task.file",
     ]
     private static let forManagers = Set(
-        ["audit.fetch", "ca.follow", "task.logs"]
+        ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list"]
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
@@ -67,7 +67,7 @@ struct CallRightsTests {
                 #expect(calls == Self.open.union(Self.forNodes).union(Self.forStoredNodes).union(Self.forManagers))
                 let listener = try #require(cluster.network.listeners[host.address])
                 #expect(listener.openCalls == Self.open)
-                #expect(listener.slowCalls == ["images.read", "nodes.stream", "task.logs"])
+                #expect(listener.slowCalls == ["images.read", "nodes.backups.list", "nodes.stream", "task.logs"])
                 for call in calls {
                     for caller in Caller.allCases {
                         // No handler that changes anything accepts this body.

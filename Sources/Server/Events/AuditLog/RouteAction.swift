@@ -29,6 +29,7 @@ package struct RouteAction: Sendable, Equatable {
         "POST /images/create": ("image", "pull"),
         "POST /secrets/{id}/matches": ("secret", "compare"),
         "POST /swarmd/backup": ("swarm", "backup"),
+        "POST /swarmd/backup/upload": ("swarm", "backup"),
         "POST /swarmd/restore": ("swarm", "restore"),
     ]
 

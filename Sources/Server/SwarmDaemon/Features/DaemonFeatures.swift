@@ -18,6 +18,7 @@ enum DaemonFeatures {
         EncryptionFeature.self,
         ClusterPeering.self,
         BackupFeature.self,
+        VolumeBackupFeature.self,
         DoctorFeature.self,
         ExplainRoute.self,
         // Its map shows what the network policies refuse.

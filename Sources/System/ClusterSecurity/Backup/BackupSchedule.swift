@@ -5,8 +5,9 @@ package struct BackupSettings: Sendable, Equatable {
     package static let intervalMin: Duration = .seconds(1)
     package static let keepRange = 1...10_000
 
-    /// Nil turns scheduled backups off.
+    /// Scheduled backups go to the directory and to the backup target of this name. Without either there are none.
     package var directory: String?
+    package var target: String?
     package var passphraseFile: String?
     package var interval: Duration = .seconds(12 * 3600)
     package var keep = 14
@@ -14,8 +15,9 @@ package struct BackupSettings: Sendable, Equatable {
     package init() {}
 
     package func validate() throws(SwarmError) {
-        guard directory != nil, passphraseFile == nil else { return }
-        throw SwarmError(.invalidArgument, "--backup-dir needs --backup-passphrase-file: backups are always encrypted")
+        guard directory != nil || target != nil, passphraseFile == nil else { return }
+        let flag: String = directory == nil ? "--backup-target" : "--backup-dir"
+        throw SwarmError(.invalidArgument, "\(flag) needs --backup-passphrase-file: backups are always encrypted")
     }
 }
 

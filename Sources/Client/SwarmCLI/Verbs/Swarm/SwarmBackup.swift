@@ -1,3 +1,4 @@
+import APITypes
 import Glibc
 import SwarmClient
 import SwarmCore
@@ -9,12 +10,19 @@ enum SwarmBackup {
     private static let passphraseFlag = Flag(
         "passphrase-file", .string, "File that holds the backup's passphrase, or \"-\" for standard input (required)"
     ).offering(.files)
+    private static let lagWarning =
+        "Warning: no quorum confirmed this manager's state, so the backup may lag behind the latest changes."
 
     static let backup = Command(
-        "backup", "Write the swarm's state to an encrypted file", usage: "[OPTIONS] FILE", arguments: .exactly(1),
-        flags: [passphraseFlag]
+        "backup", "Write the swarm's state to an encrypted file", usage: "[OPTIONS] [FILE]", arguments: .atMost(1),
+        flags: [passphraseFlag, Flag("target", .string, "Send the file to this backup target instead of writing FILE")]
     ) { invocation in
-        let path = invocation.arguments[0]
+        if let target = invocation.flag("target"), invocation.arguments.isEmpty {
+            return try await send(to: target, invocation)
+        }
+        guard let path = invocation.arguments.first, invocation.flag("target") == nil else {
+            throw CommandFailure("give either a FILE or --target NAME")
+        }
         guard path != "-", LocalFile.isPlain(path) != false else {
             throw CommandFailure("cannot write the backup to \(path): it must be a regular file")
         }
@@ -36,10 +44,7 @@ enum SwarmBackup {
                 "the daemon at \(invocation.client.host) cannot take backups: upgrade it, or ask an upgraded manager")
         }
         try PrivateFile.write(file, to: path)
-        if mayLag {
-            invocation.console.complain(
-                "Warning: no quorum confirmed this manager's state, so the backup may lag behind the latest changes.")
-        }
+        if mayLag { invocation.console.complain(lagWarning) }
         invocation.console.print("Backup written to \(path) (\(file.count) bytes).")
     }
 
@@ -65,6 +70,19 @@ enum SwarmBackup {
         let report = try await invocation.client.restore(
             from: FileBytes(descriptor: descriptor), passphrase: passphrase, query)
         show(report, invocation)
+    }
+
+    private static func send(to target: String, _ invocation: Invocation) async throws {
+        let upload = try await invocation.client.backup(to: target, passphrase: try passphrase(invocation))
+        if upload.mayLag { invocation.console.complain(lagWarning) }
+        invocation.console.print(
+            """
+            Backup sent to \(target) as snapshot \(upload.snapshot) (\(upload.bytes) bytes).
+
+            To get the file for 'swarmctl swarm restore', run this with the target's password and credentials:
+
+                \(upload.fetchCommand.printable)
+            """)
     }
 
     /// Only an earlier backup or an empty file. Replacing the passphrase file would make every backup useless.

@@ -4,7 +4,9 @@ import SwarmCore
 
 /// `swarmctl volume …`.
 enum VolumeVerbs {
-    static let command = Command("volume", "Manage volumes", children: [create, inspect, list, prune, remove])
+    static let command = Command(
+        "volume", "Manage volumes",
+        children: [VolumeBackupsVerb.command, create, inspect, list, prune, remove, BackupTargetVerbs.command])
 
     static let create = Command(
         "create", "Create a volume", usage: "[OPTIONS] [VOLUME]", arguments: .atMost(1),

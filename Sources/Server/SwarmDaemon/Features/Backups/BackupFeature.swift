@@ -9,6 +9,9 @@ struct BackupFeature: DaemonFeature {
         DaemonSetting("backup-dir", .value("DIR"), "Write scheduled backups here while this node is a manager") {
             $0.backups.directory = $1.nonEmpty
         },
+        DaemonSetting("backup-target", .value("NAME"), "Send scheduled backups to this backup target") {
+            $0.backups.target = $1.nonEmpty
+        },
         DaemonSetting("backup-passphrase-file", .value("FILE"), "File with the passphrase of scheduled backups") {
             $0.backups.passphraseFile = $1.nonEmpty
         },
@@ -31,6 +34,7 @@ struct BackupFeature: DaemonFeature {
 
     let backups: Backups
     private let scheduled: ScheduledBackups
+    private let uploads: SwarmBackupUploads
 
     nonisolated static func validate(_ configuration: DaemonConfiguration) throws(SwarmError) {
         try configuration.backups.validate()
@@ -39,13 +43,21 @@ struct BackupFeature: DaemonFeature {
     init(_ node: NodeParts) {
         backups = Backups(node.context, node.driver, node.lifecycle)
         scheduled = ScheduledBackups(node.context.configuration.backups, backups, node.context)
+        uploads = SwarmBackupUploads(node.context.configuration.backups, backups, node)
     }
 
-    func addRoutes(to router: inout Router, _ api: NodeAPI) { BackupRoutes(backups, scheduled).add(to: &router) }
-    func run(_ api: NodeAPI) async { await scheduled.run() }
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
+        BackupRoutes(backups, scheduled, uploads).add(to: &router)
+    }
+
+    func run(_ api: NodeAPI) async {
+        async let sending: Void = uploads.run()
+        await scheduled.run()
+        await sending
+    }
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
-        state.backupError = scheduled.status.error
+        state.backupError = scheduled.status.error ?? uploads.status?.error
         return []
     }
 }

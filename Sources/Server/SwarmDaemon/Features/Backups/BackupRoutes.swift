@@ -1,3 +1,4 @@
+import APITypes
 import ClusterSecurity
 import EngineHTTP
 import FoundationEssentials
@@ -7,7 +8,7 @@ import SwarmCore
 import SwarmNode
 import Synchronization
 
-/// `POST /swarmd/backup`, `GET /swarmd/backup/schedule` and `POST /swarmd/restore`.
+/// `POST /swarmd/backup` and `/swarmd/backup/upload`, `GET /swarmd/backup/schedule` and `POST /swarmd/restore`.
 final class BackupRoutes: Sendable {
     /// Holds the passphrase in Base64. A header keeps it out of URLs, which proxies log.
     static let passphraseHeader = "X-Swarmd-Passphrase"
@@ -16,16 +17,25 @@ final class BackupRoutes: Sendable {
 
     private let backups: Backups
     private let schedule: ScheduledBackups
+    private let uploads: SwarmBackupUploads
     private let operations = Mutex(0)
 
-    init(_ backups: Backups, _ schedule: ScheduledBackups) { (self.backups, self.schedule) = (backups, schedule) }
+    init(_ backups: Backups, _ schedule: ScheduledBackups, _ uploads: SwarmBackupUploads) {
+        (self.backups, self.schedule, self.uploads) = (backups, schedule, uploads)
+    }
 
     func add(to router: inout Router) {
         router.on(.POST, "/swarmd/backup", access: .admin) { request in
             try await self.limited { try await self.backUp(request) }
         }
+        router.on(.POST, "/swarmd/backup/upload", access: .admin) { request in
+            let (passphrase, target) = (try Self.passphrase(of: request), request.value("target") ?? "")
+            return try await self.limited { try .report(await self.uploads.send(to: target, passphrase)) }
+        }
         router.on(.GET, "/swarmd/backup/schedule", access: .admin) { _ in
-            try .report(await self.schedule.status)
+            var status = await self.schedule.status
+            status.target = await self.uploads.status
+            return try .report(status)
         }
         router.on(.POST, "/swarmd/restore", access: .admin) { request in
             try await self.limited { try await self.restore(from: request) }

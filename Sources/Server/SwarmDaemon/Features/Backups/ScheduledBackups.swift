@@ -14,11 +14,13 @@ final class ScheduledBackups {
         var lastSuccess: Timestamp?
         /// Why the latest attempt failed; nil after a success.
         var error: String?
+        var target: SwarmBackupUploads.Status?
 
         enum CodingKeys: String, CodingKey {
             case directory = "Directory"
             case lastSuccess = "LastSuccess"
             case error = "Error"
+            case target = "Target"
         }
     }
 
@@ -67,12 +69,20 @@ final class ScheduledBackups {
             } catch {
                 self.error = error.description
                 logger.error("scheduled backup failed", metadata: ["error": "\(error)"])
-                Counter("swarmd_backup_failures_total", help: "Scheduled backups that failed.").increment()
+                Self.countFailure()
             }
         }
+        Self.showLastSuccess(current?.schedule.succeededAt)
+    }
+
+    static func countFailure() {
+        Counter("swarmd_backup_failures_total", help: "Scheduled backups that failed.").increment()
+    }
+
+    static func showLastSuccess(_ time: Timestamp?) {
         Meter(
             "swarmd_backup_last_success_timestamp_seconds", help: "Time of the newest scheduled backup; 0 if none."
-        ).set(Double(current?.schedule.succeededAt?.seconds ?? 0))
+        ).set(Double(time?.seconds ?? 0))
     }
 
     private func write(

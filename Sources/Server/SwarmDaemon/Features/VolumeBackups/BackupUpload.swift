@@ -1,0 +1,102 @@
+import ContainerdRuntime
+import Ports
+import SwarmCore
+import SwarmModel
+import VolumeEngines
+
+/// Makes one backup's snapshots, and then applies its retention.
+struct BackupUpload: Sendable {
+    private static let maximumErrorLength: Int = 600
+
+    let job: VolumeJob
+    let settings: VolumeBackupSettings
+    let repository: ResticRepository
+    let progress: VolumeBackupRunner.Progress
+
+    func send(
+        _ sources: [VolumeBackupRunner.Source], from staging: BackupStaging
+    ) async throws(SwarmError) -> VolumeStepResult {
+        guard await staging.isComplete else {
+            throw SwarmError(.failedPrecondition, "the staged copy is gone, or the node has restarted. Try again")
+        }
+        var result = VolumeStepResult()
+        for source in sources {
+            let path: String = staging.path(of: source)
+            let bytes: Int64? = try await BlockingWork.run { BackupStaging.size(of: path) }
+            result.snapshots[source.name] = try await repository.backUp(
+                source.name, in: staging.directory, host: job.swarmID, tags: tags(source, bytes: bytes),
+                progress: progress)
+        }
+        result.warning = await applyRetention(after: result)
+        return result
+    }
+
+    /// Runs the command once for each volume that a task of its service has.
+    func dump(
+        _ sources: [VolumeBackupRunner.Source], _ runtime: ContainerdRuntimeService
+    ) async throws(SwarmError) -> VolumeStepResult {
+        guard let command = settings.command else {
+            throw SwarmError(.invalidArgument, "the mode command needs a command. Set backup.command, or use --command")
+        }
+        var result = VolumeStepResult()
+        for source in sources {
+            let containers: [ContainerInfo] = try await runtime.containers()
+            guard let task = Self.task(of: settings.service, with: source.name, among: containers) else { continue }
+            result.snapshots[source.name] = try await repository.backUp(
+                file: source.name + "/" + ResticSnapshot.dumpName, host: job.swarmID, tags: tags(source, bytes: nil),
+                progress: progress
+            ) { input throws(SwarmError) in
+                let ending: CommandResult = try await runtime.streamCommand(["/bin/sh", "-c", command], in: task.id) {
+                    bytes throws(SwarmError) in try await input.write(bytes)
+                }
+                if let error = Self.failure(ending, in: task.name, hasOutput: await input.count > 0) { throw error }
+            }
+        }
+        let skipped: [String] = sources.map(\.name).filter { result.snapshots[$0] == nil }
+        let absence: String = "no running task of the command's service has " + skipped.joined(separator: ", ")
+        guard !result.snapshots.isEmpty else {
+            throw SwarmError(.failedPrecondition, absence + ". Start the service, or use the mode pause")
+        }
+        let warnings: [String] = [skipped.isEmpty ? nil : "not saved: " + absence, await applyRetention(after: result)]
+            .compactMap(\.self)
+        result.warning = warnings.isEmpty ? nil : warnings.joined(separator: "; ")
+        return result
+    }
+
+    /// Only the service's own task will do: the right to run the command was checked for that service.
+    static func task(of service: ObjectID?, with volume: String, among containers: [ContainerInfo]) -> ContainerInfo? {
+        containers.first { container in
+            container.state == .running && container.request?.standalone == nil && service != nil
+                && container.labels["com.docker.swarm.service.id"] == service
+                && container.mounts.contains { $0.type == "volume" && $0.name == volume }
+        }
+    }
+
+    static func failure(_ ending: CommandResult, in task: String, hasOutput: Bool) -> SwarmError? {
+        guard ending.exitCode != 0 || !hasOutput else { return nil }
+        let errors: Substring = ending.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            .suffix(maximumErrorLength)
+        let fault: String =
+            ending.exitCode == 0 ? "wrote nothing to its standard output" : "exited with status \(ending.exitCode)"
+        return SwarmError(
+            .failedPrecondition, "the backup command in \(task) \(fault), so nothing was saved",
+            cause: errors.isEmpty ? nil : String(errors))
+    }
+
+    private func tags(_ source: VolumeBackupRunner.Source, bytes: Int64?) -> [String] {
+        ResticSnapshot.tags(
+            volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes)
+    }
+
+    /// Returns a warning if it fails: the new snapshots are good all the same.
+    private func applyRetention(after result: VolumeStepResult) async -> String? {
+        guard let keep = settings.keep else { return nil }
+        progress(VolumeProgress("removing old snapshots"))
+        do throws(SwarmError) {
+            try await repository.forget(
+                result.snapshots.keys.map(ResticSnapshot.tags(volume:)), of: job.swarmID, keeping: keep,
+                sparing: result.snapshots.values.map(\.id))
+            return nil
+        } catch { return "old snapshots were not removed, and the next backup tries again: \(error)" }
+    }
+}

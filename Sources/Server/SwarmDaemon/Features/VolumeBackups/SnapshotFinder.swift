@@ -1,0 +1,93 @@
+import ContainerdRuntime
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import VolumeEngines
+
+/// Finds a volume's snapshots on a manager. It needs no record, so it works in a new swarm too.
+struct SnapshotFinder: Sendable {
+    struct Found: Sendable, Equatable {
+        var target: String
+        var id: String
+        var time: Timestamp
+        var stack: String?
+        var isDump: Bool
+    }
+
+    struct Query: Codable, Sendable {
+        var volume: String
+        var targetName: String
+        var target: BackupTarget
+    }
+
+    static let call = NodeCall<AnyManager, Query, [ResticSnapshot]>(
+        "nodes.backups.list", since: .volumes, isSlow: true, request: .json(maximumBytes: 1 << 20), response: .json)
+    /// Of a node's response. The oldest are left out.
+    private static let maximumSnapshots: Int = 2000
+    /// Each restic takes about 100 MB to derive its key, and any viewer may ask for a list.
+    private static let listings = Turnstile(limit: 2)
+
+    private let api: NodeAPI
+
+    init(_ api: NodeAPI) { self.api = api }
+
+    func find(
+        volume: String, target: String?, snapshot: String?, in store: ObjectStore
+    ) async throws(SwarmError) -> Found {
+        let name: String = try Self.targetName(target, for: volume, in: store)
+        let all: [ResticSnapshot] = try await snapshots(of: volume, at: name, in: store)
+        let chosen: ResticSnapshot = try ResticSnapshot.choose(
+            snapshot, from: all, swarm: store.cluster?.id, subject: "volume \(volume) at backup target \(name)")
+        return Found(target: name, id: chosen.id, time: chosen.time, stack: chosen.stack, isDump: chosen.isDump)
+    }
+
+    /// The target that was asked for, or else the services', the last one used, or the only one.
+    static func targetName(_ asked: String?, for volume: String, in store: ObjectStore) throws(SwarmError) -> String {
+        if let asked, !asked.isEmpty { return try store.backupTargetResource(named: asked).spec.name }
+        let used: [CustomResource] = targets(usedBy: volume, in: store)
+            .compactMap { store.resource(ofKind: BackupTarget.kind, named: $0) }
+        let all: [String] = store.resources(ofKind: BackupTarget.kind).map(\.spec.name).sorted()
+        if let name = used.first?.spec.name ?? (all.count == 1 ? all.first : nil) { return name }
+        throw SwarmError(
+            .invalidArgument,
+            all.isEmpty
+                ? "the swarm has no backup target. Add one with 'swarmctl volume target add'"
+                : "choose the backup target of volume \(volume) with --target: \(all.joined(separator: ", "))")
+    }
+
+    /// The complete snapshots, oldest first.
+    ///
+    /// The volume's node is asked for a directory, which this manager may not have, and if restic is missing here. It
+    /// gets the secrets only of a target that the volume uses.
+    func snapshots(of volume: String, at name: String, in store: ObjectStore) async throws(SwarmError)
+        -> [ResticSnapshot]
+    {
+        let target = try store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self)
+        let query = Query(volume: volume, targetName: name, target: target)
+        if target.isDirectory || ResticRepository.installedProgram == nil, let node = store.volumes[volume]?.node,
+            store.nodes[node] != nil, !store.isNodeDown(node),
+            Self.targets(usedBy: volume, in: store).contains(where: { $0.lowercased() == name.lowercased() }),
+            case .success(let found) = await api.node.nodeCalls.call(Self.call, on: node, query, timeout: .seconds(20))
+        {
+            return found
+        }
+        return try await Self.list(query, api.node.context, limit: .max)
+    }
+
+    static func list(
+        _ query: Query, _ context: NodeContext, limit: Int = maximumSnapshots
+    ) async throws(SwarmError) -> [ResticSnapshot] {
+        let repository: ResticRepository = try context.repository(query.targetName, query.target)
+        return try await listings.pass(query.targetName) { () throws(SwarmError) in
+            try await repository.snapshots(ofVolume: query.volume).suffix(limit)
+        }
+    }
+
+    private static func targets(usedBy volume: String, in store: ObjectStore) -> [String] {
+        let record: TrackedVolume? = store.volumes[volume]
+        let results: [BackupResult] = [record?.lastGoodBackup].compactMap(\.self) + (record?.backups ?? []).reversed()
+        return store.volumes.users(of: volume).compactMap { store.services[$0.service]?.spec.options.backupTarget }
+            + results.map(\.target)
+    }
+}

@@ -1,0 +1,50 @@
+import APITypes
+import EngineHTTP
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import VolumeEngines
+
+/// `GET /swarmd/volumes/{name}/backups`: the repository's snapshots, and the record's failed attempts.
+enum SnapshotListRoute {
+    static func add(to router: inout Router, _ api: NodeAPI) {
+        router.on(.GET, "/swarmd/volumes/{name}/backups", access: .viewer, stacks: .filtered) { request in
+            let (volume, principal, store) = (request.capture("name"), request.principal, try await api.read())
+            let record: TrackedVolume? = store.volumes[volume]
+            let unknown = SwarmError(.notFound, "no such volume: \(volume)")
+            if let record, !principal.covers(stack: record.stack) { throw unknown }
+            let target: String = try SnapshotFinder.targetName(request.value("target"), for: volume, in: store)
+            var (snapshots, failure): ([ResticSnapshot], SwarmError?) = ([], nil)
+            do throws(SwarmError) {
+                snapshots = try await SnapshotFinder(api).snapshots(of: volume, at: target, in: store)
+            } catch { failure = error }
+            snapshots.removeAll { !principal.covers(stack: $0.stack) }
+            var list = merged(snapshots, record?.backups ?? [], target: target, swarm: store.cluster?.id)
+            if let failure, list.backups.isEmpty { throw failure }
+            if principal.stacks != nil, record == nil, snapshots.isEmpty { throw unknown }
+            list.error = failure?.description
+            return try .report(list)
+        }
+    }
+
+    static func merged(
+        _ snapshots: [ResticSnapshot], _ results: [BackupResult], target: String, swarm: ObjectID?
+    ) -> VolumeBackupList {
+        let results: [BackupResult] = results.filter { $0.target.lowercased() == target.lowercased() }
+        var entries: [VolumeBackupList.Entry] = snapshots.map { snapshot in
+            let result: BackupResult? = results.first { $0.snapshot.map(snapshot.id.hasPrefix) == true }
+            var entry = VolumeBackupList.Entry(id: snapshot.id, time: snapshot.time, mode: snapshot.mode ?? "")
+            (entry.bytes, entry.warning) = (result?.bytes ?? snapshot.bytes, result?.warning)
+            entry.otherSwarm = snapshot.host == swarm ? nil : snapshot.host
+            return entry
+        }
+        for result in results where result.error != nil {
+            var entry = VolumeBackupList.Entry(id: nil, time: result.startedAt, mode: result.mode.rawValue)
+            entry.error = result.error
+            entries.append(entry)
+        }
+        return VolumeBackupList(target: target, backups: entries.sorted { $0.time > $1.time })
+    }
+}
