@@ -14,6 +14,7 @@ enum DaemonFeatures {
         VolumeFeature.self,
         PersistedFileFeature.self,
         ExternalEndpointsRoute.self,
+        VolumeAPIFeature.self,
         NetworkPolicyFeature.self,
         EncryptionFeature.self,
         ClusterPeering.self,

@@ -1,0 +1,157 @@
+import APITypes
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Joins the swarm's records with the nodes' answers, as one caller may see them.
+struct VolumeStatusJoin {
+    private static let hiddenText: String = "not shown, because the volume shares tasks with another stack"
+
+    private let scope: VolumeScope
+    private let answers: NodeInventories
+    private let volumes: [String: [NodeInventories.OnNode<VolumeInventory.Volume>]]
+    private let oldCopies: [String: [NodeInventories.OnNode<VolumeInventory.OldCopy>]]
+    private var store: ObjectStore { scope.store }
+
+    init(_ scope: VolumeScope, _ answers: NodeInventories) {
+        (self.scope, self.answers, volumes, oldCopies) = (scope, answers, answers.volumes, answers.oldCopies)
+    }
+
+    /// Without a name: each volume that has a record, an old copy or an operation, or that a service names.
+    func list(name: String? = nil) -> VolumeStatusList {
+        var list = VolumeStatusList()
+        list.volumes = (name.map { [$0] } ?? allNames).compactMap(status(of:))
+        list.silentNodes = answers.silent.map(scope.hostname).sorted()
+        if !store.tracksVolumes {
+            list.warnings = ["volumes are not tracked until all nodes run this release: see `swarmctl swarm features`"]
+        }
+        return list
+    }
+
+    private var allNames: [String] {
+        var names: Set<String> = Set(store.volumes.all.map(\.name) + store.volumes.activeOperations.flatMap(\.names))
+        names.formUnion(oldCopies.keys)
+        names.formUnion(volumes.keys)
+        store.services.forEach { service in
+            names.formUnion(store.volumes.mounts(of: service.id).filter { !$0.isPerSlot }.map { $0.name(inSlot: 1) })
+        }
+        return names.sorted()
+    }
+
+    /// Nil if the caller sees nothing under the name.
+    private func status(of name: String) -> VolumeStatus? {
+        let record: TrackedVolume? = store.volumes[name]
+        let active: VolumeOperation? = store.volumes.activeOperation(on: name)
+        let copies = (volumes[name] ?? []).filter { scope.covers(name, reported: $0.item.stack) }
+        let old = (oldCopies[name] ?? []).filter { scope.covers(name, reported: $0.item.stack) }
+        var status = VolumeStatus(name: name, state: state(of: name, record, active))
+        let reported: String? = (copies.map(\.item.stack) + old.map(\.item.stack)).compactMap(\.self).first
+        status.stack = record.map(\.stack) ?? scope.stack(of: name, reported: reported ?? active?.stack)
+        status.users = users(of: name)
+        guard scope.principal.covers(stack: status.stack),
+            record != nil || active != nil || !copies.isEmpty || !old.isEmpty || !status.users.isEmpty
+        else { return nil }
+        status.operation = active.flatMap(status(of:))
+        status.oldCopies = old.map { VolumeStatus.OldCopy($0.item, node: scope.hostname($0.node)) }
+            .sorted { ($0.setAsideAt, $0.id) > ($1.setAsideAt, $1.id) }
+        // What the owner of missing data has under the name is not the current copy.
+        let current = copies.first { $0.node == record?.node && record?.isMissing == false }
+        status.size = current?.item.bytes
+        status.otherCopies = copies.filter { $0.node != current?.node }.map {
+            VolumeStatus.OtherCopy($0.item, node: scope.hostname($0.node))
+        }
+        if let record { add(record, to: &status) }
+        return status
+    }
+
+    private func add(_ record: TrackedVolume, to status: inout VolumeStatus) {
+        (status.nodeID, status.generation) = (record.node, record.copy.generation)
+        status.node = record.node.map { store.nodes[$0]?.displayName ?? record.hostname }
+        status.onLoss = store.lossPolicy(ofVolume: record.name)
+        let isShared: Bool = scope.isShared(record.name)
+        func shown(_ text: String) -> String { isShared ? Self.hiddenText : text }
+        func backup(_ result: BackupResult) -> VolumeStatus.Backup {
+            var backup = VolumeStatus.Backup(result)
+            (backup.error, backup.warning) = (backup.error.map(shown), backup.warning.map(shown))
+            return backup
+        }
+        status.failedMove = record.moveFailure.map {
+            .init(count: $0.count, time: $0.time, node: scope.hostname($0.target), error: shown($0.reason))
+        }
+        status.lastBackup = record.lastGoodBackup.map(backup)
+        status.failedBackup = record.backups.last.flatMap { $0.error == nil ? nil : backup($0) }
+    }
+
+    private func state(of name: String, _ record: TrackedVolume?, _ active: VolumeOperation?) -> VolumeStatus.State {
+        switch active?.action {
+        case .move: return .moving
+        case .backup: return .backingUp
+        case .restore: return .restoring
+        case nil: break
+        }
+        if record?.isExternal == true { return .external }
+        if store.volumes.isPerNode(name) { return .perNode }
+        guard let record else { return .untracked }
+        if store.isLost(record) { return record.node.map(store.isNodeDown) == true ? .lost : .missing }
+        return store.volumes.users(of: name).isEmpty ? .unused : record.hasData ? .ok : .new
+    }
+
+    /// Nil if the operation is another stack's.
+    func status(of operation: VolumeOperation) -> VolumeOperationStatus? {
+        let names: [String] = scope.names(in: operation)
+        guard !names.isEmpty else { return nil }
+        var status = VolumeOperationStatus(operation, node: scope.hostname(operation.node))
+        status.volumes = names
+        if operation.isActive {
+            status.progress = answers.byNode[operation.node]?.progress[operation.id].map { .init($0) }
+        } else if operation.action == .backup {
+            for name in names {
+                let result: BackupResult? = store.volumes[name]?.backups.last { $0.startedAt == operation.startedAt }
+                status.snapshots[name] = status.snapshots[name] ?? result?.snapshot
+                status.warning = status.warning ?? result?.warning
+            }
+        }
+        status.snapshots = status.snapshots.filter { names.contains($0.key) }
+        if operation.action != .backup || operation.backup?.mode == .stop {
+            for user in names.flatMap(users(of:)) where operation.runningServices.contains(user.serviceID) {
+                guard user.follows, user.isWanted, !status.interrupted.contains(where: { $0.name == user.name }) else {
+                    continue
+                }
+                status.interrupted.append(user)
+            }
+        }
+        if names.count < operation.volumes.count || names.contains(where: scope.isShared) {
+            status.cause = Self.hiddenText
+            status.error = status.error.map { _ in Self.hiddenText }
+            status.warning = status.warning.map { _ in Self.hiddenText }
+        }
+        return status
+    }
+
+    private func users(of name: String) -> [VolumeStatus.User] {
+        let followers: Set<ObjectID> = Set(store.followers(ofVolume: name).map(\.service))
+        var users: [VolumeStatus.User] = []
+        for mount in store.volumes.users(of: name) where scope.includes(service: mount.service) {
+            guard let spec = store.services[mount.service]?.spec else { continue }
+            // A service may mount a volume twice.
+            if let index = users.firstIndex(where: { $0.serviceID == mount.service && $0.slot == mount.slot }) {
+                if mount.mount.isWritable { users[index].isReadOnly = false }
+                continue
+            }
+            var tasks: [SwarmTask] = []
+            store.forEachTask(ofService: mount.service) { task in
+                if task.desiredState != .remove, mount.slot == nil || task.slot == mount.slot { tasks.append(task) }
+            }
+            var user = VolumeStatus.User(service: spec.name, serviceID: mount.service, slot: mount.slot)
+            (user.isReadOnly, user.follows) = (!mount.mount.isWritable, followers.contains(mount.service))
+            user.isWanted = !spec.isJob && (mount.slot == nil ? spec.isGlobal || spec.replicas > 0 : !tasks.isEmpty)
+            user.isRunning = tasks.contains { task in
+                task.status.state == .running && task.desiredState != .shutdown && !store.isNodeDown(task.nodeID ?? "")
+            }
+            let newest: SwarmTask? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+            if !user.isRunning, let error = newest?.status.err, !error.isEmpty { user.error = error }
+            users.append(user)
+        }
+        return users.sorted { $0.name < $1.name }
+    }
+}
