@@ -118,6 +118,7 @@ package struct Completion: Sendable {
         }
         // What is to be made has no name yet.
         nouns = command.name == "create" ? place.nouns.filter { $0 == .image } : place.nouns
+        if let noun = command.offers { nouns = [noun] }
         // Where both will do, a task goes by its identifier, which nobody types.
         if nouns == [.service, .task] { nouns = [.service] }
         words = place.words.filter { $0.hasPrefix(typed) }.map { Candidate($0) }
@@ -151,6 +152,8 @@ package enum Noun: String, Sendable, CaseIterable {
     case container = "CONTAINER"
     case image = "IMAGE"
     case volume = "VOLUME"
+    /// A volume on any node of the swarm.
+    case swarmVolume = "SWARM_VOLUME"
     case context = "CONTEXT"
 }
 

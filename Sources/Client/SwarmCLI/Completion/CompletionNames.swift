@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -39,6 +40,7 @@ enum CompletionNames {
             return images.flatMap { $0.repoTags ?? [] }.filter { !$0.contains("<none>") }
         case .volume:
             return try await client.json("/volumes")["Volumes"]?.elements.compactMap { $0["Name"]?.text } ?? []
+        case .swarmVolume: return try await client.volumeStatus(quick: true).volumes.map(\.name)
         case .task:
             let services = try await client.services()
             let nodes = try await client.nodes()

@@ -42,6 +42,8 @@ package struct Command: Sendable {
     package var isHidden = false
     /// False for a verb that never uses the invocation's client.
     package var usesDaemon = true
+    /// The names that completion proposes for its arguments; nil leaves it to the usage line.
+    package private(set) var offers: Noun?
     package var children: [Command] = []
     package var action: Action?
 
@@ -71,6 +73,11 @@ package struct Command: Sendable {
     package func withoutDaemon() -> Command {
         var command = self
         command.usesDaemon = false
+        return command
+    }
+    package func offering(_ noun: Noun) -> Command {
+        var command = self
+        command.offers = noun
         return command
     }
     /// Flags end at the first argument, which begins a command line of its own.

@@ -88,7 +88,7 @@ struct VolumeMigration {
         let subject = isTemplate ? "each volume made from \(name)" : "volume \(name)"
         var step = "Copy the data of \(subject) on \(place) while no task uses it, unless you have done so. "
         step += "A service that starts here before that gets an empty volume: then remove the service and that volume "
-        step += "here, copy, and repeat the migration."
+        step += "here (`swarmctl volume status` shows its node), copy, and repeat the migration."
         if !isTemplate, source.volumes[name] == nil {
             step += " If `docker volume inspect` shows options or a plugin there, create it the same way instead."
         }

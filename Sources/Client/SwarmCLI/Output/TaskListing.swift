@@ -62,13 +62,14 @@ package struct TaskListing: Sendable {
             "Node": .string(nodeNames[task.nodeID ?? ""] ?? task.nodeID ?? ""),
             "DesiredState": .string(Self.capitalized(task.desiredState.name)),
             "CurrentState": .string("\(Self.capitalized(task.status.state.name)) \(age) ago"),
-            "Error": .string(error(task.status.err ?? "")), "Ports": .string(Self.ports(task)),
+            "Error": .string(error(task.status)), "Ports": .string(Self.ports(task)),
         ]
     }
 
-    private func error(_ text: String) -> String {
-        guard !text.isEmpty else { return "" }
-        return "\"\(truncates ? text.ellipsis(Self.errorColumns) : text)\""
+    /// The wait for a volume is never cut, because its end names the user's choices.
+    private func error(_ status: TaskStatus) -> String {
+        guard let text = status.err, !text.isEmpty else { return "" }
+        return "\"\(truncates && !status.isPendingForVolume ? text.ellipsis(Self.errorColumns) : text)\""
     }
 
     /// Host-mode ports: `*:8080->80/tcp`.

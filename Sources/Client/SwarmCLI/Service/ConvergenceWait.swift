@@ -43,7 +43,7 @@ enum ConvergenceWait {
             let (lines, outcome) = convergence.observe(
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             if !quiet {
-                console.write(display.show(lines))
+                console.write(display.show(lines + watch.volumeProgress.lines(for: console)))
                 console.flush()
             }
             switch outcome {

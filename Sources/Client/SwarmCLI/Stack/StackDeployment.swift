@@ -32,7 +32,7 @@ struct StackDeployment {
     private var secretIDs: [String: ObjectID]
     private var configIDs: [String: ObjectID]
     private var display: ProgressDisplay
-    private let deadline: Instant?
+    private var deadline: Instant?
 
     init(_ intent: StackIntent, _ invocation: Invocation) throws {
         (self.intent, self.invocation) = (intent, invocation)
@@ -149,7 +149,7 @@ struct StackDeployment {
             if rollout.isApplied && (!waits || rollout.hasFailed) { break }
             let services = try await observe()
             rollout.receive(.observed(keyed(services)))
-            show(rollout, services)
+            show(rollout, services, watch.volumeProgress)
             guard !rollout.hasFailed else { continue }
             let now = StackClock.now
             wait.observe(services, rollout, at: now)
@@ -170,6 +170,10 @@ struct StackDeployment {
                 invocation.console.print("Operation continuing in background.")
                 invocation.console.print("Use `swarmctl stack ps \(stack)` to check progress.")
                 break
+            }
+            // Only a limit that the user has set ends the wait for a long move.
+            if !watch.volumeProgress.operations.isEmpty, !invocation.flags.isSet("timeout") {
+                deadline = try StackClock.deadline(invocation)
             }
             if let deadline, now >= deadline {
                 let time = invocation.flag("timeout") ?? Self.timeoutStandard
@@ -234,7 +238,9 @@ struct StackDeployment {
         return result
     }
 
-    private mutating func show(_ rollout: StackRollout, _ services: [String: ServiceProgress]) {
+    private mutating func show(
+        _ rollout: StackRollout, _ services: [String: ServiceProgress], _ volumes: VolumeProgressLines
+    ) {
         guard !invocation.isOn("quiet") else { return }
         var lines: [ProgressLine] = []
         for service in intent.specs.services {
@@ -249,7 +255,7 @@ struct StackDeployment {
         for (key, reason) in rollout.waiting where reason != StackRollout.turn {
             lines.append(ProgressLine(key, "\(stack)_\(key): waits for \(reason)"))
         }
-        invocation.console.write(display.show(lines))
+        invocation.console.write(display.show(lines + volumes.lines(for: invocation.console)))
         invocation.console.flush()
     }
 

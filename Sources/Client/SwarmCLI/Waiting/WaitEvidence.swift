@@ -1,3 +1,4 @@
+import APITypes
 import Reports
 import SwarmCore
 import SwarmModel
@@ -45,9 +46,12 @@ struct WaitEvidence: Sendable {
     var spec: ServiceSpec?
     /// The running tasks of a subject that is a service.
     var running: Set<ObjectID> = []
+    /// The moves, restores and backups that its tasks wait for. They end by themselves, however long they take.
+    var operations: [VolumeOperationStatus] = []
 
     /// Whether the subject is on its way without a problem, like a database that starts or a migration that runs.
     var isStarting: Bool {
+        guard operations.isEmpty else { return true }
         guard subject.kind == .service, !findings.contains(where: { $0.severity == .problem }) else { return false }
         return isWorkingJob || findings.contains { $0.topic == "start" || $0.reason == "not-ready" }
     }
@@ -56,6 +60,7 @@ struct WaitEvidence: Sendable {
 
     /// Returns nil for what ends by itself or does not matter to a wait, and for reasons of a later release.
     func obstacle(_ finding: Explanation.Finding) -> WaitObstacle? {
+        guard operations.isEmpty else { return nil }
         guard finding.severity == .problem else {
             let isSlow: Bool = ["not-ready", "volume-node", "restart-condition"].contains(finding.reason)
             return isSlow ? .slow : nil
@@ -67,6 +72,7 @@ struct WaitEvidence: Sendable {
         // A job's tasks make room for each other.
         case "no-suitable-node", "no-address": return isWorkingJob ? nil : .blocked
         case "sticky-node", "no-eligible-node", "update-awaits-address", "update-paused": return .blocked
+        case Self.volumeReason: return .blocked
         case "node-down": return spec?.isGlobal == true ? nil : .blocked
         case "not-ready": return .slow
         default: return finding.topic == "restart" && !hasLimitedRestarts ? .failure : nil

@@ -1,3 +1,4 @@
+import APITypes
 import Compose
 import Reports
 import SwarmClient
@@ -16,6 +17,8 @@ struct WaitWatch {
     private let client: EngineClient
     private var judge: WaitJudge = WaitJudge()
     private var nextCheck: Instant = StackClock.now + WaitWatch.interval
+    /// The operations on volumes that the last check found in the subjects' way.
+    private(set) var volumeProgress = VolumeProgressLines()
 
     init(_ client: EngineClient) { self.client = client }
 
@@ -23,10 +26,12 @@ struct WaitWatch {
     mutating func reasonToStop(waitingFor subjects: [WaitSubject]) async -> String? {
         guard StackClock.now >= nextCheck else { return nil }
         var all: [WaitEvidence] = []
+        var volumes: [VolumeStatus]?
         for subject in subjects.prefix(Self.maximumChecked) {
             // The command's own poll reports an outage or a removed object.
-            if let evidence = try? await evidence(on: subject) { all.append(evidence) }
+            if let evidence = try? await evidence(on: subject, &volumes) { all.append(evidence) }
         }
+        volumeProgress.update(all.flatMap(\.operations))
         nextCheck = StackClock.now + Self.interval
         return judge.verdict(on: all, at: StackClock.now)
     }
@@ -56,15 +61,23 @@ struct WaitWatch {
             "/swarmd/explain/" + subject.reference, ["type": subject.kind.rawValue, "tail": String(logLines)])
     }
 
-    private func evidence(on subject: WaitSubject) async throws(SwarmError) -> WaitEvidence {
+    /// `volumes` is read for the first subject that needs it.
+    private func evidence(
+        on subject: WaitSubject, _ volumes: inout [VolumeStatus]?
+    ) async throws(SwarmError) -> WaitEvidence {
         var evidence: WaitEvidence = WaitEvidence(subject: subject, findings: try await explain(subject).findings)
         guard let reference = subject.service, let service = try? await client.service(reference) else {
             return evidence
         }
         evidence.spec = service.spec
+        var tasks: [SwarmTask] = []
         if subject.kind == .service {
-            let tasks: [SwarmTask] = try await client.tasks(filters: [(key: "service", value: service.id)])
+            tasks = try await client.tasks(filters: [(key: "service", value: service.id)])
             evidence.running = Set(ServiceProgress.running(among: tasks).map(\.id))
+        }
+        if service.spec.taskTemplate.mountsLocalVolume {
+            if volumes == nil { volumes = (try? await client.volumeStatus(quick: true).volumes) ?? [] }
+            evidence.add(volumes ?? [], of: service, tasks: tasks)
         }
         return evidence
     }

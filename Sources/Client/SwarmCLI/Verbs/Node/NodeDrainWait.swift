@@ -1,3 +1,4 @@
+import APITypes
 import Reports
 import SwarmClient
 import SwarmCore
@@ -96,29 +97,40 @@ enum NodeDrainWait {
 
     static func run(_ nodeID: ObjectID, timeout: Duration, _ invocation: Invocation) async throws {
         let (client, name): (EngineClient, String) = (invocation.client, invocation.arguments[0])
-        let deadline: Instant = Instant(nanoseconds: WallClock.monotonicNanoseconds) + timeout
+        let console: Console = invocation.console
+        var deadline: Instant = StackClock.now + timeout
         var progress: NodeDrainProgress = NodeDrainProgress()
         var watch: WaitWatch = WaitWatch(client)
         var boundByTask: [ObjectID: Bool] = [:]
+        var (volumes, nextVolumePoll): (DrainedVolumes, Instant) = (DrainedVolumes(), StackClock.now)
+        var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
         while true {
-            let isOverdue: Bool = Instant(nanoseconds: WallClock.monotonicNanoseconds) >= deadline
+            let isOverdue: Bool = StackClock.now >= deadline
             do {
                 let node: Node = try await client.node(nodeID)
                 let open: [SwarmTask] = try await poll(node, &progress, client)
+                if StackClock.now >= nextVolumePoll {
+                    let isAffected: Bool = open.contains(where: \.spec.mountsLocalVolume)
+                    volumes.observe(isAffected ? try await statuses(client) : [], on: node.id, open: open)
+                    nextVolumePoll = StackClock.now + DrainedVolumes.pollInterval
+                    console.write(display.show(volumes.progress.lines(for: console)))
+                    console.flush()
+                    // Only a limit that the user has set ends the wait for a long move.
+                    if volumes.isBusy, !invocation.flags.isSet("wait-timeout") { deadline = StackClock.now + timeout }
+                }
                 for task in open where task.status.state == .pending && task.status.err != nil {
                     guard boundByTask[task.id] == nil else { continue }
                     let explanation: Explanation? = try? await watch.explain(.task(task))
                     boundByTask[task.id] = explanation?.findings.contains { NodeDrainProgress.isBound($0, to: node) }
                 }
-                let waiting: [SwarmTask] = open.filter { boundByTask[$0.id] != true || $0.status.state != .pending }
-                guard !open.isEmpty else { return }
-                guard !waiting.isEmpty else {
-                    return invocation.console.complain(
-                        "Warning: these tasks can run only on node \(name), and wait until it is active again:\n"
-                            + (try await list(open, client)))
+                let waiting: [SwarmTask] = open.filter { task in
+                    let isBound: Bool = boundByTask[task.id] == true || volumes.heldTasks.contains(task.id)
+                    return !isBound || volumes.isBusy || task.status.state != .pending
                 }
+                guard !waiting.isEmpty else { return try await warn(about: open, on: node, invocation) }
                 let subjects: [WaitSubject] = waiting.map { .task($0) }
-                let reason: String? = await watch.reasonToStop(waitingFor: subjects)
+                let verdict: String? = await watch.reasonToStop(waitingFor: subjects)
+                let reason: String? = volumes.failure?.printable ?? (volumes.isBusy ? nil : verdict)
                 if isOverdue || reason != nil {
                     let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
                     let cause: String = reason.map { ": \($0)" } ?? " after \(limit)"
@@ -135,6 +147,25 @@ enum NodeDrainWait {
                 }
             }
             try await Task.sleep(for: pollInterval)
+        }
+    }
+
+    /// Names what stays behind after a drain that has gone as far as it can.
+    private static func warn(about bound: [SwarmTask], on node: Node, _ invocation: Invocation) async throws {
+        if !bound.isEmpty {
+            invocation.console.complain(
+                "Warning: these tasks can run only on node \(invocation.arguments[0]), and wait until it is active "
+                    + "again:\n" + (try await list(bound, invocation.client)))
+        }
+        let volumes: [VolumeStatus] = (try? await statuses(invocation.client)) ?? []
+        if let warning = DrainedVolumes.warning(volumes, on: node) { invocation.console.complain(warning.printable) }
+    }
+
+    /// Empty if the daemon does not track volumes.
+    private static func statuses(_ client: EngineClient) async throws(SwarmError) -> [VolumeStatus] {
+        do { return try await client.volumeStatus(quick: true).volumes } catch {
+            guard error.code == .unimplemented else { throw error }
+            return []
         }
     }
 

@@ -44,7 +44,7 @@ enum SwarmVerbs {
     static let initialize = Command(
         "init", "Initialize a swarm",
         flags: specFlags + [
-            listenFlag, advertiseFlag, dataPathFlag, availabilityFlag,
+            listenFlag, advertiseFlag, dataPathFlag, availabilityFlag, VolumeDataVerbs.lossFlag,
             Flag(
                 "autolock", .bool,
                 "Enable manager autolocking (requiring an unlock key to start a stopped manager)"),
@@ -89,6 +89,9 @@ enum SwarmVerbs {
             "To add a manager to this swarm, run 'swarmctl swarm join-token manager' and follow the instructions."
         )
         if flags.isOn("autolock") { printUnlockHint(try await invocation.client.unlockKey(), invocation) }
+        do throws(SwarmError) { try await VolumeDataVerbs.applyLossFlag(invocation) } catch {
+            throw CommandFailure("the swarm runs, but set --volume-on-loss again with `swarm update`: \(error)")
+        }
     }
 
     static func availability(_ flags: ParsedFlags) throws(CommandFailure) -> String {
@@ -166,11 +169,14 @@ enum SwarmVerbs {
 
     static let update = Command(
         "update", "Update the swarm",
-        flags: specFlags + [Flag("autolock", .bool, "Change manager autolocking setting (true|false)")]
+        flags: specFlags + [
+            Flag("autolock", .bool, "Change manager autolocking setting (true|false)"), VolumeDataVerbs.lossFlag,
+        ]
     ) { invocation in
         let names = (specFlags.map(\.name) + ["autolock"])
         guard invocation.flags.isAnySet(names) else {
-            throw HelpRequest()
+            guard try await VolumeDataVerbs.applyLossFlag(invocation) else { throw HelpRequest() }
+            return invocation.console.print("Swarm updated.")
         }
         let cluster = try await invocation.client.cluster()
         let wasLocked = cluster.isAutolocked
@@ -180,6 +186,9 @@ enum SwarmVerbs {
         invocation.console.print("Swarm updated.")
         if !wasLocked, invocation.isOn("autolock") {
             printUnlockHint(try await invocation.client.unlockKey(), invocation)
+        }
+        do throws(SwarmError) { try await VolumeDataVerbs.applyLossFlag(invocation) } catch {
+            throw CommandFailure("the other settings were changed, but not --volume-on-loss: \(error)")
         }
     }
 

@@ -6,7 +6,8 @@ import SwarmCore
 enum VolumeVerbs {
     static let command = Command(
         "volume", "Manage volumes",
-        children: [VolumeBackupsVerb.command, create, inspect, list, prune, remove, BackupTargetVerbs.command])
+        children: [create, inspect, list, prune, remove, VolumeBackupsVerb.command, BackupTargetVerbs.command]
+            + VolumeDataVerbs.commands)
 
     static let create = Command(
         "create", "Create a volume", usage: "[OPTIONS] [VOLUME]", arguments: .atMost(1),

@@ -1,0 +1,144 @@
+import APITypes
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// What `volume status` prints.
+struct VolumeStatusText {
+    let now: Timestamp
+
+    func listing(_ volumes: [VolumeStatus]) -> Listing {
+        Listing(
+            columns: [
+                Column("Name", "VOLUME NAME"), Column("Stack", "STACK"), Column("Node", "NODE"),
+                Column("State", "STATE"), Column("Generation", "GENERATION"), Column("Size", "SIZE"),
+                Column("Users", "USERS"), Column("OldCopies", "OLD COPIES"), Column("LastBackup", "LAST BACKUP"),
+                Column("Snapshot", "SNAPSHOT"), Column("OnLoss", "ON LOSS"), Column("Operation", "OPERATION"),
+                Column("Error", "ERROR"),
+            ], shown: ["Name", "Node", "State", "Size", "Users", "OldCopies", "LastBackup"], quietKey: "Name",
+            rows: volumes.sorted { NaturalOrder.precedes($0.name, $1.name) }.map(row))
+    }
+
+    private func row(_ volume: VolumeStatus) -> [String: JSONValue] {
+        let backups: [String?] = [
+            volume.lastBackup.map { ago($0.endedAt) }, volume.failedBackup.map { _ in "(latest failed)" },
+        ]
+        let error: String? = volume.failedMove?.error ?? volume.failedBackup?.error
+        let cells: [String: String?] = [
+            "Name": volume.name, "Stack": volume.stack, "Node": volume.node, "State": volume.state.rawValue,
+            "Generation": volume.generation.map { String($0) }, "Size": volume.size.map(Size.human),
+            "Users": volume.users.map(\.name).joined(separator: ","),
+            "OldCopies": volume.oldCopies.map(\.id).joined(separator: ","),
+            "LastBackup": backups.compactMap(\.self).joined(separator: " "), "Snapshot": volume.lastBackup?.snapshot,
+            "OnLoss": volume.onLoss?.rawValue, "Operation": volume.operation?.progressLine(showsBytes: true).text,
+            "Error": error,
+        ]
+        return cells.mapValues { .string(($0 ?? "").printable) }
+    }
+
+    /// What follows the table if one volume was named.
+    func details(of volume: VolumeStatus) -> String {
+        var facts: [(String, String?)] = [
+            ("Generation", volume.generation.map { String($0) }), ("On loss", volume.onLoss?.rawValue),
+        ]
+        facts += volume.users.map { ("User", Self.describe($0)) }
+        facts += [
+            ("In progress", volume.operation.map { "\($0.progressLine(showsBytes: true).text) (\($0.cause))" }),
+            ("Failed move", volume.failedMove.map { "to \($0.node), \(ago($0.time)): \($0.error)" }),
+            ("Last backup", volume.lastBackup.map(describe)), ("Failed backup", volume.failedBackup.map(describe)),
+        ]
+        facts += volume.otherCopies.map { copy in
+            let size: String? = copy.isEmpty ? "empty" : copy.size.map(Size.human)
+            return ("Also on", Self.join([copy.node, size, copy.generation.map { "generation \($0)" }]))
+        }
+        let lines: [String] = facts.compactMap { title, text in text.map { "\(title):".padded(15) + $0.printable } }
+        let blocks: [[String]] = [lines, oldCopies(of: volume), Self.choices(for: volume)]
+        return blocks.filter { !$0.isEmpty }.map { "\n" + $0.joined(separator: "\n") + "\n" }.joined()
+    }
+
+    private func oldCopies(of volume: VolumeStatus) -> [String] {
+        guard !volume.oldCopies.isEmpty else { return [] }
+        let rows: [[String]] = volume.oldCopies.map { copy in
+            let expiry: String =
+                copy.expiresAt.map { $0 > now ? "in " + Age.text($0 - now).lowercasedFirst : "due" }
+                ?? "never"
+            return [copy.id, copy.node, copy.size.map(Size.human) ?? "", ago(copy.setAsideAt), expiry, copy.path]
+                .map(\.printable)
+        }
+        return [String(Table([["OLD COPY", "NODE", "SIZE", "SET ASIDE", "EXPIRES", "PATH"]] + rows).text.dropLast())]
+    }
+
+    private static func choices(for volume: VolumeStatus) -> [String] {
+        guard volume.state == .lost || volume.state == .missing else { return [] }
+        let (name, node): (String, String) = (volume.name.printable, (volume.node ?? "").printable)
+        var lines: [String] = [
+            volume.state == .lost
+                ? "The data is on node \(node), which is down or removed. Wait for that node, or choose:"
+                : "Node \(node) no longer has the data. Choose:",
+            "  swarmctl volume restore \(name)", "  swarmctl volume start-empty \(name)",
+        ]
+        if volume.otherCopies.contains(where: { !$0.isEmpty }) {
+            lines.append("  swarmctl volume adopt --node NODE \(name)")
+        }
+        if !volume.oldCopies.isEmpty { lines.append("  swarmctl volume restore --copy ID \(name)") }
+        return lines
+    }
+
+    private static func describe(_ user: VolumeStatus.User) -> String {
+        join([
+            user.name, user.isReadOnly ? "read-only" : nil, user.follows ? nil : "uses its own node's copy",
+            user.isRunning ? "running" : "not running",
+        ]) + (user.error.map { ": \($0)" } ?? "")
+    }
+
+    private func describe(_ backup: VolumeStatus.Backup) -> String {
+        Self.join([
+            ago(backup.endedAt), "target \(backup.target)", "mode \(backup.mode.rawValue)",
+            backup.snapshot.map { "snapshot \($0)" }, backup.size.map(Size.human),
+        ]) + ((backup.error ?? backup.warning).map { ": \($0)" } ?? "")
+    }
+
+    private func ago(_ time: Timestamp) -> String { Age.text(max(.zero, now - time)) + " ago" }
+    private static func join(_ parts: [String?]) -> String { parts.compactMap(\.self).joined(separator: ", ") }
+}
+
+extension VolumeOperationStatus {
+    /// Such as `move of db_data to node2`.
+    var subject: String {
+        "\(action.rawValue) of \(volumes.joined(separator: ", ")) \(action == .move ? "to" : "on") \(node)"
+    }
+
+    /// Without the bytes, the text changes only with the phase.
+    func progressLine(showsBytes: Bool) -> ProgressLine {
+        var text: String = "\(subject): \(step)"
+        if showsBytes, let progress {
+            let total: String = progress.totalBytes.map { " of " + Size.human($0) } ?? ""
+            text += " [\(progress.activity) \(Size.human(progress.bytes))\(total)]"
+        }
+        return ProgressLine("volume " + id, text)
+    }
+
+    var resultLines: [String] {
+        volumes.map { name in
+            switch action {
+            case .move: "Moved \(name) to \(node)"
+            case .restore: "Restored \(name) on \(node)"
+            case .backup: "Backed up \(name)" + (snapshots[name].map { " as snapshot \($0)" } ?? "")
+            }
+        }
+    }
+
+    private var step: String {
+        let stopped: [String] = interrupted.filter { !$0.isRunning }.map(\.name)
+        return switch (phase, action) {
+        case (.preparing, .restore): "reading the data"
+        case (.preparing, .backup) where mode != .stop: "saving the data"
+        case (.preparing, _): "first pass"
+        case (.stopping, _): "stopping the tasks"
+        case (.finishing, _): "final pass"
+        case (.uploading, _): "uploading"
+        case (.completed, _): stopped.isEmpty ? "completed" : "starting " + stopped.joined(separator: ", ")
+        case (.failed, _): "failed"
+        }
+    }
+}

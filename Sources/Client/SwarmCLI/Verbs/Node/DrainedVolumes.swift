@@ -1,0 +1,47 @@
+import APITypes
+import SwarmCore
+import SwarmModel
+
+/// What the volumes on a drained node mean for `node update --wait`, from successive polls.
+struct DrainedVolumes: Sendable {
+    static let pollInterval: Duration = .seconds(1)
+    private static let maximumListed: Int = 20
+
+    private(set) var progress = VolumeProgressLines()
+    /// Why the node keeps a task. It is set only while no other data moves.
+    private(set) var failure: String?
+    /// The pending tasks whose data stays on the node.
+    private(set) var heldTasks: Set<ObjectID> = []
+    /// Between two steps of the leader, a state can look final. It has to be seen twice.
+    private var earlier: (failure: String?, held: Set<ObjectID>) = (nil, [])
+
+    /// Whether data moves, or a backup or a restore has to end before it can.
+    var isBusy: Bool { !progress.operations.isEmpty }
+
+    /// `open` are the tasks that the wait depends on: those on the node, or else their replacements.
+    mutating func observe(_ volumes: [VolumeStatus], on node: ObjectID, open: [SwarmTask]) {
+        func tasks(of volume: VolumeStatus) -> [SwarmTask] {
+            open.filter { volume.isFollowed(by: $0.serviceID, slot: $0.slot) }
+        }
+        let local: [VolumeStatus] = volumes.filter { $0.nodeID == node }
+        progress.update(
+            local.filter { $0.operation?.action == .move || !tasks(of: $0).isEmpty }.compactMap(\.operation))
+        let idle: [VolumeStatus] = isBusy ? [] : local
+        let problem: String? = idle.filter { tasks(of: $0).contains { $0.nodeID == node } }
+            .compactMap(\.moveProblem).first
+        let held: Set<ObjectID> = Set(idle.flatMap(tasks).filter(\.status.isPendingForVolume).map(\.id))
+        (failure, heldTasks) = (problem == earlier.failure ? problem : nil, held.intersection(earlier.held))
+        earlier = (problem, held)
+    }
+
+    /// A drained node is often removed next, and then its data would be lost.
+    static func warning(_ volumes: [VolumeStatus], on node: Node) -> String? {
+        let names: [String] = volumes.filter { $0.nodeID == node.id && [.ok, .unused, .backingUp].contains($0.state) }
+            .map(\.name)
+        guard !names.isEmpty else { return nil }
+        let rest: String = names.count > maximumListed ? " and \(names.count - maximumListed) more" : ""
+        return "Warning: node \(node.displayName) still has the data of these volumes: "
+            + "\(names.prefix(maximumListed).joined(separator: ", "))\(rest). Before you remove the node, move them "
+            + "with `swarmctl volume move --node NODE VOLUME`."
+    }
+}

@@ -1,0 +1,95 @@
+import APITypes
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Decides from successive answers when the wait for a move, a backup or a restore ends.
+struct VolumeOperationProgress: Sendable {
+    /// How long the managers may be out of reach, as during an election or a restart.
+    static let outageLimit: Duration = .seconds(120)
+    /// How long the interrupted services may take to run again.
+    static let restartLimit: Duration = .seconds(300)
+
+    enum Outcome: Equatable {
+        case waiting, done
+        case failed(String)
+        /// The operation has completed, but these services do not run.
+        case notRunning([VolumeStatus.User])
+    }
+
+    private var outageStart: Instant?
+    private var completedAt: Instant?
+
+    mutating func observe(_ operation: VolumeOperationStatus, at now: Instant) -> Outcome {
+        outageStart = nil
+        guard operation.phase != .failed else {
+            return .failed("\(operation.subject) failed: \(operation.error ?? "no reason was recorded")".printable)
+        }
+        guard !operation.isActive else { return .waiting }
+        let (since, stopped) = (completedAt ?? now, operation.interrupted.filter { !$0.isRunning })
+        completedAt = since
+        return stopped.isEmpty ? .done : now - since >= Self.restartLimit ? .notRunning(stopped) : .waiting
+    }
+
+    /// Whether to ask again after this error.
+    mutating func retries(after error: SwarmError, at now: Instant) -> Bool {
+        let since: Instant = outageStart ?? now
+        outageStart = since
+        // A request that timed out on a manager has the status 500, and so no code.
+        return [.unavailable, .notLeader, .unknown].contains(error.code) && now - since < Self.outageLimit
+    }
+}
+
+/// Follows a move, a backup or a restore until it has ended and its services run again.
+enum VolumeOperationWait {
+    private static let pollInterval: Duration = .milliseconds(200)
+
+    static func run(_ id: ObjectID, volume: String, _ invocation: Invocation) async throws {
+        let (client, console): (EngineClient, Console) = (invocation.client, invocation.console)
+        let hint: String = "Check with `swarmctl volume status \(volume)`."
+        var progress = VolumeOperationProgress()
+        var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
+        Interrupt.watch()
+        defer { Interrupt.ignore() }
+        while !Interrupt.happened {
+            do {
+                let operation: VolumeOperationStatus = try await client.volumeOperation(id)
+                if !invocation.isOn("quiet"), operation.phase != .failed {
+                    console.write(display.show([operation.progressLine(showsBytes: console.isTerminal)]))
+                    console.flush()
+                }
+                switch progress.observe(operation, at: StackClock.now) {
+                case .waiting: break
+                case .failed(let message): throw CommandFailure(message)
+                case .done: return printResult(of: operation, invocation)
+                case .notRunning(let users):
+                    printResult(of: operation, invocation)
+                    let limit: String = GoDuration.format(VolumeOperationProgress.restartLimit.wholeNanoseconds)
+                    let lines: [String] = users.map { user in
+                        "\(user.name) does not run after \(limit)" + (user.error.map { ": \($0.printable)" } ?? "")
+                    }
+                    throw await WaitWatch(client).failure(
+                        lines.joined(separator: "\n"), about: users.map { .service($0.serviceID) })
+                }
+            } catch let error as SwarmError {
+                guard progress.retries(after: error, at: StackClock.now) else {
+                    throw CommandFailure("stopped waiting, and the result is unknown: \(error.message)\n\(hint)")
+                }
+            }
+            try await Task.sleep(for: pollInterval)
+        }
+        throw CommandFailure(
+            "Operation continuing in background. \(hint) To end it, use `swarmctl volume cancel \(volume)`.",
+            status: StackStatus.interrupted)
+    }
+
+    /// With `--quiet`, a backup prints only the snapshot's ID.
+    private static func printResult(of operation: VolumeOperationStatus, _ invocation: Invocation) {
+        if let warning = operation.warning { invocation.console.complain("Warning: \(warning.printable)") }
+        guard invocation.isOn("quiet") else {
+            for line in operation.resultLines { invocation.console.print(line.printable) }
+            return
+        }
+        if let snapshot = operation.snapshots[invocation.arguments[0]] { invocation.console.print(snapshot.printable) }
+    }
+}
