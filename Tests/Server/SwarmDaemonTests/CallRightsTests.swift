@@ -23,7 +23,7 @@ struct CallRightsTests {
     ]
     private static let forStoredNodes: Set = [
         "access.table", "ca.renew", "gossip.keys", "images.check", "images.policies", "node.announce",
-        "peering.directory", "task.file",
+        "peering.directory", "task.file", "volumes.named", "volumes.report",
     ]
     private static let forManagers = Set(
         ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list"]
@@ -32,8 +32,13 @@ struct CallRightsTests {
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
-                "usage.counters", "webhook-backlog", "webhook-progress",
+                "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",
+                "webhook-backlog", "webhook-progress",
             ].map { "nodes." + $0 })
+    private static let slow: Set = [
+        "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
+        "volumes.report",
+    ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.
     private static func refusal(of call: String, from caller: Caller, onManager: Bool) -> SwarmError.Code? {
@@ -67,7 +72,7 @@ struct CallRightsTests {
                 #expect(calls == Self.open.union(Self.forNodes).union(Self.forStoredNodes).union(Self.forManagers))
                 let listener = try #require(cluster.network.listeners[host.address])
                 #expect(listener.openCalls == Self.open)
-                #expect(listener.slowCalls == ["images.read", "nodes.backups.list", "nodes.stream", "task.logs"])
+                #expect(listener.slowCalls == Self.slow)
                 for call in calls {
                     for caller in Caller.allCases {
                         // No handler that changes anything accepts this body.

@@ -69,11 +69,14 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package func validate() {}
 
     /// A volume's name is also that of a directory on its node.
-    package static func checkName(_ name: String) throws(SwarmError) {
+    package static func isValidName(_ name: String) -> Bool {
         func isAlphanumeric(_ letter: Character) -> Bool { letter.isASCII && (letter.isLetter || letter.isNumber) }
-        guard name.count <= 255, name.first.map(isAlphanumeric) == true,
-            name.allSatisfy({ isAlphanumeric($0) || "_.-".contains($0) })
-        else {
+        return name.count <= 255 && name.first.map(isAlphanumeric) == true
+            && name.allSatisfy { isAlphanumeric($0) || "_.-".contains($0) }
+    }
+
+    package static func checkName(_ name: String) throws(SwarmError) {
+        guard isValidName(name) else {
             throw SwarmError(.invalidArgument, "a volume's name has 1 to 255 characters of [a-zA-Z0-9][a-zA-Z0-9_.-]")
         }
     }

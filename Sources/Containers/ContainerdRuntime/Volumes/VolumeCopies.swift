@@ -210,7 +210,8 @@ package struct VolumeCopies: Sendable {
     private func move(_ source: String, to destination: String) throws(SwarmError) {
         try makeDirectory(Self.parent(of: destination))
         guard unsafe rename(source, destination) == 0 else {
-            throw SwarmError(.resourceExhausted, "cannot rename \(source) to \(destination): \(SystemText.error(errno))")
+            throw SwarmError(
+                .resourceExhausted, "cannot rename \(source) to \(destination): \(SystemText.error(errno))")
         }
         try sync(Self.parent(of: destination))
         try sync(Self.parent(of: source))
@@ -229,7 +230,9 @@ package struct VolumeCopies: Sendable {
         }
     }
 
-    private static func parent(of path: String) -> String { String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]) }
+    private static func parent(of path: String) -> String {
+        String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
+    }
 
     private static func randomName() -> String { String(Identifier.hexadecimal(.random(in: 0 ... .max)).suffix(12)) }
 }

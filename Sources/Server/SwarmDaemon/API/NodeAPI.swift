@@ -18,7 +18,8 @@ struct NodeAPI: ControlPlane {
     func now() -> Timestamp { node.context.clock.timestamp() }
     func publish(_ event: SwarmEvent) async {
         node.context.events.publish(event)
-        if event.type == "volume", event.action == "destroy" { await node.feature(VolumeFeature.self)?.volumeWasRemoved() }
+        guard event.type == "volume", event.action == "destroy" else { return }
+        await node.feature(VolumeFeature.self)?.volumeWasRemoved()
     }
     func events(since: Timestamp?) -> AsyncStream<[SwarmEvent]> { node.context.events.events(since: since) }
 

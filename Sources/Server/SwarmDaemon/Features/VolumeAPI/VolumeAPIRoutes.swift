@@ -60,7 +60,7 @@ enum VolumeAPIRoutes {
 
     /// Nodes make paths from it.
     static func check(name: String) throws(SwarmError) {
-        guard !LocalVolumeName.isValid(name) else { return }
+        guard !TrackedVolume.isValidName(name) else { return }
         throw SwarmError(
             .invalidArgument,
             "invalid volume name \(String(name.prefix(300)).debugDescription): use at most 255 letters, digits, "

@@ -38,7 +38,7 @@ struct VolumeDiscovery: Sendable {
         let written: [String] = VolumeMount.all(of: service).filter { $0.isWritable && $0.hasOneSlot }
             .flatMap { mount in (mount.isPerSlot ? slots : 1...1).map(mount.name(inSlot:)) }
         let unknown: [String] = Set(written).sorted().filter { name in
-            store.volumes[name] == nil && LocalVolumeName.isValid(name)
+            store.volumes[name] == nil && TrackedVolume.isValidName(name)
                 && !store.volumes.users(of: name).contains {
                     $0.service != service.id && $0.mount.isWritable && !$0.mount.hasOneSlot
                 }

@@ -5,6 +5,7 @@ import Logging
 import Ports
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
 /// Makes all changes to this node's tracked volumes, one at a time and off the node's loop.
 actor LocalVolumeKeeper {
@@ -30,7 +31,9 @@ actor LocalVolumeKeeper {
         for claim in claims {
             if await isExternal(claim.name) {
                 // A volume whose data was here must not be swapped for a mount unnoticed.
-                guard claim.origin == .existing || claim.origin == .failover || copies.state(of: claim.name).removed != nil
+                guard
+                    claim.origin == .existing || claim.origin == .failover
+                        || copies.state(of: claim.name).removed != nil
                 else { throw Self.externalError(claim.name) }
                 isNews = external.insert(claim.name).inserted || isNews
                 continue
@@ -67,7 +70,9 @@ actor LocalVolumeKeeper {
             }
         }
         for copy in orders.deletable.isEmpty ? [] : copies.oldCopies() where orders.deletable.contains(copy.name) {
-            guard let end = copy.expiresAt, end <= now, !orders.jobs.contains(where: { $0.reads(copy) }) else { continue }
+            guard let end = copy.expiresAt, end <= now, !orders.jobs.contains(where: { $0.reads(copy) }) else {
+                continue
+            }
             attempt(copy.name) { () throws(SwarmError) in try copies.discardOldCopy(copy) }
         }
         for name in orders.forgotten where copies.state(of: name).removed ?? "" == report.removed[name] {
@@ -79,7 +84,9 @@ actor LocalVolumeKeeper {
             attempt(operation) { () throws(SwarmError) in try copies.discardStaging(by: operation) }
         }
         emptyTrash()
-        guard !orders.unconfirmed.isEmpty || !orders.outdated.isEmpty, var next = try? self.report() else { return false }
+        guard !orders.unconfirmed.isEmpty || !orders.outdated.isEmpty, var next = try? self.report() else {
+            return false
+        }
         next.steps = report.steps
         return next != report
     }
@@ -154,7 +161,8 @@ actor LocalVolumeKeeper {
     }
 
     private func warn(_ volume: String, _ error: SwarmError) {
-        context.logger.warning("failed to update a volume; retrying", metadata: ["volume": "\(volume)", "error": "\(error)"])
+        context.logger.warning(
+            "failed to update a volume; retrying", metadata: ["volume": "\(volume)", "error": "\(error)"])
     }
 
     /// Deleting a large tree must not hold up a task's start.

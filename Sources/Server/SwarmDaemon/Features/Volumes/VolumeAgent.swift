@@ -2,7 +2,9 @@ import Execution
 import Logging
 import SwarmCore
 import SwarmModel
+import SwarmNode
 import Synchronization
+import VolumeEngines
 
 /// Reports this node's volumes to a manager, and carries out the orders that come back.
 ///
@@ -110,7 +112,8 @@ final class VolumeAgent {
     }
 
     /// Lets only the target of a move read a volume, and its final pass only once the tasks have stopped.
-    func offer(_ request: VolumeTransfer.Request, to caller: ObjectID) async throws(SwarmError) -> VolumeTransfer.Offer {
+    func offer(_ request: VolumeTransfer.Request, to caller: ObjectID) async throws(SwarmError) -> VolumeTransfer.Offer
+    {
         // The target may have heard of the phase first.
         for attempt in 0..<50 {
             let move: VolumeOperation? = orders.outgoing.first { $0.id == request.operation && $0.node == caller }

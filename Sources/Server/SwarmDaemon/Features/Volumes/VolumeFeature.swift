@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import Dispatching
 import HostSystem
 import Store
 import SwarmCore
@@ -62,13 +63,16 @@ final class VolumeFeature: DaemonFeature {
         calls.on(VolumeCalls.report) { report, caller throws(SwarmError) in
             try await self.answer(report, of: caller.node.id, in: caller.store)
         }
-        calls.on(VolumeCalls.named) { names, caller in VolumeDispatch(caller.store).named(among: names, on: caller.node) }
+        calls.on(VolumeCalls.named) { names, caller in VolumeDispatch(caller.store).named(among: names, on: caller.node)
+        }
         calls.on(VolumeCalls.wake) { request, _ in
             await self.local?.agent.reportSoon()
             return request
         }
         calls.on(VolumeCalls.inventory) { query, _ throws(SwarmError) in try await self.inventory(query) }
-        calls.on(VolumeCalls.discard) { name, _ throws(SwarmError) in try await self.local?.keeper.discard(name) ?? false }
+        calls.on(VolumeCalls.discard) { name, _ throws(SwarmError) in
+            try await self.local?.keeper.discard(name) ?? false
+        }
     }
 
     /// Of these volumes of the node, those that prune must keep.
@@ -95,7 +99,8 @@ final class VolumeFeature: DaemonFeature {
     private func send(_ report: VolumeReport) async throws(SwarmError) -> VolumeOrders {
         guard let id = node.driver.machine?.nodeID else { throw SwarmError(.unavailable, SwarmText.notMember) }
         guard node.driver.isManager else {
-            return try await ManagerClient(driver: node.driver).call(VolumeCalls.report, report, timeout: Self.callTimeout)
+            return try await ManagerClient(driver: node.driver).call(
+                VolumeCalls.report, report, timeout: Self.callTimeout)
         }
         return try await answer(report, of: id, in: node.driver.read())
     }
@@ -127,7 +132,9 @@ final class VolumeFeature: DaemonFeature {
             for (index, volume) in inventory.volumes.enumerated() {
                 inventory.volumes[index].bytes = size(of: copies.dataPath(of: volume.name))
             }
-            for (index, copy) in inventory.oldCopies.enumerated() { inventory.oldCopies[index].bytes = size(of: copy.path) }
+            for (index, copy) in inventory.oldCopies.enumerated() {
+                inventory.oldCopies[index].bytes = size(of: copy.path)
+            }
             return inventory
         }
     }
@@ -148,7 +155,9 @@ final class VolumeFeature: DaemonFeature {
     private func wake(_ nodes: Set<ObjectID>) {
         guard !nodes.isEmpty else { return }
         Task { [calls = node.nodeCalls] in
-            _ = await calls.callAll(VolumeCalls.wake, on: nodes.sorted(), timeout: .seconds(2), totalTimeout: .seconds(5)) {
+            _ = await calls.callAll(
+                VolumeCalls.wake, on: nodes.sorted(), timeout: .seconds(2), totalTimeout: .seconds(5)
+            ) {
                 _ in VolumeCalls.Wake()
             }
         }

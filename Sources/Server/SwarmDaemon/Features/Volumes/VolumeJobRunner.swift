@@ -33,7 +33,8 @@ struct VolumeJobRunner: Sendable {
         }
         let directory: String = try await keeper.source(item)
         try await keeper.requireNoWriter(of: item.name, exceptTasks: request.pass == .first)
-        return VolumeTransfer.Offer(directory: directory, metadata: try ClusterCall.encode(copies.labels(of: item.name)))
+        return VolumeTransfer.Offer(
+            directory: directory, metadata: try ClusterCall.encode(copies.labels(of: item.name)))
     }
 
     private func pull(_ item: VolumeOperation.Item, _ job: VolumeJob, _ progress: @escaping Progress)
@@ -67,7 +68,10 @@ struct VolumeJobRunner: Sendable {
         }
         let directory: String = try await prepareStaging(of: name, by: id)
         if let wanted = job.operation.restore?.oldCopy {
-            guard let old = copies.oldCopies().first(where: { $0.id == wanted && $0.name == job.operation.restore?.volume })
+            guard
+                let old = copies.oldCopies().first(where: {
+                    $0.id == wanted && $0.name == job.operation.restore?.volume
+                })
             else { throw SwarmError(.notFound, "this node has no old copy \(wanted). See `swarmctl volume status`") }
             try await Rsync().copy(old.path, to: directory, .final, progress: progress)
         } else {
