@@ -41,14 +41,23 @@ struct TaskVolumes {
             return .waits(.temporary, "may have moved since the swarm's backup; waiting for the nodes' reports")
         }
         for name in names {
-            guard let operation = store.volumes.activeOperation(on: name) else { continue }
+            guard let operation = store.volumes.activeOperation(on: name), operation.action != .move else { continue }
             subject = name
-            if operation.action == .move { return .arriving(on: operation.node) }
             let isInPlace: Bool = store.volumes[name].map { store.isBinding($0) && !isLost($0, in: store) } ?? false
             guard operation.excludesTasks || !isInPlace else { continue }
             return .waits(.temporary, operation.action == .backup ? "is being backed up" : "is being restored")
         }
         let records: [TrackedVolume] = names.compactMap { store.volumes[$0] }
+        if let move = names.compactMap(store.volumes.activeOperation(on:)).first(where: { $0.action == .move }) {
+            subject = names.first(where: move.names.contains) ?? subject
+            // A volume that the task has gained since the move began would start empty on the target.
+            let apart: TrackedVolume? = records.first { record in
+                !move.names.contains(record.name)
+                    && (store.isBinding(record) && (record.node != move.node || record.isMissing)
+                        || store.volumes.activeOperation(on: record.name)?.action == .move)
+            }
+            return apart.map { .waits(.needsMove, "is moving without volume \($0.name)") } ?? .arriving(on: move.node)
+        }
         var binding: [TrackedVolume] = []
         for record in records where store.isBinding(record) {
             let policy: VolumeLossPolicy = store.lossPolicy(ofVolume: record.name)
