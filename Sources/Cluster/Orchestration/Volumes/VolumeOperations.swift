@@ -101,7 +101,12 @@ extension StoreDraft {
         case (_, nil):
             let copy: VolumeCopy = stored?.copy.successor(id: operation.id) ?? VolumeCopy(id: operation.id)
             record = stored ?? TrackedVolume(name: name, stack: operation.stack, copy: copy, origin: .staged)
-            if operation.action == .move, let former = stored?.copy.id { record?.append(former, to: \.movedCopies) }
+            if operation.action == .move, let former = stored?.copy.id {
+                record?.append(former, to: \.movedCopies)
+            } else if let stored, stored.origin != nil || stored.node != operation.node || stored.isMissing {
+                // The data that earlier moves carried on may be out of reach.
+                record?.movedCopies = []
+            }
             record?.replaceCopy(with: copy, origin: .staged, on: node, hasData: true)
         }
         return record

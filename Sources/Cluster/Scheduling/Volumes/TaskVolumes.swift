@@ -126,6 +126,7 @@ struct TaskVolumes {
         guard record.node != node.id || record.isMissing else { return }
         if record.hasData {
             record.replaceCopy(with: record.copy.successor(id: task.id), origin: .failover, on: node, hasData: false)
+            record.movedCopies = []
         } else {
             // The former node may have prepared that copy.
             if record.node != nil { record.copy.id = task.id }

@@ -61,6 +61,7 @@ struct PlacementChange {
             guard var volume = store.volumes[name], volume.node != node || volume.isMissing else { continue }
             let copy: VolumeCopy = volume.copy.successor(id: "\(service.id)-\(store.index)")
             volume.replaceCopy(with: copy, origin: .existing, on: store.nodes[node ?? ""], hasData: false)
+            volume.movedCopies = []
             draft.put(volume)
         }
         return draft.actions

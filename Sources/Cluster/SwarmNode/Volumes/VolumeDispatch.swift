@@ -24,7 +24,9 @@ package struct VolumeDispatch {
         }
         orders.deletable = report.expired.filter { name in
             guard let record = store.volumes[name] else { return store.volumes.users(of: name).isEmpty }
-            return record.origin == nil && !record.isMissing && store.nodes[record.node ?? ""]?.status.state == "ready"
+            // Once the data has been given up, a moved copy may be the last one with it.
+            return !record.movedCopies.isEmpty && record.origin == nil && !record.isMissing
+                && store.nodes[record.node ?? ""]?.status.state == "ready"
         }
         orders.forgotten = report.removed.filter { store.volumes[$0.key]?.copy.id != $0.value }.keys.sorted()
         if orders.forgotten.count < report.removed.count { orders.isSettled = false }

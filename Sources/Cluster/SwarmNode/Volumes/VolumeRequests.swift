@@ -128,6 +128,7 @@ struct VolumeRequests {
         volume.replaceCopy(
             with: volume.copy.successor(id: id), origin: origin, on: store.nodes[node ?? ""],
             hasData: origin == .existing)
+        volume.movedCopies = []
         draft.put(volume)
     }
 
