@@ -59,7 +59,13 @@ package struct VolumeReportIntake {
             return record
         }
         guard supersedes(held.copy, record, in: store) else { return nil }
-        record.replaceCopy(with: held.copy, origin: nil, on: node, hasData: true)
+        if record.origin == .failover, held.copy.generation < record.copy.generation {
+            // The generation must not fall, or the failover's copy would win if a task has started on it unseen.
+            let copy: VolumeCopy = record.copy.successor(id: record.copy.id + "-returned")
+            record.replaceCopy(with: copy, origin: .existing, on: node, hasData: true)
+        } else {
+            record.replaceCopy(with: held.copy, origin: nil, on: node, hasData: true)
+        }
         return record
     }
 
