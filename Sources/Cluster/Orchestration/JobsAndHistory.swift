@@ -38,7 +38,10 @@ extension Workspace {
             var startAfter: Timestamp?
             var backoff: Duration?
             if let last = slot.newest {
-                let isLost = last.isAbandoned == true && last.spec.restartCondition != "none"
+                // A task that waited for a move which then failed has not run.
+                let isLost =
+                    last.isAbandoned == true && last.spec.restartCondition != "none"
+                    || last.volumeWait == .arriving && !last.isCurrent && !last.hasFailed
                 guard isLost || RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 want(.shutdown, of: last)
                 if last.status.isInterrupted != true, !isLost {

@@ -12,7 +12,13 @@ extension Workspace {
         else { return true }
         let settings = VolumeBackupSettings(target: target, options: options, service: service.id)
         let numbers: [Int] = slots(of: service).values.compactMap(\.newest?.slot).sorted()
-        for slot in numbers.isEmpty ? [1] : numbers {
+        // The slot that has waited longest goes first, or a slow backup of slot 1 would leave no turn for the others.
+        let turns: [(since: Timestamp, slot: Int)] = (numbers.isEmpty ? [1] : numbers).map { slot in
+            let times: [Timestamp] = store.trackedVolumes(of: service, slot: slot)
+                .compactMap { store.volumes[$0]?.scheduledAt }
+            return (times.min() ?? .zero, slot)
+        }
+        for (_, slot) in turns.sorted(by: <) {
             let names: [String] = store.trackedVolumes(of: service, slot: slot)
             guard let volume = names.compactMap({ store.volumes[$0] }).first(where: \.hasData) else { continue }
             guard !draft.isFull else { return false }

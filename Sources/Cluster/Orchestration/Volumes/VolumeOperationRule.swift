@@ -131,10 +131,11 @@ struct MoveReason {
                     text = "\(node.displayName) does not meet the constraints of \(member.service.spec.name)"
                     return
                 }
-                // The move's own successors are no reason for it.
-                guard task.volumeWait == .needsMove || task.volumeWait == .arriving,
-                    task.replacement?.reason != .volume
-                else { continue }
+                guard task.volumeWait == .needsMove || task.volumeWait == .arriving else { continue }
+                // The move's own successor is no reason for it, until it is all that its slot has.
+                if let own = task.replacement, own.reason == .volume, store.tasks[own.predecessor]?.isLive == true {
+                    continue
+                }
                 text = "task \(task.displayName) cannot run where its data is"
                 return
             }
