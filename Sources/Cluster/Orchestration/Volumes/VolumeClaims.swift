@@ -28,7 +28,7 @@ extension Workspace {
     }
 
     /// The node reports it too, but may be lost before that.
-    private mutating func recordStart(of task: SwarmTask) {
+    mutating func recordStart(of task: SwarmTask) {
         guard task.hasStarted else { return }
         for claim in task.volumeClaims ?? [] {
             guard var record = store.volumes[claim.name], record.copy == claim.copy, !record.hasData else { continue }
@@ -123,5 +123,6 @@ extension Workspace {
 }
 
 extension SwarmTask {
-    fileprivate var hasStarted: Bool { runningSince != nil || status.containerStatus?.pid ?? 0 > 0 }
+    /// A container that ran while its daemon was down has only an exit code.
+    fileprivate var hasStarted: Bool { runningSince != nil || status.containerStatus != nil }
 }

@@ -13,7 +13,12 @@ extension Workspace {
             draft.put(survey)
         }
         if !store.lostServices.isEmpty {
-            for name in store.volumes.disposableNames where !draft.isFull { draft.removeVolume(name) }
+            for task in store.lostServices.flatMap(store.tasks(ofService:)) { recordStart(of: task) }
+            for name in store.volumes.disposableNames where !draft.isFull {
+                // A task that has not ended may still start.
+                guard let record = store.volumes[name], record.isExternal || !store.isBinding(record) else { continue }
+                draft.removeVolume(name)
+            }
         }
         let all: [VolumeOperation] = store.volumes.operations
         let finished: [VolumeOperation] = all.filter { !$0.isActive }
