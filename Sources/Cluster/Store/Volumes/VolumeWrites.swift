@@ -5,8 +5,9 @@ package import SwarmModel
 extension StoreDraft {
     package mutating func put(_ volume: TrackedVolume) {
         guard store.volumes[volume.name] != volume else { return }
-        // A swarm that fails over as earlier releases did loses nothing if one of them leads it again.
-        require(store.lossPolicy(ofVolume: volume.name) == .wait ? .volumes : .extensions)
+        // A swarm that fails over as earlier releases did loses nothing if one of them leads it again. Their sticky
+        // slots wait too, and a service's own `wait` has recorded the level.
+        require(store.cluster?.lossPolicy == .wait ? .volumes : .extensions)
         // Names of resources are compared without regard to case, and those of volumes are not.
         let name: String = volume.name.map { $0.isUppercase ? "^\($0)" : String($0) }.joined()
         put(volume, id: TrackedVolume.resourceID(of: volume.name), name: name)
