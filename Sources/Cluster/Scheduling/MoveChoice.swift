@@ -51,6 +51,8 @@ struct MoveChoice {
                     tally.counts[source] -= 1
                 }
             } else if task.isMovable, let node = ledger.positions[task.nodeID ?? ""], ledger.isAvailable[node] {
+                // Even a task that only reads a tracked volume runs where the data is.
+                if task.volumeClaims != nil, !store.trackedVolumes(of: service, slot: slot).isEmpty { return }
                 serving.append((task.id, slot, node))
             }
         }

@@ -32,9 +32,9 @@ extension RebalanceReport {
         if !planned.isEmpty, let warning = Self.volumeWarning(for: service.spec) { warnings = [warning] }
     }
 
-    /// Nil unless the tasks write to a bind mount or to a local volume.
+    /// Nil unless the tasks write to each node's copy of a bind mount or a local volume. Other storage prevents moves.
     static func volumeWarning(for spec: ServiceSpec) -> String? {
-        spec.writableStorage.first(where: \.isLocal).map {
+        spec.writableStorage.first { $0.isLocal && $0.access == .shared }.map {
             "service \(spec.name) writes to \($0.target), which stays behind when a task moves to another node. "
                 + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
         }
