@@ -1,4 +1,5 @@
 import Allocation
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
