@@ -16,10 +16,10 @@ struct NodeAPI: ControlPlane {
 
     var facts: NodeFacts { node.context.facts }
     func now() -> Timestamp { node.context.clock.timestamp() }
-    func publish(_ event: SwarmEvent) async {
+    func publish(_ event: SwarmEvent) {
         node.context.events.publish(event)
         guard event.type == "volume", event.action == "destroy" else { return }
-        await node.feature(VolumeFeature.self)?.volumeWasRemoved()
+        NodeLoop.enqueue { node.feature(VolumeFeature.self)?.volumeWasRemoved() }
     }
     func events(since: Timestamp?) -> AsyncStream<[SwarmEvent]> { node.context.events.events(since: since) }
 

@@ -58,7 +58,7 @@ refused '[Rr]estor.* failed' ctl volume restore --target spare steady
 echo "a wrong password, and a target that does not answer"
 echo wrong >"$CLUSTER_DIR/wrong-password"
 refused password ctl volume target add --password-file "$CLUSTER_DIR/wrong-password" bad "$repository"
-refused 'refused|reach' ctl volume target add --password-file "$RESTIC_PASSWORD_FILE" bad s3:http://198.18.0.200:9/b
+refused 'refused|reach' ctl volume target add --password-file "$RESTIC_PASSWORD_FILE" bad s3:http://198.18.0.200:9/bucket
 refused 'target bad' ctl volume backup --target bad steady
 is_untouched "a damaged snapshot"
 for secret in "$AWS_SECRET_ACCESS_KEY" "$(<"$RESTIC_PASSWORD_FILE")"; do
