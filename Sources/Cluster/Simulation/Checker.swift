@@ -152,6 +152,11 @@ struct Checker {
 
     private func checkPlacement(_ task: SwarmTask, _ store: ObjectStore) throws(Violation) {
         guard let node = task.nodeID.flatMap({ store.nodes[$0] }) else { return }
+        // After a failed move, a task starts where it was until the next attempt.
+        let failures = (task.volumeClaims ?? []).compactMap { store.volumes[$0.name]?.moveFailure }
+        if task.volumeWait == nil, failures.contains(where: { $0.returningServices.contains(task.serviceID ?? "") }) {
+            return
+        }
         for text in task.spec.placement?.constraints ?? [] {
             guard let constraint = try? PlacementConstraint(text), constraint.matches(node) else {
                 throw Violation(text: "task \(task.id) is on \(node.id) against its constraint \(text)")
@@ -185,7 +190,7 @@ struct Checker {
     private func checkSlots(_ store: ObjectStore) throws(Violation) {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
             // `SlotCheck` judges the slots of these.
-            guard !DrawnService.isDrawn(service.spec.name) else { continue }
+            guard !DrawnService.isDrawn(service.spec.name), !VolumeWorkload.owns(service) else { continue }
             // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty
             var wanted: [[Int]: ObjectID] = [:]
@@ -231,6 +236,7 @@ extension World {
         {
             let before = checker.truth
             for down in try checker.advance(machine.store, by: node) { try checkDown(down) }
+            observeVolumes(since: before)
             try showWorkloads(before)
             clients.agreedIndex = checker.truth.index
             if let ahead = machine.ahead, ahead.writes == 0, StoreImage(ahead.store) != StoreImage(machine.store) {

@@ -268,7 +268,7 @@ extension World {
             let store = nodes[leader].machine?.store
         else { return }
         try removeLeavers(store, through: leader)
-        for node in store.nodes.sorted where node.spec.availability != "active" {
+        for node in store.nodes.sorted where node.spec.availability != "active" && node.id != volumes.drainedAtRest {
             var spec = node.spec
             spec.availability = "active"
             try ask(leader, .changeNode, .updateNode(id: node.id, version: node.version.index, spec))

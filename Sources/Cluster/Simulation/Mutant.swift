@@ -12,6 +12,7 @@ package enum Mutant: String, Sendable, CaseIterable {
     case readsWithoutAsking, resendsUnansweredRequests, appliesPlansInPart, keepsLostWrites
     case answersFromSpeculation, waitsForNoConfirmation
     case votesTwice, servesReadsUnconfirmed, appliesBeforeCommit, losesRefutations, keepsOldAddresses
+    case skipsFinalPass
 
     /// Whether the fixed seeds are too tame to notice it soon.
     private var needsVariety: Bool {
@@ -27,6 +28,7 @@ package enum Mutant: String, Sendable, CaseIterable {
     /// - Parameter isPlanted: false for the same world without the fault, to compare with.
     package func plant(in plan: inout WorldPlan, isPlanted: Bool = true) {
         plan.isVaried = plan.isVaried || needsVariety
+        if self == .skipsFinalPass { (plan.workloads, plan.settleSeconds) = (["volumes"], WorldPlan().settleSeconds) }
         guard isPlanted else { return }
         switch self {
         case .appliesStepsBlindly: plan.dispatchMutations = .appliesStepsBlindly
@@ -38,6 +40,7 @@ package enum Mutant: String, Sendable, CaseIterable {
         case .reusesAddresses: plan.worldMutations = .reusesAddresses
         case .ignoresConstraints: plan.worldMutations = .ignoresConstraints
         case .liesAboutSyncing: plan.worldMutations = .liesAboutSyncing
+        case .skipsFinalPass: plan.worldMutations = .skipsFinalPass
         case .sendsBeforePersisting: plan.nodeMutations = .sendsBeforePersisting
         case .answersBeforeAgreement: plan.nodeMutations = .answersBeforeAgreement
         case .appliesStalePlans: plan.nodeMutations = .appliesStalePlans

@@ -14,6 +14,8 @@ struct SimulatedNode {
         /// The task as the node knew it when it created the container.
         var assigned: SwarmTask?
         var isReady = true
+        /// The claims that it started with, and the directory that it has mounted for each.
+        var volumes: [(claim: VolumeClaim, directory: Int)] = []
 
         var application: SimulatedApplication? { SimulatedApplication(image: info.image) }
     }
@@ -48,6 +50,8 @@ struct SimulatedNode {
     /// What the machine has not taken yet; a crash loses it.
     var arrived: [NodeEvent] = []
     var containers: [String: Container] = [:]
+    var volumeDisk = VolumeDisk()
+    var volumeAgent = SimulatedVolumeAgent()
     var probedTasks: Set<ObjectID> = []
     var networking = DesiredNetworking()
     var managers: [String] = []

@@ -36,6 +36,7 @@ package enum Workloads {
         all["autoscaling"] = AutoscalingWorkload()
         all["placement"] = PlacementWorkload()
         all["features"] = FeatureWorkload()
+        all["volumes"] = VolumeWorkload()
         return all
     }
 }

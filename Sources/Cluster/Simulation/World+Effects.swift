@@ -30,11 +30,13 @@ extension World {
         case .respond(let ticket, let result):
             note("\(nodes[node].id) answers \(ticket): \(describe(result))")
             try clients.answered(ticket, by: node, result, checker)
+            answerVolumeReport(ticket, result)
             if let joined = clients.takeJoined(ticket) { admit(joined) }
         case .readable(let ticket, let result):
             try checker.checkRead(clients.takeRead(ticket), result)
             if case .success(let store) = result { clients.readServed(at: store.index) }
-        case .committed, .replayed, .routesUnconfirmed: break
+        case .committed(let commit): wakeVolumeAgents(after: commit, from: node)
+        case .replayed, .routesUnconfirmed: break
         case .agent(let effect): try perform(effect, of: node)
         case .send(let message, let route): send(message, from: node, to: route)
         case .gossip(let effect): gossip(effect, of: node)
@@ -149,6 +151,9 @@ extension World {
                 answer(task, failed ? .failed(.ensureImage, "the registry does not answer") : .imageReady),
                 after: milliseconds(5...300))
         case .createContainer(let task, let request):
+            if let refusal = mountVolumes(of: task, request, on: node) {
+                return schedule(answer(task, .failed(.createContainer, refusal)), after: 5_000_000)
+            }
             let (_, time) = clocks(of: node)
             var info = ContainerInfo(
                 id: request.id, name: request.name, image: request.image, imageID: "", labels: request.labels,
@@ -158,12 +163,15 @@ extension World {
             nodes[node].containers[request.id] = SimulatedNode.Container(info: info, task: task, assigned: assigned)
             schedule(answer(task, .created), after: milliseconds(5...60))
         case .startContainer(let task, let id):
-            if chance(failures) {
+            if let refusal = satisfyClaims(of: task, on: node, isStarting: true) {
+                schedule(answer(task, .failed(.startContainer, refusal)), after: 5_000_000)
+            } else if chance(failures) {
                 schedule(answer(task, .failed(.startContainer, "no such file")), after: milliseconds(5...50))
             } else {
                 nodes[node].containers[id]?.info.state = .running
                 nodes[node].containers[id]?.info.pid = 4711
                 schedule(answer(task, .started(pid: 4711)), after: milliseconds(5...50))
+                try startWriting(id, on: node)
                 if let container = nodes[node].containers[id], let application = container.application {
                     try checker.writers.checkStart(of: container, on: node, in: self)
                     application.start(id, on: node, in: &self)
@@ -174,6 +182,7 @@ extension World {
         case .stopContainer(let task, let id, _):
             try checker.checkStop(of: task, id, on: nodes[node], now)
             guard nodes[node].containers[id]?.info.state == .running else { break }
+            try writeToVolumes(on: node)
             // Old nodes confirm nothing, and a node that leaves does not wait.
             if plan.levels == .uniform, !nodes[node].hasLeft {
                 try checker.routes.checkSignal(to: task, all: nodes, checker.truth, at: now)

@@ -30,7 +30,7 @@ extension World {
             guard let machine = node.machine else { return "\(node.id) is not up" }
             guard let object = store.nodes[node.id] else { return "\(node.id) is not known" }
             guard object.status.state == "ready" else { return "\(node.id) is \(object.status.state)" }
-            guard object.spec.availability == "active" else {
+            guard object.spec.availability == "active" || node.id == volumes.drainedAtRest else {
                 return "\(node.id) is \(object.spec.availability)"
             }
             let dead = machine.deadNodes.filter { id in
@@ -50,7 +50,7 @@ extension World {
                 return "\(node.id) holds an old assignment"
             }
         }
-        return unsettledServices(store) ?? unsettledContainers(store)
+        return unsettledServices(store) ?? unsettledContainers(store) ?? unsettledVolumes(store)
             ?? workloads.compactMap { $0.unsettled(store) }.first
     }
 

@@ -50,6 +50,8 @@ package struct WorldMutations: OptionSet, Sendable {
     package static let ignoresConstraints = WorldMutations(rawValue: 1 << 1)
     /// Votes and entries are lost by a crash although the disk said that it had them.
     package static let liesAboutSyncing = WorldMutations(rawValue: 1 << 2)
+    /// A move is committed with the data of its first pass.
+    package static let skipsFinalPass = WorldMutations(rawValue: 1 << 3)
 }
 
 /// Something that must never be.
@@ -86,6 +88,7 @@ package struct World {
         case probe(node: Int, container: String)
         case leave(node: Int)
         case gone(node: Int, at: Int64)
+        case volumes(VolumeHappening)
     }
 
     /// The transcript keeps so many lines.
@@ -111,6 +114,7 @@ package struct World {
     var checker = Checker()
     var workloads: [any Workload] = []
     package var coverage = FeatureCoverage()
+    var volumes = SimulatedVolumes()
     var isInWorkload = false
     /// Changes of the agreed state that the workloads have yet to see.
     var unobserved: [(before: ObjectStore, after: ObjectStore)] = []
@@ -288,10 +292,13 @@ package struct World {
         case .workload: try runWorkloads()
         case .upgrade: try continueUpgrade()
         case .join(let node): join(node)
-        case .finish(let node, let container, let code): endContainer(container, on: node, code: code)
+        case .finish(let node, let container, let code):
+            try writeToVolumes(on: node)
+            endContainer(container, on: node, code: code)
         case .probe(let node, let container): try SimulatedApplication.answerProbe(of: container, on: node, in: &self)
         case .leave(let node): try leave(node)
         case .gone(let node, let end): go(node, at: end)
+        case .volumes(let happening): try perform(happening)
         }
     }
 
@@ -412,6 +419,7 @@ package struct World {
         schedule(.event(node: node, boot: boot, .gossip(.join(seeds: seeds))), after: 1)
         let found = nodes[node].containers.keys.sorted().compactMap { nodes[node].containers[$0]?.info }
         schedule(.event(node: node, boot: boot, .agent(.found(found))), after: 5_000_000)
+        if !nodes[node].volumeDisk.isEmpty { reportVolumes(of: node) }
         if node == 0, boot == 1 {
             schedule(.event(node: node, boot: boot, .bootstrap(ticket: 0, firstObjects())), after: 6_000_000)
         }
@@ -464,6 +472,7 @@ package struct World {
         }
         nodes[node].machine = nil
         nodes[node].probedTasks = []
+        nodes[node].volumeAgent = SimulatedVolumeAgent()
         nodes[node].boot += 1
         nodes[node].arrived = []
         nodes[node].troubledAt = now

@@ -103,7 +103,7 @@ import Testing
         (.appliesPlansInPart, 13, 12, "slot"), (.keepsLostWrites, 12, 12, "belongs to"),
         (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 29, 25, "both led"),
         (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 12, 12, "a read saw"),
-        (.losesRefutations, 2, 12, "for dead"),
+        (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 4, 12, "was acknowledged"),
     ]
     static let otherSeedsMax: UInt64 = 80
 

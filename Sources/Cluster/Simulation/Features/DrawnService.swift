@@ -102,6 +102,8 @@ struct DrawnService {
 
     /// Of a thousand.
     private func chance(of feature: String) -> Int {
+        // The leader refuses it for most kinds of storage.
+        if feature == "backup" { return 800 }
         if base.isJob || base.isExternal { return feature == "cron" ? 850 : 500 }
         // Most tasks would otherwise wait for a partner or a rival.
         if ["placement.with", "placement.avoid"].contains(feature) { return 200 }

@@ -13,6 +13,7 @@ struct FeatureWorkload: Workload {
 
     mutating func act(in world: inout World, through manager: Int) throws(Violation) {
         if services.isEmpty { services = DrawnService.names.map { DrawnService($0, &world) } }
+        try VolumeWorkload.addTarget(in: &world, through: manager)
         for drawn in services where world.nodes[manager].isUp {
             if let service = world.checker.truth.services.named(drawn.name) {
                 guard world.chance(500) else { continue }
@@ -48,9 +49,9 @@ struct FeatureWorkload: Workload {
         changeReadiness(in: &world)
         if let removal = FeatureVerb.quotaRemoval(in: world.checker.truth) { try world.ask(leader, .other, removal) }
         for drawn in services {
-            guard let service = world.checker.truth.services.named(drawn.name), RolloutCheck.awaitsUser(service) else {
-                continue
-            }
+            guard let service = world.checker.truth.services.named(drawn.name) else { continue }
+            try VolumeWorkload.endSchedule(of: service, in: &world, through: leader)
+            guard RolloutCheck.awaitsUser(service) else { continue }
             let awaitsPromotion: Bool = service.updateStatus?.awaitsPromotion == true
             let verb: FeatureVerb = service.runLog != nil ? .remove : awaitsPromotion ? .promote : .release
             try apply(verb, to: service, drawn, in: &world, through: leader)
@@ -91,7 +92,7 @@ struct FeatureWorkload: Workload {
     }
 
     /// For the transcript.
-    private static func changes(of service: Service, _ before: ObjectStore, _ after: ObjectStore) -> [String] {
+    static func changes(of service: Service, _ before: ObjectStore, _ after: ObjectStore) -> [String] {
         var lines: [String] = []
         if before.services[service.id]?.version != service.version {
             let spec: ServiceSpec = service.spec
@@ -109,7 +110,7 @@ struct FeatureWorkload: Workload {
                     + "\(task.spec.containerSpec?.image ?? "") "
                     + "\(task.status.state.name)->\(task.desiredState.name) \(task.status.err ?? "")"
                     + (task.isCanary == true ? " canary" : "") + (task.quarantine == nil ? "" : " quarantined")
-                    + (task.evictionDeadline == nil ? "" : " evicted"))
+                    + (task.evictionDeadline == nil ? "" : " evicted") + (task.volumeWait.map { " \($0)" } ?? ""))
         }
         return lines
     }

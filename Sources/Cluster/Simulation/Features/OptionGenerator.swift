@@ -11,6 +11,7 @@ package struct OptionGenerator: Sendable {
     private init(_ values: String..., needs: [String] = []) { (self.values, self.needs) = (values, needs) }
 
     private static let scaler: [String] = ["autoscale.max", "autoscale.connections"]
+    private static let backups: [String] = ["backup.target", "backup.schedule"]
     private static let schedule: [String] = ["cron.schedule"]
 
     /// By the row's key. Times are short, so that they run out within a simulation.
@@ -68,6 +69,13 @@ package struct OptionGenerator: Sendable {
         "cron.suspend": .init("true", needs: schedule),
         "restart.max-delay": .init("2s"),
         "reschedule.after": .init("1s", "20s"),
+        "volume.on-loss": .init("wait", "start-empty"),
+        "backup.target": .init(VolumeWorkload.target, needs: backups),
+        "backup.schedule": .init("@every 4s", needs: backups),
+        "backup.keep": .init("2", "7d,4w", needs: backups),
+        "backup.mode": .init("pause", "stop", needs: backups),
+        "backup.command": .init("dump", needs: backups),
+        "backup.max-pause": .init("5s", needs: backups),
         "persist.file": .init("/state"),
         "container.privileged": .init("true"),
         "container.devices": .init("/dev/fuse"),

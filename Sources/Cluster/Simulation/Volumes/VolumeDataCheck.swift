@@ -1,0 +1,111 @@
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Knows every acknowledged write to a tracked volume, and checks that none is lost.
+struct VolumeDataCheck {
+    private struct Key: Hashable {
+        let name: String
+        let copy: String
+    }
+
+    /// What each copy must hold.
+    private var history: [Key: [Int]] = [:]
+    /// The copy that a move has read.
+    private var sources: [Key: Key] = [:]
+    private var writers: [Key: Set<ObjectID>] = [:]
+    private var writes: Int = 0
+    /// The tasks of nodes that were silent. Only fencing could stop them.
+    private var unfenced: Set<ObjectID> = []
+    /// A snapshot's ID is its position.
+    private(set) var snapshots: [(name: String, data: [Int])] = []
+
+    private func expected(_ key: Key) -> [Int]? { history[key] ?? sources[key].flatMap(expected) }
+
+    mutating func noteSilentNodes(in store: ObjectStore) {
+        store.tasks.forEach { task in
+            if let node = task.nodeID, store.nodes[node]?.status.state != "ready" { unfenced.insert(task.id) }
+        }
+    }
+
+    mutating func noteMove(of item: VolumeOperation.Item, by operation: ObjectID) {
+        sources[Key(name: item.name, copy: operation)] = Key(name: item.name, copy: item.copy?.id ?? "")
+    }
+
+    mutating func save(_ data: [Int], of name: String) -> String {
+        snapshots.append((name, data))
+        return String(snapshots.count - 1)
+    }
+
+    mutating func restore(_ snapshot: String?, as name: String, by operation: ObjectID) -> [Int]? {
+        guard let index = snapshot.flatMap({ Int($0) }), snapshots.indices.contains(index) else { return nil }
+        history[Key(name: name, copy: operation)] = snapshots[index].data
+        return snapshots[index].data
+    }
+
+    mutating func start(on data: [Int], as claim: VolumeClaim) throws(Violation) {
+        let key = Key(name: claim.name, copy: claim.copy.id)
+        if let wanted = expected(key), wanted != data {
+            throw Violation(text: "a task starts on \(data) in volume \(claim.name), but \(wanted) was acknowledged")
+        }
+        history[key] = data
+    }
+
+    /// Returns the write's number.
+    mutating func write(
+        to copy: VolumeCopy, of name: String, by task: ObjectID, _ store: ObjectStore
+    ) throws(Violation) -> Int {
+        guard store.volumes[name]?.movedCopies.contains(copy.id) != true else {
+            throw Violation(text: "task \(task) writes to a copy of volume \(name) that has been moved")
+        }
+        let key = Key(name: name, copy: copy.id)
+        writes += 1
+        history[key]?.append(writes)
+        writers[key, default: []].insert(task)
+        return writes
+    }
+
+    /// Other workloads give a volume several writers on purpose.
+    func checkAlone(_ task: ObjectID, with claim: VolumeClaim, on node: Int, in world: World) throws(Violation) {
+        guard claim.name.hasPrefix(VolumeWorkload.volumePrefix) else { return }
+        if let record = world.checker.truth.volumes[claim.name], record.copy.generation > claim.copy.generation,
+            !unfenced.contains(task)
+        {
+            throw Violation(text: "task \(task) starts on an older copy of volume \(claim.name)")
+        }
+        for other in world.nodes where other.index != node && !other.hasLeft {
+            for old in other.containers.values.sorted(by: { $0.task < $1.task }) where old.info.state == .running {
+                guard let held = old.volumes.first(where: { $0.claim.name == claim.name })?.claim,
+                    held.copy == claim.copy || unfenced.isDisjoint(with: [old.task, task])
+                else { continue }
+                throw Violation(text: "volume \(claim.name) has writers on \(other.id) and node-\(node)")
+            }
+        }
+    }
+
+    /// No plan leaves acknowledged writes behind, unless the policy allows it or no manager could know of them.
+    func checkPlan(from before: ObjectStore, to after: ObjectStore, mayLose: (String) -> Bool) throws(Violation) {
+        for old in before.volumes.all where old.name.hasPrefix(VolumeWorkload.volumePrefix) {
+            let new: TrackedVolume? = after.volumes[old.name]
+            guard new?.copy != old.copy || new?.node != old.node else { continue }
+            if after.volumes.operation(id: new?.copy.id ?? "")?.phase == .completed, new?.copy != old.copy { continue }
+            let key = Key(name: old.name, copy: old.copy.id)
+            let isUnseen: Bool = !old.hasData && unfenced.isSuperset(of: writers[key] ?? [])
+            guard expected(key)?.isEmpty == false, !isUnseen, !mayLose(old.name) else { continue }
+            throw Violation(text: "the data of volume \(old.name) on \(old.hostname) is given up")
+        }
+    }
+
+    /// What a node has deleted is on some other disk, and so is every record's data.
+    func checkKept(after deleted: [VolumeDisk.OldCopy], in world: World) throws(Violation) {
+        let current: [(String, [Int])] = world.checker.truth.volumes.all.filter(\.hasData).map {
+            ($0.name, expected(Key(name: $0.name, copy: $0.copy.id)) ?? [])
+        }
+        for (name, data) in deleted.map({ ($0.name, $0.directory.data) }) + current where !data.isEmpty {
+            guard !world.nodes.flatMap({ $0.volumeDisk.copies(of: name) }).contains(where: { $0.starts(with: data) })
+            else { continue }
+            throw Violation(text: "the last copy of volume \(name) with \(data) is deleted")
+        }
+    }
+}
