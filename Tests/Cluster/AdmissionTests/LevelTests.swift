@@ -171,7 +171,7 @@ import Testing
         let harmless: Set<Substring> = [
             "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
             "cron", "export", "failover", "persist",
-            "placement", "rebalance", "reschedule",
+            "placement", "rebalance", "reschedule", "backup", "volume",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }
         #expect(

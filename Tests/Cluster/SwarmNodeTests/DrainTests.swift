@@ -167,14 +167,14 @@ import Testing
         #expect(isSignalled)
     }
 
-    @Test(arguments: ["volume", "volume with start-first", "host port", "limit", "slot", "no port"])
+    @Test(arguments: ["path", "path with start-first", "host port", "limit", "slot", "no port"])
     mutating func `a task that must not run twice stops before its replacement starts`(reason: String) throws {
         switch reason {
         case "host port": spec.endpointSpec?.ports?[0].publishMode = "host"
         case "limit": spec.taskTemplate.placement = Placement(maxReplicas: 1)
         case "slot": spec.taskTemplate.containerSpec?.env = ["ID={{.Task.Slot}}"]
         case "no port": spec.endpointSpec = nil
-        default: spec.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: "data", target: "/data")]
+        default: spec.taskTemplate.containerSpec?.mounts = [Mount(type: "bind", source: "/srv", target: "/data")]
         }
         if reason.hasSuffix("start-first") { spec.updateConfig = UpdateConfig(order: "start-first") }
         try start()

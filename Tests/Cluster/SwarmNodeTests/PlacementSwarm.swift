@@ -18,13 +18,18 @@ struct PlacementSwarm {
     /// Images that cannot be pulled (`rejected`), or are still being pulled (`assigned`).
     var images: [String: TaskState] = [:]
     var ignoresStops = false
+    /// What nodes report for each phase of a volume's operation; nil while they work on it.
+    var stepResult: VolumeStepResult? = VolumeStepResult()
     /// The attributes of all `rebalance` events.
     private(set) var events: [[String: String]] = []
     private var generator = SeededGenerator(seed: 1)
     private var revisitAt: Timestamp?
 
-    init(nodes: Int) {
-        commit([.create(.cluster(Cluster(id: "c1")))])
+    /// Without a policy it is a swarm that an earlier release created.
+    init(nodes: Int, onLoss: VolumeLossPolicy? = nil) {
+        var cluster = Cluster(id: "c1")
+        cluster.volumeOnLoss = onLoss
+        commit([.create(.cluster(cluster))])
         for _ in 0..<nodes { addNode() }
     }
 
@@ -84,6 +89,16 @@ struct PlacementSwarm {
         commit(outcome.actions)
         settle()
         return outcome.response
+    }
+
+    mutating func submit(_ command: VolumeCommand) throws { try submit(try command.request()) }
+
+    /// Goes on from a backup of this state.
+    mutating func restore(_ backup: ObjectStore) throws {
+        var manager = Node(id: "new", spec: NodeSpec(role: "manager", availability: "pause"))
+        manager.description.featureLevel = .newest
+        store = try RestoredSwarm(backup, epoch: 0, term: 1, takenAt: time, manager: manager, at: time).store
+        store.settled = SettledServices()
     }
 
     /// The message of the error that a request gets.
@@ -159,10 +174,26 @@ struct PlacementSwarm {
         if task.desiredState >= .shutdown { return ignoresStops ? nil : .shutdown }
         if task.status.state == .assigned {
             if let state = images[task.spec.containerSpec?.image ?? ""] { return state == .assigned ? nil : state }
-            if task.isStandby { return .ready }
+            if task.isStandby || task.volumeWait == .arriving { return .ready }
         }
+        guard task.volumeWait != .arriving else { return nil }
         let isPrepared = task.status.state == .assigned || task.status.state == .ready
         return task.desiredState == .running && isPrepared ? outcomes[node.id] ?? .running : nil
+    }
+
+    /// Nodes confirm their copies, and finish the present phases.
+    private var volumeWork: [StoreAction] {
+        var draft = StoreDraft(store, maximumActions: .max)
+        let awaited: Set<ObjectID> = VolumeDispatch(store).awaitedNodes
+        for var volume in store.volumes.all where volume.hasData && awaited.contains(volume.node ?? "") {
+            volume.origin = nil
+            draft.put(volume)
+        }
+        for var operation in store.volumes.activeOperations where operation.phase != .stopping {
+            if operation.result == nil, awaited.contains(operation.node) { operation.result = stepResult }
+            draft.put(operation)
+        }
+        return draft.actions
     }
 
     mutating func settle() {
@@ -175,8 +206,9 @@ struct PlacementSwarm {
                 continue
             }
             let states = store.tasks.sorted.compactMap { task in nextState(of: task).map { (task.id, $0) } }
-            guard !states.isEmpty else { return }
+            guard !states.isEmpty || !volumeWork.isEmpty else { return }
             report(states)
+            commit(volumeWork)
         }
         Issue.record("the planner does not come to rest")
     }

@@ -6,6 +6,9 @@ import Testing
 @testable import SwarmNode
 
 @Suite struct ReplacementTests {
+    /// Those that start first. `VolumeMoveTests` has the other one.
+    private static let reasons: [TaskReplacement.Reason] = [.update, .drain, .rebalance]
+
     private var swarm = PlacementSwarm(nodes: 1)
     private var serving: [Int?] { swarm.wanted("web").filter(\.isServing).map(\.slot) }
 
@@ -17,10 +20,11 @@ import Testing
         case .update: try swarm.update("web") { $0.taskTemplate.forceUpdate = 1 }
         case .drain: try swarm.changeNode("n1") { $0.spec.availability = "drain" }
         case .rebalance: try swarm.request(PlacementRequest(), of: "web")
+        case .volume: break
         }
     }
 
-    @Test(arguments: TaskReplacement.Reason.allCases, [false, true])
+    @Test(arguments: ReplacementTests.reasons, [false, true])
     mutating func `a replacement ends with an outcome, also if an earlier release began it`(
         reason: TaskReplacement.Reason, isFromEarlierRelease: Bool
     ) throws {
@@ -34,7 +38,7 @@ import Testing
         #expect(swarm.store.tasks[new.id]?.replacement?.outcome == .completed && serving == [1, 2])
     }
 
-    @Test(arguments: TaskReplacement.Reason.allCases)
+    @Test(arguments: ReplacementTests.reasons)
     mutating func `a slot has one successor whatever happens at once`(reason: TaskReplacement.Reason) throws {
         try start(reason)
         try swarm.changeNode("n1") { $0.spec.availability = "drain" }

@@ -52,7 +52,7 @@ import Testing
     mutating func `a new task waits until a silent node is back or down`(state: String, node: String) throws {
         try swarm.changeNode("n2") { $0.status.state = "unknown" }
         swarm.crash(try task)
-        #expect(try task.status.err?.contains("volumes are on n2") == true)
+        #expect(try task.status.err?.contains("volume data is on n2") == true)
         try swarm.changeNode("n2") { $0.status.state = state }
         #expect(swarm.nodes("db") == [node])
     }

@@ -1,0 +1,105 @@
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+import Testing
+
+/// `db` of the stack `shop` has the volume `data` on n1.
+@Suite struct VolumeMoveTests {
+    private var swarm = PlacementSwarm(nodes: 3, onLoss: .wait)
+
+    init() throws {
+        try swarm.create("db", 1) { spec in
+            spec.mount("data")
+            spec.labels = [StackLabel.namespace: "shop"]
+        }
+    }
+
+    private mutating func finishWork() {
+        swarm.stepResult = VolumeStepResult()
+        swarm.settle()
+    }
+
+    @Test mutating func `a failed final pass starts the task on its drained node, and the move is retried`() throws {
+        swarm.ignoresStops = true
+        try swarm.drain("n1")
+        (swarm.ignoresStops, swarm.stepResult) = (false, VolumeStepResult(error: "no space"))
+        swarm.settle()
+        #expect(try swarm.counts("db") == [1, 0, 0] && swarm.volume().moveFailure?.target == "n2")
+        finishWork()
+        swarm.advance(11)
+        #expect(try swarm.counts("db") == [0, 0, 1] && swarm.volume().node == "n3")
+    }
+
+    @Test mutating func `one slot of a service moves at a time`() throws {
+        for node in ["n2", "n3"] { try swarm.changeNode(node) { $0.spec.availability = "pause" } }
+        try swarm.create("shards", 2) { $0.mount("shard-{{.Task.Slot}}") }
+        try swarm.update("db") { $0.scale(to: 0) }
+        try swarm.changeNode("n2") { $0.spec.availability = "active" }
+        swarm.outcomes["n2"] = .starting
+        try swarm.drain("n1")
+        #expect(swarm.nodes("shards") == ["n2", "n1"] && swarm.store.volumes.activeOperations.isEmpty)
+        try swarm.change(try swarm.task("shards")) { $0.status.state = .running }
+        #expect(swarm.nodes("shards") == ["n2", "n2"])
+    }
+
+    @Test mutating func `a volume that a task gains during a move is moved too`() throws {
+        try swarm.create("former", 1) { spec in
+            spec.mount("logs")
+            spec.require("node.hostname==n3")
+        }
+        try swarm.submit(.removeService(id: try swarm.service("former").id))
+        swarm.stepResult = nil
+        try swarm.submit(.move(volume: "data", to: "n2"))
+        try swarm.update("db") { $0.mount("data", "logs") }
+        finishWork()
+        swarm.advance(60)
+        let origins: [VolumeOrigin?] = try #require(try swarm.task("db").volumeClaims).map(\.origin)
+        #expect(origins.count == 2 && !origins.contains(.failover) && swarm.counts("db").contains(1))
+    }
+
+    @Test mutating func `a moved copy may expire only while its data has not been given up`() throws {
+        var report = VolumeReport()
+        report.expired = ["data"]
+        try swarm.drain("n1")
+        #expect(VolumeDispatch(swarm.store).orders(for: "n1", after: report).deletable == ["data"])
+        try swarm.lose("n2")
+        try swarm.submit(.startEmpty(volume: "data", node: nil))
+        #expect(swarm.counts("db") == [0, 0, 1])
+        #expect(VolumeDispatch(swarm.store).orders(for: "n1", after: report).deletable.isEmpty)
+    }
+
+    @Test(arguments: [
+        VolumeCommand.move(volume: "data", to: "n2"), .backup(volume: "data", target: nil, mode: nil, command: nil),
+        .restore(volume: "data", from: .init(volume: "data", oldCopy: "1"), node: nil, stack: "shop"),
+        .startEmpty(volume: "data", node: nil), .adopt(volume: "data", node: "n2", stack: "shop"),
+        .track(volume: "more", node: "n2", stack: "shop"),
+    ])
+    mutating func `a command needs an operator of the volume's stack`(command: VolumeCommand) throws {
+        let target = BackupTarget(address: "rest:https://backups.example/swarm", password: "secret")
+        try swarm.submit(.resource(.create(try CustomResourceSpec(name: "vault", target))))
+        try swarm.update("db") { $0.scale(to: 0) }
+        for (role, stack) in [(Role.deployer, "shop"), (.operator, "blog"), (.operator, "shop")] {
+            swarm.principal = Principal(.tcp(address: "client"), role: role, stacks: [stack])
+            let isAccepted: Bool = swarm.refusal { try $0.submit(command) } == "accepted"
+            #expect(isAccepted == (role == .operator && stack == "shop"))
+        }
+    }
+
+    @Test mutating func `cancels, the swarm's policy and reports have limits of their own`() throws {
+        swarm.stepResult = nil
+        try swarm.submit(.move(volume: "data", to: "n2"))
+        let cancel = VolumeCommand.cancel(operation: try #require(swarm.store.volumes.activeOperations.first).id)
+        let cases: [(VolumeCommand, Role, [String]?, String)] = [
+            (cancel, .operator, ["blog"], "not found"), (cancel, .operator, ["shop"], "accepted"),
+            (.setLossPolicy(.startEmpty), .operator, nil, "admin"), (.setLossPolicy(.wait), .admin, ["shop"], "admin"),
+            (.setLossPolicy(.startEmpty), .admin, nil, "accepted"),
+            (.report(node: "n1", VolumeReport()), .admin, nil, "only nodes"),
+        ]
+        for (command, role, stacks, text) in cases {
+            swarm.principal = Principal(.tcp(address: "client"), role: role, stacks: stacks)
+            #expect(swarm.refusal { try $0.submit(command) }.contains(text))
+        }
+        #expect(swarm.nodes("db") == ["n1"])
+    }
+}
