@@ -15,7 +15,8 @@ import Testing
 
     @Test(
         arguments: [
-            ("data", "data"), ("{{.Service.Name}}-{{.Task.Slot}}", "db-12"), ("{{.Task.Slot}}v2{{.Task.Slot}}", "12v212"),
+            ("data", "data"), ("{{.Service.Name}}-{{.Task.Slot}}", "db-12"),
+            ("{{.Task.Slot}}v2{{.Task.Slot}}", "12v212"),
             ("{{.Service.Labels.tier}}", "gold"), ("{{.Node.Hostname}}", nil), ("{{.Task.ID}}", nil), ("{{", nil),
             ("{{len .Task.Slot}}", nil),
         ] as [(String, String?)])

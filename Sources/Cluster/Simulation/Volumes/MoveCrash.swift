@@ -16,7 +16,8 @@ struct MoveCrash: Hashable {
 
     enum Victim: CaseIterable { case source, target, leader }
 
-    static let all: [MoveCrash] = Step.allCases.flatMap { step in Victim.allCases.map { .init(step: step, victim: $0) } }
+    static let all: [MoveCrash] = Step.allCases.flatMap { step in Victim.allCases.map { .init(step: step, victim: $0) }
+    }
 
     let step: Step
     let victim: Victim

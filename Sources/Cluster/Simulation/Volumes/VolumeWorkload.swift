@@ -129,7 +129,8 @@ struct VolumeWorkload: Workload {
         var spec = ServiceSpec(name: kind.name, labels: [:])
         spec[option: "volume.on-loss"] = kind == .startEmpty ? "start-empty" : "wait"
         if kind == .sticky { spec[option: "placement.sticky"] = "true" }
-        spec.taskTemplate.containerSpec = ContainerSpec(image: SimulatedApplication(version: "v", behavior: .good).image)
+        spec.taskTemplate.containerSpec = ContainerSpec(
+            image: SimulatedApplication(version: "v", behavior: .good).image)
         spec.taskTemplate.containerSpec?.mounts = kind.volumes.enumerated().map { Mount(source: $1, target: "/\($0)") }
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "any", delay: 500_000_000)
         guard kind != .job else {

@@ -49,7 +49,8 @@ import Testing
     }
 
     @Test(arguments: [[:], ["placement.sticky": "true"]])
-    func `an upgrade records running tasks' volumes without a restart or a new level`(options: [String: String]) throws {
+    func `an upgrade records running tasks' volumes without a restart or a new level`(options: [String: String]) throws
+    {
         var swarm = PlacementSwarm(nodes: 2)
         try swarm.changeNode("n2") { $0.description.featureLevel = .automation }
         try swarm.create("db", 1, options) { $0.mount("data") }
@@ -99,7 +100,9 @@ import Testing
         try swarm.restore(backup)
         for node in ["n1", "n2", "n3"] { try swarm.revive(node) }
         try swarm.update("db") { $0.scale(to: 1) }
-        for node in ["n1", "n3", "new"] { try swarm.report(node == "n1" ? backup.volumes["data"]?.copy : nil, on: node) }
+        for node in ["n1", "n3", "new"] {
+            try swarm.report(node == "n1" ? backup.volumes["data"]?.copy : nil, on: node)
+        }
         #expect(try swarm.task("db").volumeWait == .temporary)
         try swarm.report(moved, on: "n2")
         #expect(try swarm.nodes("db") == ["n2"] && swarm.volume().copy == moved)
