@@ -1,8 +1,8 @@
-import Store
+package import Store
 import SwarmModel
 
 /// The stacks that have a policy or any object. They are collected on first use, which few requests need.
-final class KnownStacks {
+package final class KnownStacks {
     private let store: ObjectStore
 
     /// In lower case, because the names of objects are unique without regard to case.
@@ -18,10 +18,10 @@ final class KnownStacks {
         return Set(found.map { $0.lowercased() })
     }()
 
-    init(_ store: ObjectStore) { self.store = store }
+    package init(_ store: ObjectStore) { self.store = store }
 
     /// Whether the name begins with `STACK_` for a stack whose name has more than `length` bytes.
-    func containsOwner(of name: String, longerThan length: Int) -> Bool {
+    package func containsOwner(of name: String, longerThan length: Int) -> Bool {
         let bytes = Array(name.lowercased().utf8.prefix(NameRule.maximumLength))
         return bytes.indices.contains { index in
             index > length && bytes[index] == UInt8(ascii: "_")

@@ -67,7 +67,10 @@ package struct Scheduler {
             guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
             let predecessors = placer.predecessors(of: task, in: draft.store)
             let volumes = TaskVolumes(of: task, in: draft.store)
-            switch placer.decide(task, with: volumes, after: predecessors, ledger, locations) {
+            let wait = draft.store.volumeAwaited(byBystander: task).map {
+                ServicePlacer.Decision.waits("no suitable node (volume \($0) is being copied)", .temporary)
+            }
+            switch wait ?? placer.decide(task, with: volumes, after: predecessors, ledger, locations) {
             case .node(let position):
                 task.volumeClaims = volumes?.claim(on: ledger.nodes[position], in: &draft)
                 if case .arriving = volumes?.rule { task.volumeWait = .arriving } else { task.volumeWait = nil }

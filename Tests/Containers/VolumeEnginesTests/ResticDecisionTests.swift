@@ -26,6 +26,14 @@ import Testing
         #expect(try expired(all, "1y", sparing: ["2"]) == ["1", "3", "4"])
     }
 
+    @Test func `the last snapshot before an empty start stays`() throws {
+        let all = [
+            snapshot("1", "03-01T01", "history=real"), snapshot("2", "03-01T02", "history=real"),
+            snapshot("3", "03-01T03", "history=empty"), snapshot("4", "03-01T04", "history=empty"),
+        ]
+        #expect(try expired(all, "7d") == ["1", "3"])
+    }
+
     @Test func `repeated and rejected snapshots do not count`() throws {
         let all = [
             snapshot("1", "03-01T01"), snapshot("2", "03-01T02", "operation=x"),

@@ -71,6 +71,8 @@ package struct VolumeJob: Sendable, Equatable, Codable {
     package var swarmID: ObjectID
     /// Nil if the operation needs none, or it has been removed.
     package var target: BackupTarget?
+    /// For a backup: ``TrackedVolume/history`` by volume.
+    package var histories: [String: String] = [:]
     /// For a restore: the labels of the volume, unless the node has one of that name.
     package var labels: [String: String] = [:]
     /// For a move: `host:port` of each source, by node ID, as far as the manager knows.

@@ -51,6 +51,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var separateServices: [String] = []
     /// The IDs of the copies that completed moves have left behind. Only those are ever deleted without a request.
     package var movedCopies: [String] = []
+    /// The ID of the copy that began the present data, if moves have followed.
+    package var movedFrom: String?
     package var moveFailure: MoveFailure?
     /// The latest attempts, oldest first.
     package var backups: [BackupResult] = []
@@ -63,6 +65,9 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     }
 
     package var claim: VolumeClaim { VolumeClaim(name: name, copy: copy, origin: origin) }
+
+    /// The same across moves, and another after a restore or an empty start. Backups are tagged with it.
+    package var history: String { movedFrom ?? copy.id }
 
     package static func resourceID(of name: String) -> ObjectID { "volume:" + name }
 
@@ -84,7 +89,7 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     /// Makes another copy the current one.
     package mutating func replaceCopy(with new: VolumeCopy, origin: VolumeOrigin?, on owner: Node?, hasData: Bool) {
         (copy, self.origin, self.hasData) = (new, origin, hasData)
-        (isMissing, isExternal, moveFailure) = (false, false, nil)
+        (isMissing, isExternal, moveFailure, movedFrom) = (false, false, nil, nil)
         setOwner(owner)
     }
 

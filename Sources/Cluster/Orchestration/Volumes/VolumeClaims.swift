@@ -72,6 +72,7 @@ extension Workspace {
                 other.isLive && other.nodeID ?? node.id != node.id
                     && store.trackedVolumes(of: service, slot: other.slot ?? 0, in: other.spec).contains(name)
             }
+            if !isSplit, hasLeftData(of: name, on: node, service) { return replaceAtOnce(task, of: service) }
             guard !isSplit, let record = adopt(name, from: task, on: node, of: service) else { continue }
             if claim == nil { claims.append(record.claim) }
         }
@@ -79,6 +80,12 @@ extension Workspace {
         var claimed: SwarmTask = task
         claimed.volumeClaims = claims
         draft.put(.task(claimed))
+    }
+
+    /// Whether a scale-down has left the service's only task on another node's copy. The recorded one is not given up.
+    private func hasLeftData(of name: String, on node: Node, _ service: Service) -> Bool {
+        guard let record = store.volumes[name], record.hasData, record.node != node.id else { return false }
+        return record.services.contains(service.spec.name) && store.lossPolicy(ofVolume: name) == .wait
     }
 
     /// Records the volume of a task that was placed without a record: by an earlier release, or as one of several

@@ -20,15 +20,15 @@ struct VolumeOperationRule {
     let store: ObjectStore
     let now: Timestamp
     let group: VolumeGroup
-    /// The tasks that have the volumes where they are now, and have not ended.
+    /// The tasks that have the volumes where they are now, or the directories that they replace, and have not ended.
     let holders: [SwarmTask]
 
     init(_ operation: VolumeOperation, in store: ObjectStore, at now: Timestamp) {
         (self.operation, self.store, self.now) = (operation, store, now)
         group = VolumeGroup(of: operation.names, in: store)
         var seen: Set<ObjectID> = []
-        holders = operation.volumes.flatMap { store.tasks(claiming: $0.name, on: $0.source ?? "") }
-            .filter { seen.insert($0.id).inserted }
+        let claiming: [SwarmTask] = operation.volumes.flatMap { store.tasks(claiming: $0.name, on: $0.source ?? "") }
+        holders = (claiming + store.bystanders(of: operation)).filter { seen.insert($0.id).inserted }
     }
 
     var step: Step {
@@ -101,6 +101,13 @@ struct VolumeOperationRule {
     /// Nothing is stopped for a successor that cannot start.
     private func obstacleOnTarget(_ node: Node) -> String? {
         guard node.spec.availability == "active" else { return "node \(node.displayName) is no longer active" }
+        for name in operation.names {
+            let separate: [Service] = (store.volumes[name]?.separateServices ?? []).compactMap(store.services.named)
+            let tasks: [SwarmTask] = separate.flatMap { store.tasks(ofService: $0.id) }
+            if let task = tasks.first(where: { $0.isLive && $0.nodeID == node.id }) {
+                return "task \(task.displayName) uses its own volume \(name) on \(node.displayName)"
+            }
+        }
         let refused: SwarmTask? = group.tasks.first {
             $0.volumeWait == .needsMove && $0.status.timestamp >= operation.startedAt
         }

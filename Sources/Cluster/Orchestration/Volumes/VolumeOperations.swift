@@ -113,6 +113,7 @@ extension StoreDraft {
                 record?.movedCopies = []
             }
             record?.replaceCopy(with: copy, origin: .staged, on: node, hasData: true)
+            if operation.action == .move { record?.movedFrom = stored?.history }
         }
         return record
     }

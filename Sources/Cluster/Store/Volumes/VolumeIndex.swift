@@ -51,9 +51,16 @@ package struct VolumeIndex: Sendable {
         }
     }
 
-    /// Whether several slots of a service write to the name, each on its node's copy. No record applies then.
-    package func isPerNode(_ name: String) -> Bool {
+    /// Whether several slots of a service write to the name, each on its node's copy.
+    package func hasSeveralWriters(_ name: String) -> Bool {
         users(of: name).contains { $0.mount.isWritable && !$0.mount.hasOneSlot }
+    }
+
+    /// Whether only such services write to it. No record applies then. Beside a single writer they are bystanders,
+    /// because a log shipper or a parallel job must not take a database's protection away.
+    package func isPerNode(_ name: String) -> Bool {
+        let writers: [User] = users(of: name).filter(\.mount.isWritable)
+        return !writers.isEmpty && !writers.contains(where: \.mount.hasOneSlot)
     }
 
     /// Returns the services whose plans the change may affect.

@@ -14,7 +14,7 @@ package struct VolumeDispatch {
         orders.unconfirmed = store.volumes.owned(by: node).filter(Self.awaitsConfirmation).map(\.claim)
         for (name, held) in report.held.sorted(by: { $0.key < $1.key }) {
             guard let record = store.volumes[name], record.copy.lineage == held.copy.lineage, record.node != node,
-                record.separateServices.isEmpty, !store.volumes.isPerNode(name)
+                record.separateServices.isEmpty, !store.volumes.hasSeveralWriters(name)
             else { continue }
             orders.isSettled = false
             // Nothing is set aside before its successor is in place.
@@ -43,6 +43,9 @@ package struct VolumeDispatch {
         if let name = operation.backup?.target ?? operation.restore?.target {
             job.target = try? store.resource(ofKind: BackupTarget.kind, named: name)?.spec.payload(
                 as: BackupTarget.self)
+        }
+        for name in operation.names where operation.action == .backup {
+            job.histories[name] = store.volumes[name]?.history
         }
         if operation.action == .restore, let name = operation.names.first {
             job.labels = store.volumes.users(of: name).first?.mount.labels ?? [:]
@@ -81,6 +84,11 @@ package struct VolumeDispatch {
             {
                 nodes.insert(node)
             }
+            // A copy that has been replaced should leave the containers' sight at once.
+            guard case .resource(let old)? = change.before, old.spec.kind == TrackedVolume.kind,
+                let former = try? old.spec.payload(as: TrackedVolume.self), former.origin == .staged
+            else { continue }
+            nodes.formUnion(store.volumes.operation(id: former.copy.id)?.volumes.compactMap(\.source) ?? [])
         }
         return nodes.filter { store.nodes[$0]?.status.state == "ready" }
     }

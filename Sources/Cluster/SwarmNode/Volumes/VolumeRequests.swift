@@ -1,3 +1,4 @@
+import Admission
 import Orchestration
 import Scheduling
 import Store
@@ -71,7 +72,8 @@ struct VolumeRequests {
             writers.first { $0.spec.options.backupTarget != nil } ?? writers.first { !$0.spec.isJob } ?? writers.first
         let options: ServiceOptions = service?.spec.options ?? ServiceOptions(labels: nil)
         let all: [String] = store.resources(ofKind: BackupTarget.kind).map(\.spec.name)
-        guard let name = target ?? options.backupTarget ?? (all.count == 1 ? all.first : nil) else {
+        let usual: String? = all.count == 1 ? all.first : all.first { $0 == volume.lastGoodBackup?.target }
+        guard let name = target ?? options.backupTarget ?? usual else {
             let remedy: String = all.isEmpty ? "Add one with `swarmctl volume target add`" : "Name one with --target"
             throw SwarmError(.invalidArgument, "it has no backup target. \(remedy)")
         }
@@ -189,6 +191,9 @@ struct VolumeRequests {
         let stack: String? = known.first { name.hasPrefix($0 + "_") }
         guard (users + [stack]).allSatisfy(principal.covers(stack:)) else {
             throw SwarmError(.permissionDenied, "\(principal) needs a name that begins with one of its stacks and _")
+        }
+        if principal.stacks != nil, KnownStacks(store).containsOwner(of: name, longerThan: stack?.utf8.count ?? 0) {
+            throw SwarmError(.permissionDenied, "that name begins with the name of another stack. Choose another one")
         }
         try requireRoom(for: name)
         return stack

@@ -41,9 +41,21 @@ struct VolumeSpecCheck {
         guard store.volumes.count > 0 else { return [] }
         return VolumeMount.all(of: service).filter { !$0.isPerSlot }.compactMap { mount in
             guard let record = store.volumes[mount.name(inSlot: 1)], record.hasData, !record.isExternal,
-                !store.volumes.isPerNode(record.name), !record.separateServices.contains(service.spec.name)
+                !record.separateServices.contains(service.spec.name)
             else { return nil }
+            let former: VolumeMount? = store.volumes.mounts(of: service.id).first { $0.matches(record.name) }
+            if former?.hasOneSlot == false {
+                guard mount.hasOneSlot, mount.isWritable, store.lossPolicy(of: service) == .wait else { return nil }
+                return
+                    "the remaining task uses the copy of volume \(record.name) on \(record.hostname). To use another "
+                    + "node's, scale to 0 and run `swarmctl volume adopt`"
+            }
             if mount.isWritable, !mount.hasOneSlot {
+                let others: [VolumeIndex.User] = store.followers(ofVolume: record.name)
+                guard former != nil || !others.contains(where: \.mount.isWritable) else {
+                    return "only tasks on \(record.hostname) get the data of volume \(record.name); the others get "
+                        + "their own node's volume"
+                }
                 return "several tasks will write to volume \(record.name), each to its own node's copy, so its data "
                     + "no longer follows them and is not backed up"
             }

@@ -31,6 +31,8 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package var isDump: Bool { mode == BackupMode.command.rawValue }
     /// The room that the volume took, without its holes. Nil for a dump.
     package var bytes: Int64? { value("bytes").flatMap { Int64($0) } }
+    /// See `TrackedVolume.history`.
+    var history: String? { value("history") }
     var operation: String? { value("operation") }
     /// Set on an empty snapshot that stands for the removal of an incomplete one, which a lock has prevented.
     var rejects: String? { value("rejects") }
@@ -41,10 +43,11 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package static func tags(volume: String) -> [String] { [ownTag, tag("volume", volume)] }
 
     package static func tags(
-        volume: String, stack: String?, mode: BackupMode, operation: ObjectID, bytes: Int64?
+        volume: String, stack: String?, mode: BackupMode, operation: ObjectID, bytes: Int64?, history: String? = nil
     ) -> [String] {
         tags(volume: volume) + [tag("mode", mode.rawValue), tag("operation", operation)]
             + [stack.map { tag("stack", $0) }, bytes.map { tag("bytes", String($0)) }].compactMap(\.self)
+            + (history.map { [tag("history", $0)] } ?? [])
     }
 
     /// restic splits tags at commas, and a stack's name can be any text. So other bytes are written as `%2C`.
@@ -109,7 +112,10 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         let counted: [ResticSnapshot] = complete(all).reversed().filter {
             operations.insert($0.operation ?? $0.id).inserted
         }
-        var kept: Set<String> = []
+        // After an empty start or a restore, the last snapshot of the former data may be all that is left of it.
+        var histories: Set<String> = []
+        var kept: Set<String> = Set(
+            counted.filter { $0.history.map { histories.insert($0).inserted } == true }.map(\.id))
         for (period, count) in retention.counts {
             var periods: Set<Int64> = []
             kept.formUnion(counted.filter { periods.insert($0.number(of: period)).inserted }.prefix(count).map(\.id))

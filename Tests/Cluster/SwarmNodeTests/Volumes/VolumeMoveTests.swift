@@ -31,6 +31,30 @@ import Testing
         #expect(try swarm.counts("db") == [0, 0, 1] && swarm.volume().node == "n3")
     }
 
+    @Test mutating func `a service with several tasks takes no protection away, and is restarted on both nodes`() throws
+    {
+        try swarm.create("shipper", 3) { $0.mount("data") }
+        let (before, history) = (swarm.wanted("shipper"), try swarm.volume().history)
+        try swarm.submit(.move(volume: "data", to: "n2"))
+        let kept = swarm.wanted("shipper").filter { task in before.contains { $0.id == task.id } }
+        #expect(kept.map(\.nodeID) == ["n3"] && swarm.counts("shipper") == [1, 1, 1])
+        #expect(try swarm.nodes("db") == ["n2"] && swarm.volume().history == history)
+        try swarm.lose("n2")
+        #expect(try swarm.task("db").volumeWait == .dataLost)
+        try swarm.submit(.startEmpty(volume: "data", node: nil))
+        #expect(try swarm.volume().history != history)
+    }
+
+    @Test mutating func `scaling up and down does not give lost data up`() throws {
+        let copy = try swarm.volume().copy
+        try swarm.lose("n1")
+        try swarm.update("db") { $0.scale(to: 2) }
+        #expect(try swarm.update("db") { $0.scale(to: 1) }.contains("on n1"))
+        #expect(try swarm.task("db").volumeWait == .dataLost && swarm.volume().copy == copy)
+        try swarm.revive("n1")
+        #expect(swarm.counts("db") == [1, 0, 0])
+    }
+
     @Test mutating func `one slot of a service moves at a time`() throws {
         for node in ["n2", "n3"] { try swarm.changeNode(node) { $0.spec.availability = "pause" } }
         try swarm.create("shards", 2) { $0.mount("shard-{{.Task.Slot}}") }

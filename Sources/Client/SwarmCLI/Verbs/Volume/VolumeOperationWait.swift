@@ -28,7 +28,10 @@ struct VolumeOperationProgress: Sendable {
         guard !operation.isActive else { return .waiting }
         let (since, stopped) = (completedAt ?? now, operation.interrupted.filter { !$0.isRunning })
         completedAt = since
-        return stopped.isEmpty ? .done : now - since >= Self.restartLimit ? .notRunning(stopped) : .waiting
+        // A task that lacks another volume waits for its user. Its error may be a moment out of date.
+        let needsUser: Bool = stopped.contains { $0.error?.contains("swarmctl volume restore") == true }
+        let limit: Duration = needsUser ? .seconds(3) : Self.restartLimit
+        return stopped.isEmpty ? .done : now - since >= limit ? .notRunning(stopped) : .waiting
     }
 
     /// Whether to ask again after this error.
@@ -64,9 +67,8 @@ enum VolumeOperationWait {
                 case .done: return printResult(of: operation, invocation)
                 case .notRunning(let users):
                     printResult(of: operation, invocation)
-                    let limit: String = GoDuration.format(VolumeOperationProgress.restartLimit.wholeNanoseconds)
                     let lines: [String] = users.map { user in
-                        "\(user.name) does not run after \(limit)" + (user.error.map { ": \($0.printable)" } ?? "")
+                        "\(user.name) does not run yet" + (user.error.map { ": \($0.printable)" } ?? "")
                     }
                     throw await WaitWatch(client).failure(
                         lines.joined(separator: "\n"), about: users.map { .service($0.serviceID) })

@@ -85,7 +85,8 @@ struct BackupUpload: Sendable {
 
     private func tags(_ source: VolumeBackupRunner.Source, bytes: Int64?) -> [String] {
         ResticSnapshot.tags(
-            volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes)
+            volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes,
+            history: job.histories[source.name])
     }
 
     /// Returns a warning if it fails: the new snapshots are good all the same.

@@ -77,7 +77,12 @@ final class VolumeFeature: DaemonFeature {
 
     /// Of these volumes of the node, those that prune must keep.
     func namedByServices(_ names: [String]) async throws(SwarmError) -> [String] {
-        guard !names.isEmpty, node.lifecycle.state != .inactive else { return [] }
+        guard !names.isEmpty else { return [] }
+        guard node.lifecycle.state != .inactive else {
+            // The swarm that the node has left may be waiting for it to rejoin.
+            return try await inventory(.init(names: names, measures: false)).volumes.filter { $0.copy != nil }
+                .map(\.name)
+        }
         do throws(SwarmError) {
             guard node.driver.isManager else {
                 return try await ManagerClient(driver: node.driver)

@@ -43,9 +43,9 @@ struct VolumeJobRunner: Sendable {
         let (id, source): (ObjectID, ObjectID) = (job.operation.id, item.source ?? "")
         // The commit may be on its way, and the tasks have been stopped ever since that pass.
         guard !copies.isStaged(item.name, by: id) else { return }
-        try await keeper.requireReplaceable(item.name, exceptTasks: false)
-        let directory: String = try await prepareStaging(of: item.name, by: id)
         let pass: Rsync.Pass = job.operation.phase == .preparing ? .first : .final
+        try await keeper.requireReplaceable(item.name, exceptTasks: pass == .first)
+        let directory: String = try await prepareStaging(of: item.name, by: id)
         let metadata: [UInt8] = try await transfer.pull(
             .init(operation: id, volume: item.name, pass: pass), from: source, address: job.sourceAddresses[source],
             into: directory, progress: progress)
@@ -60,8 +60,7 @@ struct VolumeJobRunner: Sendable {
     private func restore(_ name: String, _ job: VolumeJob, _ progress: @escaping Progress) async throws(SwarmError) {
         let id: ObjectID = job.operation.id
         guard !copies.isStaged(name, by: id) else { return }
-        let isInPlace: Bool = job.operation.volumes.contains { $0.source == job.operation.node }
-        try await keeper.requireReplaceable(name, exceptTasks: isInPlace)
+        try await keeper.requireReplaceable(name, exceptTasks: true)
         try await BlockingWork.run { [copies] () throws(SwarmError) in
             try copies.discardStaging(by: id)
             copies.emptyTrash()
