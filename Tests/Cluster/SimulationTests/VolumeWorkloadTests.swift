@@ -22,6 +22,24 @@ import Testing
         #expect(completed == [.move, .backup, .restore])
     }
 
+    @Test func `a move that is requested while the leader plans another one is the only one`() throws {
+        var plan = WorldPlan()
+        (plan.hasFaults, plan.hasClients, plan.workloads) = (false, false, ["volumes"])
+        var world = World(seed: 1, plan: plan)
+        world.begin()
+        try world.advance(by: 3_000_000_000)
+        try world.ask(0, .other, .createService(VolumeWorkload.spec(.single), registryAuth: nil))
+        try world.advance(by: 2_000_000_000)
+        let volume: TrackedVolume = try #require(world.checker.truth.volumes.all.first)
+        let target: ObjectID = try #require(world.nodes.first { $0.id != volume.node }).id
+        (world.volumes.drainedAtRest, world.planMilliseconds) = (volume.node, 300...300)
+        try world.windDownWorkloads()
+        try world.advance(by: 100_000_000)
+        try world.ask(0, .other, try VolumeCommand.move(volume: volume.name, to: target).request())
+        try world.settle()
+        #expect(world.checker.truth.volumes.operations.map(\.isRequested) == [true])
+    }
+
     /// The second downtime is long enough for the node to be given up.
     @Test(arguments: [500, 30_000] as [Int64])
     func `a drain moves the data whoever crashes at whichever step`(milliseconds: Int64) throws {

@@ -59,7 +59,9 @@ struct VolumeWorkload: Workload {
         }
     }
 
-    func observe(_ before: ObjectStore, _ after: ObjectStore, in world: inout World) {
+    func observe(_ before: ObjectStore, _ after: ObjectStore, in world: inout World) throws(Violation) {
+        let busy: [String] = after.volumes.operations.filter(\.isActive).flatMap(\.names)
+        guard Set(busy).count == busy.count else { throw Violation(text: "a volume has two operations: \(busy)") }
         for service in after.services.sorted where owns(service) {
             for line in FeatureWorkload.changes(of: service, before, after) { world.note(line) }
         }

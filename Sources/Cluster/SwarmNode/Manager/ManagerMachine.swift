@@ -132,7 +132,7 @@ struct ManagerMachine: Sendable {
         for action in plan {
             let service = Self.service(of: action, planBase)
             touched.insert(service)
-            if !Self.holds(action, store) || hasOutdatedClaim(action, store) { stale.insert(service) }
+            if !Self.holds(action, store) || hasOutdatedVolume(action, store) { stale.insert(service) }
         }
         for service in touched where planBase.services[service]?.version != store.services[service]?.version {
             stale.insert(service)
@@ -170,13 +170,18 @@ struct ManagerMachine: Sendable {
         }
     }
 
-    /// A request may have given the volume another copy while the plan placed a task on the former one.
-    private func hasOutdatedClaim(_ action: StoreAction, _ store: ObjectStore) -> Bool {
+    /// A request may have given the volume another copy while the plan placed a task on the former one, or an
+    /// operation while the plan began its own.
+    private func hasOutdatedVolume(_ action: StoreAction, _ store: ObjectStore) -> Bool {
         switch action {
         case .create(.task(let task)), .update(.task(let task)):
             task.volumeClaims?.contains { claim in
                 let (planned, present) = (planBase.volumes[claim.name], store.volumes[claim.name])
                 return planned?.copy != present?.copy || planned?.node != present?.node
+            } == true
+        case .create(.resource(let resource)) where resource.spec.kind == VolumeOperation.kind:
+            (try? resource.spec.payload(as: VolumeOperation.self))?.names.contains { name in
+                planBase.volumes.activeOperation(on: name)?.id != store.volumes.activeOperation(on: name)?.id
             } == true
         default: false
         }
