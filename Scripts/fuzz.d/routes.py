@@ -5,7 +5,7 @@ import re
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources"
 # Routes that a loop declares: what the loop puts into them.
-LOOPS = {"\\(word)": ["pause", "unpause"]}
+LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel"]}
 # These have a listener of their own, and are not part of the API.
 OTHER_LISTENERS = {("GET", "/metrics")}
 Route = tuple[str, str]
@@ -18,7 +18,7 @@ def routes_in(text: str) -> list[Route]:
     for method, expression in re.findall(r'\.on\(\s*(\.?\w+),\s*([^,]+),\s*access:', text):
         methods = [method[1:]] if method.startswith(".") else ["GET", "HEAD"]
         terms = [term.strip() for term in expression.split("+")]
-        pattern = "".join(constants.get(term, term.strip('"')) for term in terms)
+        pattern = "".join(constants.get(term.removeprefix("Self."), term.strip('"')) for term in terms)
         patterns = [pattern.replace(hole, word) for hole, words in LOOPS.items() if hole in pattern for word in words]
         routes += [(name, each) for name in methods for each in patterns or [pattern]]
     return routes
@@ -179,6 +179,12 @@ def document(rng, method, pattern):
         "/swarmd/admission/review": lambda: {"Networks": [document(rng, method, "/networks/create")], "Secrets": [FILE], "Configs": [FILE], "Services": [in_stack()]},
         "/swarmd/image-policies": lambda: IMAGE_POLICY, "/swarmd/image-policies/{stack}": lambda: {**IMAGE_POLICY, "Scanner": SCANNER},
         "/swarmd/image-review": in_stack,
+        # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
+        "/swarmd/volume-settings": lambda: {"OnLoss": "wait"},
+        "/swarmd/volumes/{name}/move": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/adopt": lambda: {"Node": "node1"},
+        "/swarmd/volumes/{name}/start-empty": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/cancel": lambda: {},
+        "/swarmd/volumes/{name}/backup": lambda: {"Target": "absent", "Mode": "pause"},
+        "/swarmd/volumes/{name}/restore": lambda: {"Copy": "0123456789ab", "Node": "node1", "As": "fuzzvol2"},
         "/swarmd/peers/{id}/token": lambda: {"Expires": "1h", "Gateways": ["127.0.0.1:2378"]},
         "/swarmd/peers/{id}": lambda: {"Token": "SWMPEER-1-" + base64.b64encode(rng.randbytes(60)).decode(), "Gateways": ["127.0.0.1:2378"]},
     }

@@ -30,7 +30,7 @@ install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/usr/lib/swarmd" "$root"/Scripts/
 package swarmd "$(sed -n 's/^Depends: @LIBRARIES@,/Depends:/p' "$root/Scripts/package.d/control")"
 # One package stands for all the other dependencies.
 others=$("$root/Scripts/install-dependencies" --list | grep -vxE 'runc|jq|rsync|containerd|docker.io' | paste -sd,)
-package others "Provides: $others, init-system-helpers"
+package others "Provides: $others, init-system-helpers, mount (= 2.38), util-linux (= 2.38)"
 (cd "$repository" && dpkg-scanpackages . >Packages 2>/dev/null)
 cat >"$APT_CONFIG" <<END
 Dir "$DPKG_ROOT";

@@ -61,7 +61,9 @@ enum MadeUp {
                 case is Timestamp.Type: dice.time()
                 case is TaskState.Type: TaskState.allCases[dice.roll(TaskState.allCases.count)]
                 case is TaskMove.State.Type: [TaskMove.State.started, .completed, .cancelled, .failed][dice.roll(4)]
-                case is TaskReplacement.Reason.Type: TaskReplacement.Reason.allCases[dice.roll(3)]
+                case is TaskReplacement.Reason.Type: TaskReplacement.Reason.allCases[dice.roll(4)]
+                case is VolumeOrigin.Type: [VolumeOrigin.existing, .staged][dice.roll(2)]
+                case is VolumeWait.Type: [VolumeWait.dataLost, .arriving][dice.roll(2)]
                 case is TaskReplacement.Order.Type: TaskReplacement.Order.allCases[dice.roll(2)]
                 case is TaskReplacement.Outcome.Type: TaskReplacement.Outcome.allCases[dice.roll(3)]
                 case is IPv4Address.Type: IPv4Address("10.0.\(dice.roll(256)).\(dice.roll(256))")

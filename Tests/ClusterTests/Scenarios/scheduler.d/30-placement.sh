@@ -20,7 +20,7 @@ refused 'placement.strategy.*binpack' create bad --placement-strategy random bus
 # The constraint only chooses the slot's first node.
 create db "${quick[@]}" --placement-sticky --constraint node.hostname==node4 -p 8087:80 \
   --mount type=volume,source=placement-data,target=/data busybox:latest \
-  sh -c 'mkdir -p /data; hostname >>/data/starts; exec httpd -f -p 80 -h /data'
+  sh -c 'hostname >>/data/starts; exec httpd -f -p 80 -h /data'
 eventually 60 "the database's first start" has_starts 1
 ctl service update --detach --constraint-rm node.hostname==node4 db >/dev/null
 create web "${quick[@]}" --rebalance --replicas 4 -p 8086:80 busybox:latest httpd -f -p 80 -h /etc
@@ -32,7 +32,7 @@ eventually 60 "the nodes' loads" explains web 'lowest measured load.*node4 \(CPU
 
 echo "the node is lost"
 cluster kill 4 >/dev/null
-eventually 60 "the database to wait" explains db 'waits for node node4|volume placement-data .*node4'
+eventually 60 "the database to wait" explains db 'swarmctl volume start-empty placement-data'
 eventually 60 "the replacement" runs web 4
 refused 'sticky slots stay' ctl service rebalance db
 
@@ -66,8 +66,7 @@ is "the database's node" 4 "$(spread db)"
 echo "reassign, and rebalancing on request"
 refused 'it has a task on node node4' ctl service reassign db 1
 home=$(spread once | cut -c1)
-# A slot with a volume goes where its data is. database.sh moves one.
-ctl service update --detach --replicas 0 --mount-rm /data db >/dev/null
+ctl service scale --detach db=0 >/dev/null
 ctl service update --detach --label-rm com.swarmd.placement.avoid once >/dev/null
 ctl service reassign --node "node$home" db 1 >/dev/null
 ctl service scale --detach db=1 >/dev/null

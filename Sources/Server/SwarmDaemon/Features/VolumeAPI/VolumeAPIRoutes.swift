@@ -23,7 +23,7 @@ enum VolumeAPIRoutes {
             try .report(await list(request, api))
         }
         func on(_ verb: String, fields: [String], _ action: @escaping Action) {
-            router.on(.POST, "/swarmd/volumes/{name}/" + verb, access: .operator, stacks: .filtered) { request in
+            router.on(.POST, "/swarmd/volumes/{name}/\(verb)", access: .operator, stacks: .filtered) { request in
                 let body: VolumeRequest = try await body(of: request, fields: fields)
                 return try .report(await action(actions(request, api), body))
             }
