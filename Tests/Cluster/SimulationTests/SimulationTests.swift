@@ -96,7 +96,7 @@ import Testing
         (.acceptsForeignStatuses, 7, 12, "does not run it"),
         (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 1, 12, "belongs to"),
         (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 48, 12, "both led"),
-        (.sendsBeforePersisting, 22, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.sendsBeforePersisting, 92, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 4, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
         (.readsWithoutAsking, 1, 12, "a read saw"),
