@@ -39,7 +39,8 @@ extension Workspace {
                 replacement: replacement, new: new, old: slot.live.first { $0.id == replacement.predecessor },
                 service: service, nodes: store.nodes, now: now,
                 isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service),
-                isOutdated: !isCurrentVersion(new, of: service),
+                isOutdated: !isCurrentVersion(new, of: service)
+                    && (replacement.reason != .volume || service.updateStatus?.isPaused != true),
                 isHandoverHeld: !allowsHandover || last.holdsBack(replacement))
             switch rule.step {
             case .wait(let time): if let time { revisit(at: time) }

@@ -101,6 +101,9 @@ struct VolumeOperationRule {
     /// Nothing is stopped for a successor that cannot start.
     private func obstacleOnTarget(_ node: Node) -> String? {
         guard node.spec.availability == "active" else { return "node \(node.displayName) is no longer active" }
+        if let member = group.activeMembers.first(where: { !node.satisfies($0.service.spec.taskTemplate.placement) }) {
+            return "node \(node.displayName) no longer meets the constraints of \(member.service.spec.name)"
+        }
         for name in operation.names {
             let separate: [Service] = (store.volumes[name]?.separateServices ?? []).compactMap(store.services.named)
             let tasks: [SwarmTask] = separate.flatMap { store.tasks(ofService: $0.id) }

@@ -46,7 +46,7 @@ extension Workspace {
             draft.put(operation)
         }
         for task in rule.tasksWithoutSuccessor {
-            guard let service = store.services[task.serviceID ?? ""]?.forSlots else { continue }
+            guard let service = store.services[task.serviceID ?? ""]?.forSuccessor(of: task) else { continue }
             begin(service)
             startReplacement(
                 TaskReplacement(.volume, .stopFirst, of: task.id), in: .number(task.slot ?? 0), of: service)
@@ -65,7 +65,15 @@ extension Workspace {
         guard !service.spec.isJob, task.isCanary != true, let slot = task.slot,
             slots(of: service)[.number(slot)]?.current.isEmpty != false
         else { return }
-        createTask(of: service.forSlots, in: .number(slot), desired: .ready)
+        createTask(of: service.forSuccessor(of: task), in: .number(slot), desired: .ready)
+    }
+}
+
+extension Service {
+    /// A paused update stays paused: its version may be one that cannot start.
+    fileprivate func forSuccessor(of task: SwarmTask) -> Service {
+        guard updateStatus?.isPaused == true, stableSpec == nil else { return forSlots }
+        return withVersion(task.spec, labels: task.serviceLabels, registryAuth: task.registryAuth)
     }
 }
 

@@ -55,6 +55,15 @@ import Testing
         #expect(swarm.counts("db") == [1, 0, 0])
     }
 
+    @Test mutating func `a move under a paused update keeps the version that runs`() throws {
+        let running = try swarm.task("db").spec
+        swarm.images["missing:latest"] = .rejected
+        try swarm.update("db") { $0.taskTemplate.containerSpec?.image = "missing:latest" }
+        #expect(try swarm.service("db").updateStatus?.isPaused == true)
+        try swarm.drain("n1")
+        #expect(try swarm.counts("db") == [0, 1, 0] && swarm.task("db").spec == running)
+    }
+
     @Test mutating func `one slot of a service moves at a time`() throws {
         for node in ["n2", "n3"] { try swarm.changeNode(node) { $0.spec.availability = "pause" } }
         try swarm.create("shards", 2) { $0.mount("shard-{{.Task.Slot}}") }
