@@ -91,7 +91,8 @@ package struct Scheduler {
                 task.volumeNode = volumes?.owner ?? task.volumeNode
             }
             task.status.timestamp = now
-            draft.conclude(task)
+            // The next task that shares a volume must see this one's claim.
+            if task.volumeClaims == nil { draft.conclude(task) } else { draft.put(.task(task)) }
         }
     }
 }

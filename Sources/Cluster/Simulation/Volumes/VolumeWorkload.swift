@@ -98,7 +98,7 @@ struct VolumeWorkload: Workload {
             let open: [SwarmTask] = tasks.filter { task in
                 guard let node = store.nodes[task.nodeID ?? ""] else { return !Self.mayWait(task, of: service, store) }
                 return task.status.state != .running || task.desiredState != .running
-                    || node.spec.availability == "drain" || !node.satisfies(task.spec.placement)
+                    || node.spec.availability == "drain" || !node.satisfies(service.spec.taskTemplate.placement)
             }
             if let task = open.first {
                 return "task \(task.containerName)@\(task.nodeID ?? "-") is \(task.status.state)->\(task.desiredState) "

@@ -64,6 +64,26 @@ import Testing
         #expect(try swarm.counts("db") == [0, 1, 0] && swarm.task("db").spec == running)
     }
 
+    @Test mutating func `two services that are placed in one plan claim the same new copy`() throws {
+        for node in ["n1", "n2", "n3"] { try swarm.changeNode(node) { $0.spec.availability = "pause" } }
+        for (name, other) in [("first", "n2"), ("second", "n3")] {
+            try swarm.create(name, 1) { spec in
+                spec.mount("new")
+                spec.require("node.hostname!=\(other)")
+            }
+        }
+        var store = swarm.store
+        let active: [StoreAction] = store.nodes.sorted.map { known in
+            var node = known
+            node.spec.availability = "active"
+            return .update(.node(node))
+        }
+        _ = store.apply(Transaction(actions: active, time: .zero), at: store.index + 1)
+        _ = store.apply(Transaction(actions: Planner.schedule(store, at: .zero), time: .zero), at: store.index + 1)
+        let claims = store.tasks.sorted.flatMap { $0.volumeClaims ?? [] }.filter { $0.name == "new" }
+        #expect(!claims.isEmpty && claims.allSatisfy { $0.copy == store.volumes["new"]?.copy })
+    }
+
     @Test mutating func `one slot of a service moves at a time`() throws {
         for node in ["n2", "n3"] { try swarm.changeNode(node) { $0.spec.availability = "pause" } }
         try swarm.create("shards", 2) { $0.mount("shard-{{.Task.Slot}}") }
