@@ -47,6 +47,8 @@ class Bench:
     def __init__(self, report: Report, ground: Ground) -> None:
         self.report, self.ground = report, ground
         self.database: Database = Database(ground, "sqlite")
+        # The client never closes its connection, so each stop would wait for the whole timeout, which is no pass.
+        swarmctl(ground, "service", "update", "--detach", "--drain-timeout", "0s", self.database.service)
         self.work: pathlib.Path = pathlib.Path(ground.folder)
         self.copy, self.repository, self.empty = (self.work / name for name in ("copy", "repository", "empty"))
         ground.environment["RESTIC_PASSWORD"] = RESTIC_PASSWORD
