@@ -41,7 +41,7 @@ package struct LocalCopy: Sendable, Equatable {
             return .refuse("is newer on this node (generation \(copy.generation)) than the task expects")
         }
         if staged.contains(claim.copy.id) { return .replaceWithStaged }
-        // Whoever removes a volume wants a new one.
+        // A user who removes a volume wants a new one.
         if removed == claim.copy.id { return .mark }
         switch claim.origin {
         case .existing: return .mark

@@ -30,7 +30,7 @@ final class VolumeTransfer {
 
     /// The first message on the connection, and its answer.
     private nonisolated static let call = NodeCall<AnyNode, Request, Response>("volumes.pull", since: .volumes)
-    private nonisolated static let patience: Duration = .seconds(30)
+    private nonisolated static let timeout: Duration = .seconds(30)
     /// An interrupted file starts over, so attempts can make progress for ever and never finish.
     private nonisolated static let interruptionsMax: Int = 10
     /// After one end has failed, the other has so long to say what it knows.
@@ -54,7 +54,7 @@ final class VolumeTransfer {
     // MARK: The source
 
     private nonisolated func serve(_ connection: BulkConnection) async throws(SwarmError) {
-        let request: Request = try await Deadline.run(within: Self.patience, "the caller") { () throws(SwarmError) in
+        let request: Request = try await Deadline.run(within: Self.timeout, "the caller") { () throws(SwarmError) in
             try Self.call.request.decode(await connection.receive() ?? [])
         }
         let offer: Offer = try await decide(request, from: connection.peer)
@@ -103,7 +103,7 @@ final class VolumeTransfer {
                 let since: Instant = failingSince ?? clock.now()
                 failingSince = since
                 guard error.code == .unavailable, interruptions < Self.interruptionsMax,
-                    clock.now() - since < Self.patience, await clock.sleep(for: backoff.next(using: &generator))
+                    clock.now() - since < Self.timeout, await clock.sleep(for: backoff.next(using: &generator))
                 else { throw error }
             }
         }
