@@ -42,7 +42,7 @@ import Testing
 
     /// The second downtime is long enough for the node to be given up.
     @Test(arguments: [500, 30_000] as [Int64])
-    func `a drain moves the data whoever crashes at whichever step`(milliseconds: Int64) throws {
+    func `a drain moves the data despite any crash at any step`(milliseconds: Int64) throws {
         var plan = WorldPlan()
         (plan.hasFaults, plan.hasClients, plan.workloads) = (false, false, ["volumes"])
         for (seed, crash) in MoveCrash.all.enumerated() {

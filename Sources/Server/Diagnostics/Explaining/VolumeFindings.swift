@@ -76,7 +76,7 @@ struct VolumeFindings {
         return finding
     }
 
-    /// A failure on request has been shown to whoever asked, so only a scheduled volume has a problem.
+    /// A failure on request has been shown to its caller, so only a scheduled volume has a problem.
     private func failedBackups(of volumes: [VolumeText]) -> ExplainFinding? {
         let failed: [VolumeText] = volumes.filter { $0.health.failedBackup != nil }
         var finding: ExplainFinding? = finding(
