@@ -21,6 +21,7 @@ package struct BuildOptions: Sendable, Hashable {
     package var builderImage: String?
     package var arguments: [String: String] = [:]
     package var labels: [String: String] = [:]
+    package var secrets = BuildSecrets()
     package var target: String?
     package var usesCache = true
     package var pulls = false

@@ -18,8 +18,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let resilience = FeatureLevel(rawValue: 6)
     /// Tracked volumes, their moves and their backups.
     package static let volumes = FeatureLevel(rawValue: 7)
+    /// `com.swarmd.container.runtime`, and reserved CDI devices.
+    package static let devices = FeatureLevel(rawValue: 8)
     /// The level of this build.
-    package static let newest = volumes
+    package static let newest = devices
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 
