@@ -1,0 +1,44 @@
+import SwarmCore
+import Testing
+
+@Suite struct UserTextTests {
+    private func encodings(of text: String) -> [[UInt8]] {
+        let wide: [[UInt8]] = text.utf16.map { [UInt8($0 >> 8), UInt8($0 & 0xff)] }
+        let widest: [[UInt8]] = text.unicodeScalars.map { scalar in
+            [24, 16, 8, 0].map { (shift: UInt32) in UInt8(truncatingIfNeeded: scalar.value >> shift) }
+        }
+        return [Array(text.utf8)] + [wide, widest].flatMap { [$0.flatMap { $0 }, $0.flatMap { $0.reversed() }] }
+    }
+
+    private func latin1(_ text: String) -> [UInt8] { text.unicodeScalars.map { UInt8($0.value) } }
+
+    @Test(arguments: ["", "\u{feff}", "\u{feff}\u{feff}"], ["\n", "\r\n", "\r"])
+    func `every encoding and line end gives the same text`(mark: String, end: String) throws {
+        let written = "A=é😀\(end)\(end)B=\u{fffd}\(end)"
+        for bytes in encodings(of: mark + written) {
+            #expect(try UserText.decode(bytes, name: "f") == "A=é😀\n\nB=\u{fffd}\n")
+            #expect(try UserText.decode(bytes, name: "f", keepingLineEnds: true) == written)
+        }
+    }
+
+    @Test func `joined and empty files are read`() throws {
+        #expect(try UserText.decode(Array("\u{feff}a\r\n\u{feff}b\rc\n".utf8), name: "f") == "a\nb\nc\n")
+        for bytes in encodings(of: "\u{feff}") + [[]] { #expect(try UserText.decode(bytes, name: "f") == "") }
+    }
+
+    @Test func `a comment may be in another encoding`() throws {
+        #expect(try UserText.decode(latin1("# é\na # é\n"), name: "f") == "# \u{fffd}\na # \u{fffd}\n")
+    }
+
+    @Test(arguments: [
+        "# é\r\nA=é", "\rA=x#é", "\nA=\"x #é\"", "A=1\nB\0=\02\0", "\u{ff}\u{fe}\n\0A", "\u{ff}\u{fe}\n\0\0Ø",
+    ])
+    func `other damage is refused with its line`(text: String) {
+        for keepsLineEnds in [false, true] {
+            let error = #expect(throws: SwarmError.self) {
+                try UserText.decode(latin1(text), name: "f", keepingLineEnds: keepsLineEnds)
+            }
+            #expect(error?.message == "f, line 2: this line is not UTF-8 text: save the file as UTF-8")
+        }
+    }
+}
