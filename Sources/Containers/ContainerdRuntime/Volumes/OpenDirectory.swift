@@ -1,87 +1,95 @@
 import CLinux
-import Glibc
+package import Glibc
 
 /// A file name or relative path as the kernel stores it. It need not be UTF-8.
-struct FileName: Sendable, Hashable, CustomStringConvertible {
-    let bytes: [UInt8]
+package struct FileName: Sendable, Hashable, CustomStringConvertible {
+    package let bytes: [UInt8]
 
-    init(bytes: [UInt8]) { self.bytes = bytes }
-    init(_ text: String) { bytes = Array(text.utf8) }
+    package init(bytes: [UInt8]) { self.bytes = bytes }
+    package init(_ text: String) { bytes = Array(text.utf8) }
 
-    var cString: [CChar] { bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
-    var description: String { String(decoding: bytes, as: UTF8.self) }
+    package var cString: [CChar] { bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
+    package var description: String { String(decoding: bytes, as: UTF8.self) }
 
-    func appending(_ name: FileName) -> FileName { FileName(bytes: bytes + [UInt8(ascii: "/")] + name.bytes) }
+    package func appending(_ name: FileName) -> FileName { FileName(bytes: bytes + [UInt8(ascii: "/")] + name.bytes) }
 }
 
 /// A failed system call on a file.
-struct FileError: Error, CustomStringConvertible {
-    var number: Int32
-    var name: FileName
+package struct FileError: Error, CustomStringConvertible {
+    package var number: Int32
+    package var name: FileName
 
-    var description: String { "\(name): \(SystemText.error(number))" }
+    package init(number: Int32, name: FileName) { (self.number, self.name) = (number, name) }
+
+    package var description: String { "\(name): \(SystemText.error(number))" }
 
     /// Returns the result of a system call, or throws `errno` if it is negative.
     @discardableResult
-    static func check<Number: SignedInteger>(_ result: Number, _ name: FileName) throws(FileError) -> Number {
+    package static func check<Number: SignedInteger>(_ result: Number, _ name: FileName) throws(FileError) -> Number {
         guard result >= 0 else { throw FileError(number: errno, name: name) }
         return result
     }
 }
 
 extension stat {
-    var isDirectory: Bool { st_mode & S_IFMT == S_IFDIR }
+    package var isDirectory: Bool { st_mode & S_IFMT == S_IFDIR }
 }
 
 /// A directory whose entries are accessed through its descriptor, without following symbolic links.
 ///
 /// A running container can write to a volume, so a path through that volume could lead anywhere on the host.
-final class OpenDirectory {
+package final class OpenDirectory {
     /// The deepest nesting that is copied or removed.
-    static let depthMax = 256
+    package static let depthMax = 256
     private static let flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC
 
-    let descriptor: Int32
+    package let descriptor: Int32
     let name: FileName
 
     private init(_ descriptor: Int32, _ name: FileName) { (self.descriptor, self.name) = (descriptor, name) }
 
-    convenience init(path: String) throws(FileError) {
+    package convenience init(path: String) throws(FileError) {
         let name = FileName(path)
         self.init(try FileError.check(unsafe open(path, Self.flags), name), name)
     }
 
     deinit { close(descriptor) }
 
-    func directory(_ name: FileName) throws(FileError) -> OpenDirectory {
+    package func directory(_ name: FileName) throws(FileError) -> OpenDirectory {
         OpenDirectory(try openFile(name, Self.flags), name)
     }
 
     /// Resolves `path`, symbolic links included, as if this directory were the root.
-    func directory(inRoot path: FileName) throws(FileError) -> OpenDirectory {
+    package func directory(inRoot path: FileName) throws(FileError) -> OpenDirectory {
         let result = unsafe clinux_open_beneath("/proc/self/fd/\(descriptor)", path.cString, Self.flags, 0)
         return OpenDirectory(try FileError.check(result, path), path)
     }
 
-    func makeDirectory(_ name: FileName, mode: mode_t = 0o700) throws(FileError) -> OpenDirectory {
+    package func makeDirectory(_ name: FileName, mode: mode_t = 0o700) throws(FileError) -> OpenDirectory {
         try FileError.check(unsafe mkdirat(descriptor, name.cString, mode), name)
         return try directory(name)
     }
 
     /// The caller closes the result.
-    func openFile(_ name: FileName, _ flags: Int32, mode: mode_t = 0o600) throws(FileError) -> Int32 {
+    package func openFile(_ name: FileName, _ flags: Int32, mode: mode_t = 0o600) throws(FileError) -> Int32 {
         try FileError.check(unsafe openat(descriptor, name.cString, flags | O_NOFOLLOW | O_CLOEXEC, mode), name)
     }
 
     /// Returns nil if there is no such entry.
-    func status(of name: FileName) throws(FileError) -> stat? {
+    package func status(of name: FileName) throws(FileError) -> stat? {
         var status = stat()
         if unsafe fstatat(descriptor, name.cString, &status, AT_SYMLINK_NOFOLLOW) == 0 { return status }
         guard errno == ENOENT else { throw FileError(number: errno, name: name) }
         return nil
     }
 
-    func names(limit: Int = .max) throws(FileError) -> [FileName] {
+    package func linkTarget(of name: FileName) throws(FileError) -> FileName {
+        var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
+        let count = try FileError.check(unsafe readlinkat(descriptor, name.cString, &buffer, buffer.count), name)
+        return FileName(bytes: buffer.prefix(count).map { UInt8(truncatingIfNeeded: $0) })
+    }
+
+    package func names(limit: Int = .max) throws(FileError) -> [FileName] {
         let listing = try openFile(FileName("."), Self.flags)
         guard let stream = unsafe fdopendir(listing) else {
             defer { close(listing) }
@@ -101,12 +109,12 @@ final class OpenDirectory {
         return names
     }
 
-    func move(_ name: FileName, to other: OpenDirectory, as newName: FileName) throws(FileError) {
+    package func move(_ name: FileName, to other: OpenDirectory, as newName: FileName) throws(FileError) {
         try FileError.check(unsafe renameat(descriptor, name.cString, other.descriptor, newName.cString), name)
     }
 
     /// Removes an entry and everything below it, if it exists.
-    func remove(_ name: FileName, depth: Int = 0) throws(FileError) {
+    package func remove(_ name: FileName, depth: Int = 0) throws(FileError) {
         guard let status = try status(of: name) else { return }
         if status.isDirectory {
             guard depth <= Self.depthMax else { throw FileError(number: ENAMETOOLONG, name: name) }
