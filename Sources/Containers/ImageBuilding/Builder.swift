@@ -1,6 +1,5 @@
 package import BuildPlanning
 package import ContainerdRuntime
-import HostSystem
 import LibCrypto
 package import SwarmCore
 
@@ -33,6 +32,7 @@ package actor Builder {
     private let settings: Settings
     private let cacheTurns = Turnstile(limit: 1)
     private let runningTurns = Turnstile(limit: Builder.maximumRunning)
+    private let version = BuildahVersion()
     private var jobs = 0
     /// By cache: the builds that use it or wait for it.
     private var users: [String: Int] = [:]
@@ -44,11 +44,7 @@ package actor Builder {
     private nonisolated var caches: String { settings.directory + "/cache" }
 
     package func accept(_ options: BuildOptions) async throws(SwarmError) -> BuildJob {
-        guard Program.find("buildah") != nil else {
-            throw SwarmError(
-                .unimplemented,
-                "cannot build: buildah is not installed on this node. Run `apt-get install buildah` there")
-        }
+        try await version.check()
         guard jobs < Self.maximumJobs else {
             throw SwarmError(.resourceExhausted, "this node has \(jobs) builds running or waiting: try again later")
         }
@@ -97,6 +93,8 @@ package actor Builder {
         _ job: BuildJob, in store: BuildahStore, _ images: BuildImageStore, _ node: any BuildNode
     ) async throws(SwarmError) -> BuiltImage {
         let result: Result<BuiltImage, SwarmError>
+        let workspace = Workspace(store: store, job: job, images: images)
+        var isOpen = false
         do {
             var network: BuildNetwork?
             if job.options.network != .host {
@@ -105,12 +103,15 @@ package actor Builder {
                 try Files.write(opened.resolvConf.utf8, to: job.folder + "/resolv.conf", mode: 0o644)
             }
             try await store.open()
-            let run = BuildRun(job: job, settings: settings, images: images, store: store, node: node, network: network)
+            isOpen = true
+            let run = BuildRun(
+                job: job, settings: settings, images: images, workspace: workspace, node: node, network: network)
             result = .success(try await run.run())
-            store.close()
         } catch {
             result = .failure(error as? SwarmError ?? SwarmError(.unknown, "the build ended early", cause: "\(error)"))
         }
+        // A cancelled build may have killed buildah at any point, so the next one has to clean up.
+        if await Task(operation: { await workspace.close() }).value, isOpen, !Task.isCancelled { store.close() }
         await node.closeNetwork(id: job.id)
         return try result.get()
     }
@@ -136,7 +137,7 @@ package actor Builder {
                     if await remove(cache.name) { excess -= cache.bytes }
                 } else {
                     // If this fails, the second round removes the cache.
-                    await withIdleStore(cache.name) { try? await $0.removeOldBuilds() }
+                    await withIdleStore(cache.name) { try? await StepCache(store: $0).removeOldBuilds() }
                 }
             }
         }

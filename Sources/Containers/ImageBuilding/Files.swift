@@ -37,6 +37,10 @@ enum Files {
 
     static func move(_ path: String, to destination: String) { unsafe rename(path, destination) }
 
+    static func link(_ path: String, to target: String) throws(SwarmError) {
+        guard unsafe symlink(target, path) == 0 else { throw failure("create", path) }
+    }
+
     static func create(_ path: String, mode: mode_t = 0o600) throws(SwarmError) -> Int32 {
         unsafe unlink(path)
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)

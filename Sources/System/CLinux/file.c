@@ -76,6 +76,10 @@ int clinux_copy_extended_attributes(int source, int target) {
     return failure ? -1 : 0;
 }
 
+long clinux_file_capabilities(int file, void *buffer, long size) {
+    return fgetxattr(file, "security.capability", buffer, (size_t)size);
+}
+
 int clinux_sync_file_system(int descriptor) { return syncfs(descriptor); }
 
 long clinux_splice_to_file(int pipe, int file, long offset, long count) {

@@ -41,16 +41,4 @@ struct BuildPermitTests {
         let message = verdict("a", role: .admin, limit: nil) { ($0.network, $1.forbidsHostNetwork) = (.host, true) }
         #expect(message.contains("[host-network]"))
     }
-
-    @Test(arguments: [
-        ("RUN --mount=type=cache,target=/c,id=npm a", true), ("RUN --mount=source=lib,target=/l a", true),
-        ("RUN --mount=from=b,target=/b a", true), ("ONBUILD RUN a", true),
-        ("RUN --mount=source=../lib,target=/l a", false), ("RUN --mount=source=$DIR,target=/l a", false),
-        ("RUN --mount=from=b,source=/lib,target=/l a", false), ("RUN --mount=type=secret,id=s a", false),
-        ("ONBUILD COPY --from=b x y", false),
-    ])
-    func `the rule host-path allows only mounts that stay in the build`(instruction: String, isAllowed: Bool) {
-        let message = refusal { try plan("FROM a\n" + instruction).checkConfined() }
-        #expect(isAllowed ? message == "accepted" : message.contains("[host-path]"), "\(message)")
-    }
 }

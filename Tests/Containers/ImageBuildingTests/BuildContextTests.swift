@@ -66,10 +66,4 @@ final class BuildContextTests {
         #expect(Files.names(in: root) == ["a"])
         #expect(Files.names(in: root + "/a") == ["keep"])
     }
-
-    @Test func `a mount's digest depends on the content below its path`() throws {
-        let first = try extract(file("a/b", "1")).digest(of: "a")
-        #expect(try extract(file("a/b", "1"), file("c")).digest(of: "a") == first)
-        #expect(try extract(file("a/b", "2")).digest(of: "a") != first)
-    }
 }

@@ -1,11 +1,13 @@
 import FoundationEssentials
-import SwarmCore
+package import SwarmCore
 
 /// From `user[:group]` to numbers, by the image's own /etc/passwd and /etc/group, as Docker does.
-struct UserLookup {
+package struct UserLookup {
     /// Texts of the image's files; empty when the image has none.
     var passwd: String
     var group: String
+
+    package init(passwd: String, group: String) { (self.passwd, self.group) = (passwd, group) }
 
     static let idMax: UInt32 = 2_147_483_647
 
@@ -68,6 +70,13 @@ struct UserLookup {
             if !additional.contains(number) { additional.append(number) }
         }
         return OCISpecification.User(uid: account.uid, gid: gid, additionalGids: additional)
+    }
+
+    /// The owner that `COPY --chown` means. Unlike for a process, a number alone is the group too.
+    package func owner(_ text: String) throws(SwarmError) -> (uid: UInt32, gid: UInt32) {
+        let parts = text.split(separator: ":", omittingEmptySubsequences: false).map { $0 == "root" ? "0" : String($0) }
+        let user = try resolve(parts.joined(separator: ":"))
+        return (user.uid, parts.count == 1 ? UInt32(parts[0]) ?? user.gid : user.gid)
     }
 
     private func groupNumber(_ text: String) throws(SwarmError) -> UInt32 {

@@ -15,6 +15,8 @@ int clinux_is_mount_point(const char *directory, const char *name);
 /// Copies the extended attributes of one open file to another, except those of overlayfs and SELinux and those that
 /// the target's file system does not support. Returns 0, or -1 with errno.
 int clinux_copy_extended_attributes(int source, int target);
+/// Reads the capabilities of an open file. Returns their length, or -1 if it has none.
+long clinux_file_capabilities(int file, void *buffer, long size);
 /// syncfs(2).
 int clinux_sync_file_system(int descriptor);
 /// Moves up to `count` bytes from a pipe to `offset` in a file without waiting (splice(2)). Returns as read(2) does.

@@ -82,7 +82,7 @@ package struct ProxyServer: Sendable, Hashable, CustomStringConvertible {
         isSOCKS = scheme != "http"
         if let at = rest.lastIndex(of: "@") {
             guard !isSOCKS else { throw unusable("a SOCKS proxy with a password is not supported") }
-            let pair = Self.percentDecoded(rest[..<at]) + (rest[..<at].contains(":") ? [] : [UInt8(ascii: ":")])
+            let pair = rest[..<at].percentDecodedBytes + (rest[..<at].contains(":") ? [] : [UInt8(ascii: ":")])
             basicCredentials = Data(pair).base64EncodedString()
             rest = rest[rest.index(after: at)...]
         }
@@ -90,19 +90,5 @@ package struct ProxyServer: Sendable, Hashable, CustomStringConvertible {
             throw unusable("expected http://[USER:PASSWORD@]HOST[:PORT]")
         }
         (host, port) = (address.host, address.port.map(Int.init) ?? (isSOCKS ? 1080 : 80))
-    }
-
-    private static func percentDecoded(_ text: Substring) -> [UInt8] {
-        var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
-        while let byte = rest.popFirst() {
-            let digits = String(decoding: rest.prefix(2), as: UTF8.self)
-            if byte == UInt8(ascii: "%"), digits.count == 2, let value = UInt8(digits, radix: 16) {
-                bytes.append(value)
-                rest = rest.dropFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        return bytes
     }
 }

@@ -1,3 +1,4 @@
+import BuildPlanning
 import ContainerdRuntime
 import FoundationEssentials
 import Glibc
@@ -11,8 +12,9 @@ struct BuildahStore: Sendable {
 
     /// Exists while the store may hold the working containers of a build that was killed.
     private var busyFile: String { folder + "/busy" }
-    /// buildah keeps cache mounts here.
     private var temporary: String { folder + "/tmp" }
+    /// Has a folder for each `RUN --mount=type=cache`.
+    var cacheMounts: String { folder + "/mounts" }
 
     func command(_ arguments: [String]) -> Subprocess {
         let global = ["--root", folder + "/root", "--runroot", folder + "/run", "--cgroup-manager", "cgroupfs"]
@@ -26,9 +28,7 @@ struct BuildahStore: Sendable {
         if Files.kind(busyFile) != nil {
             try await BlockingWork.run {
                 Files.remove(folder + "/run")
-                for name in Files.names(in: temporary) where !name.hasPrefix("buildah-cache") {
-                    Files.remove(temporary + "/" + name)
-                }
+                for name in Files.names(in: temporary) { Files.remove(temporary + "/" + name) }
             }
             try await command(["rm", "--all"]).output(
                 orFail: "cannot clean the build cache; run `swarmctl builder prune`")
@@ -51,23 +51,39 @@ struct BuildahStore: Sendable {
         guard let layers = index.flatMap({ try? JSONDecoder().decode([Layer].self, from: Data($0)) }) else {
             return Files.size(of: folder).bytes
         }
-        return layers.reduce(Files.size(of: temporary).bytes) { $0 + ($1.size ?? 0) }
+        return layers.reduce(Files.size(of: temporary).bytes + Files.size(of: cacheMounts).bytes) { $0 + ($1.size ?? 0) }
     }
 
-    /// Removes every image that is not part of the newest build of some name.
-    func removeOldBuilds() async throws {
-        try await command(["rmi", "--prune"]).output(orFail: "cannot trim the build cache")
+    var images: [String] { Files.names(in: imageFolder("")).filter { $0.count == 64 } }
+
+    func has(_ id: String) -> Bool { id.count == 64 && Files.kind(imageFolder(id)) != nil }
+
+    /// Skips those that others are built on.
+    func remove(_ ids: [String]) async throws {
+        for start in stride(from: 0, to: ids.count, by: 1000) {
+            _ = try await command(["rmi", "--force"] + ids[start...].prefix(1000)).run { _ in }
+        }
+    }
+
+    /// A base image's ID here.
+    static func id(of image: BuildImageStore.Image) -> String { SHA256.digest(of: bareConfiguration(image)).hex }
+
+    /// buildah gets only the layers of an image, so that its variables, user and volumes cannot affect a step.
+    private static func bareConfiguration(_ image: BuildImageStore.Image) -> [UInt8] {
+        let file: JSONValue = [
+            "os": "linux", "config": [:], "history": .array(image.diffIDs.map { _ in [:] }),
+            "rootfs": ["type": "layers", "diff_ids": .array(image.diffIDs.map(JSONValue.string))],
+        ]
+        return Array(file.compact.utf8)
     }
 
     /// Copies an image from containerd unless it is here, and returns its ID here.
     func add(_ image: BuildImageStore.Image, from source: BuildImageStore, through layout: String) async throws
         -> String
     {
-        var document = try ImageDocument(image.configuration)
-        document.hideVolumes()
-        let configuration = try document.encoded()
+        let configuration = Self.bareConfiguration(image)
         let digest = SHA256.digest(of: configuration)
-        guard Files.kind(imageFolder(digest.hex)) == nil else { return digest.hex }
+        guard !has(digest.hex) else { return digest.hex }
         try Files.makeFolder(layout)
         var layers = image.layers
         for index in layers.indices {

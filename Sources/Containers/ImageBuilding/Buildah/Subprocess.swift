@@ -10,12 +10,34 @@ struct Subprocess: Sendable {
     var environment: [String: String] = [:]
     /// Nil for the node's network.
     var network: BuildNetwork?
+    /// The process whose mounts the program starts with. Nil for the daemon's.
+    var mountsOf: Int32?
+    /// If false, it gets no namespaces of its own, and what it mounts stays.
+    var isIsolated: Bool = true
+
+    /// Starts a process that does nothing but keep a mount namespace, with a tmpfs at `folder`.
+    static func holdMounts(withMemoryAt folder: String) async throws(SwarmError) -> ChildProcess {
+        let script = "mount -n -t tmpfs -o mode=700 tmpfs \"$0\" && echo ready && exec sleep infinity"
+        let words = ["unshare", "--mount", "--propagation", "slave", "sh", "-c", script, folder]
+        let child = try await Subprocess(arguments: words, isIsolated: false).start()
+        return try await BlockingWork.run { () throws(SwarmError) in
+            let answer = String(decoding: child.read(), as: UTF8.self)
+            guard answer != "ready\n" else { return child }
+            child.kill()
+            let rest = child.wait(timeout: nil, output: .keepFirst(1000)).text
+            throw SwarmError(.unavailable, "cannot create the build's mount namespace", cause: answer + rest)
+        }
+    }
+
+    private func start() async throws(SwarmError) -> ChildProcess {
+        var program = Program("/bin/sh", command, environment: variables)
+        (program.name, program.input) = ("sh", .bytes([]))
+        return try await Spawner.shared.spawn(program)
+    }
 
     /// Delivers both outputs in whole lines, and returns whether the program succeeded. Cancelling kills it.
     func run(lines deliver: (String) async throws -> Void) async throws -> Bool {
-        var program = Program("/bin/sh", command, environment: variables)
-        (program.name, program.input) = ("sh", .bytes([]))
-        let child = try await Spawner.shared.spawn(program)
+        let child = try await start()
         var (pending, failure): ([UInt8], (any Error)?) = ([], nil)
         do {
             try await withTaskCancellationHandler {
@@ -56,6 +78,8 @@ struct Subprocess: Sendable {
 
     private var command: [String] {
         var words = ["-c", "exec \"$@\"", "sh", "setpriv", "--pdeathsig", "KILL"]
+        if let mountsOf { words += ["nsenter", "--mount=/proc/\(mountsOf)/ns/mnt"] }
+        guard isIsolated else { return words + arguments }
         if let network { words += ["nsenter", "--net=" + network.namespace] }
         // With private mounts, a long build would hold the volumes and namespaces of containers that have ended.
         words += ["unshare", "--mount", "--propagation", "slave", "--pid", "--fork", "--kill-child", "--mount-proc"]

@@ -1,5 +1,5 @@
 /// A shell pattern with `*`, `?`, `[a-z]` and `\`. Matching takes at most quadratic time.
-struct Glob: Sendable {
+package struct Glob: Sendable {
     private enum Token: Sendable {
         case star
         case one(of: [ClosedRange<UInt32>], isNegated: Bool)
@@ -12,7 +12,16 @@ struct Glob: Sendable {
 
     private var tokens: [Token] = []
 
-    init(_ pattern: String) {
+    package static func hasWildcards(_ pattern: some StringProtocol) -> Bool {
+        var rest = pattern.scalars
+        while let scalar = rest.popFirst() {
+            if ["*", "?", "["].contains(scalar) { return true }
+            if scalar == "\\" { rest = rest.dropFirst() }
+        }
+        return false
+    }
+
+    package init(_ pattern: String) {
         var rest = pattern.unicodeScalars[...]
         while var scalar = rest.popFirst() {
             switch scalar {
@@ -42,7 +51,7 @@ struct Glob: Sendable {
         return .one(of: ranges, isNegated: isNegated)
     }
 
-    func matches(_ name: Substring) -> Bool {
+    package func matches(_ name: Substring) -> Bool {
         var (text, rest) = (name.unicodeScalars, tokens[...])
         var retry: (text: Substring.UnicodeScalarView, rest: ArraySlice<Token>)?
         while true {

@@ -1,7 +1,7 @@
 package import SwarmCore
 
-/// A build context in a git repository: `URL[#REF[:FOLDER]]`.
-package struct GitSource: Sendable, Equatable {
+/// A build context, or a source of `ADD`, in a git repository: `URL[#REF[:FOLDER]]`.
+package struct GitSource: Sendable, Equatable, Encodable {
     package let url: String
     package let reference: String
     package let folder: String
@@ -20,7 +20,7 @@ package struct GitSource: Sendable, Equatable {
         else {
             throw SwarmError(
                 .invalidArgument,
-                "a remote build context must be a git repository at an https://, http:// or git:// address. "
+                "a git repository must have an https://, http:// or git:// address. "
                     + "For ssh, clone the repository and build its folder")
         }
         guard !reference.hasPrefix("-"), !reference.hasPrefix("+") else {

@@ -30,8 +30,12 @@ package struct IgnoreRules: Sendable {
     private var rules: [Rule] = []
 
     package init(_ text: String) {
-        for line in text.drop(while: { $0 == "\u{FEFF}" }).split(whereSeparator: \.isNewline)
-        where !line.hasPrefix("#") {
+        self.init(patterns: text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }.map(String.init))
+    }
+
+    /// `COPY --exclude` and `--parents` use the same patterns.
+    package init(patterns: [String]) {
+        for line in patterns {
             let isException = line.trimmed.hasPrefix("!")
             var names: [Substring] = []
             for name in line.trimmed.dropFirst(isException ? 1 : 0).trimmed.split(separator: "/") where name != "." {
@@ -53,6 +57,11 @@ package struct IgnoreRules: Sendable {
     package func excludes(_ path: String) -> Bool {
         let names = path.split(separator: "/")
         return rules.last { $0.follow(names).matches }?.isException == false
+    }
+
+    /// Whether a rule could match something below this folder.
+    package func mayMatch(below folder: String) -> Bool {
+        rules.contains { $0.follow(folder.split(separator: "/")).mayMatchBelow }
     }
 
     /// Whether an exception could bring back something below this excluded folder.

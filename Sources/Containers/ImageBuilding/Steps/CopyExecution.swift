@@ -1,0 +1,156 @@
+import BuildPlanning
+import ContainerdRuntime
+import Glibc
+import SwarmCore
+
+/// Gathers the sources of one `COPY` or `ADD`, and puts them into a working container.
+struct CopyExecution {
+    /// How gzip, bzip2, xz and zstd begin.
+    private static let compressions: [[UInt8]] = [
+        [0x1F, 0x8B, 0x08], [0x42, 0x5A, 0x68], [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], [0x28, 0xB5, 0x2F, 0xFD],
+    ]
+
+    let step: CopyStep
+    let build: BuildEnvironment
+    /// Nil for the context.
+    let layers: Layers?
+    private var sources: [(files: FileSelection, unpacks: Bool)]?
+    /// The commit or digest of each source. A checked-out `.git` differs each time, so its files cannot tell.
+    private var versions: [String] = []
+
+    init(step: CopyStep, build: BuildEnvironment, layers: Layers?) {
+        (self.step, self.build, self.layers) = (step, build, layers)
+    }
+
+    /// Identifies the sources without reading them, if that is possible.
+    var knownInputs: [String]? { layers?.diffIDs ?? (step.checksum.isEmpty ? nil : [step.checksum]) }
+
+    /// Identifies the sources by their content.
+    mutating func inputs() async throws -> [String] {
+        var found: [(files: FileSelection, unpacks: Bool)] = []
+        for item in step.items { found += try await gather(item) }
+        sources = found
+        return versions
+    }
+
+    /// Call ``inputs()`` first.
+    func copy(into container: Workspace.Container) async throws {
+        let placement = try await BlockingWork.onFiles { [step] in
+            FilePlacement(
+                tree: container.tree, destination: step.destination, isIntoFolder: step.isIntoFolder,
+                owner: try container.tree.owner(step.owner), mode: step.mode)
+        }
+        for (files, unpacks) in sources ?? [] {
+            if unpacks, try await unpack(files, into: container, placement) { continue }
+            try await BlockingWork.onFiles { try placement.copy(files) }
+        }
+    }
+
+    private mutating func gather(_ item: CopyStep.Item) async throws -> [(files: FileSelection, unpacks: Bool)] {
+        let found: [FileSelection]
+        var unpacks = false
+        let folder = build.job.folder + "/" + (await build.workspace.newName())
+        switch item {
+        case .files(let path, let only):
+            let tree = if let layers { try await build.workspace.view(of: layers) } else { build.context }
+            found = try await BlockingWork.onFiles { [step] in
+                if let only, !Glob.hasWildcards(path + only) {
+                    let names = FileTree.names(FileName(path + only))
+                    guard try tree.status(tree.resolve(names.dropLast()) + names.suffix(1)) != nil else {
+                        throw FileSelection.missing(names)
+                    }
+                }
+                return try FileSelection.matching(path, in: tree, .init(excluded: step.excluded, only: only))
+            }
+            unpacks = step.unpacks ?? true
+        case .download(let url, let name):
+            (found, unpacks) = ([try await download(url, as: name)], step.unpacks ?? false)
+        case .document(let name, let content):
+            try Files.makeFolder(folder)
+            try Files.write(content.utf8, to: folder + "/file", mode: 0o644)
+            found = [try Self.file(in: FileTree(root: folder), as: name)]
+        case .repository(let source):
+            let checkout = GitCheckout(
+                source: source, network: build.fetchingNetwork, proxies: build.proxies,
+                keepsGitFolder: step.keepsGitFolder)
+            let (context, commits) = try await checkout.run(into: folder)
+            guard commits.contains(where: { $0.hasPrefix(step.checksum) }) else {
+                throw Self.mismatch(source.shown, commits.last ?? "", step.checksum)
+            }
+            versions += commits
+            let filter = FileSelection.Filter(excluded: step.excluded)
+            return [(try await BlockingWork.onFiles { try FileSelection([], in: context.tree, filter) }, false)]
+        }
+        versions += try await BlockingWork.onFiles { try found.map { try $0.digest() } }
+        return found.map { ($0, unpacks) }
+    }
+
+    private func download(_ url: String, as name: String) async throws -> FileSelection {
+        let container = try await build.workspace.container(on: Layers())
+        var buildah = try await build.workspace.command(
+            ["add", "--quiet", "--", container.name, url, "/file"], isIsolated: true)
+        buildah.network = build.fetchingNetwork
+        buildah.environment.merge(build.proxies) { $1 }
+        try await buildah.output(orFail: "cannot download \(name)")
+        if !step.checksum.isEmpty {
+            let algorithm = step.checksum.prefix { $0 != ":" }
+            var program = Subprocess(arguments: [algorithm + "sum", container.tree.root + "/file"])
+            program.mountsOf = buildah.mountsOf
+            let digest = try await program.output(orFail: "cannot check \(name)").prefix { $0 != " " }
+            guard digest == step.checksum.hex else {
+                throw Self.mismatch(name, "\(algorithm):\(digest)", step.checksum)
+            }
+        }
+        return try Self.file(in: container.tree, as: name)
+    }
+
+    private static func file(in tree: FileTree, as name: String) throws -> FileSelection {
+        var file = try FileSelection([FileName("file")], in: tree)
+        file.rename(name.isEmpty ? "file" : name)
+        return file
+    }
+
+    private static func mismatch(_ name: String, _ found: String, _ expected: String) -> SwarmError {
+        SwarmError(.invalidArgument, "checksum mismatch: \(name) has \(found), and the Dockerfile expects \(expected)")
+    }
+
+    /// Returns false if the file is no archive. Only buildah can tell, by unpacking it on the side.
+    private func unpack(_ file: FileSelection, into container: Workspace.Container, _ placement: FilePlacement)
+        async throws -> Bool
+    {
+        guard file.top.status.st_mode & S_IFMT == S_IFREG else { return false }
+        let path = try file.tree.location(file.path)
+        guard Self.mayBeArchive(try Files.read(file.tree.prefix + path, count: 512, at: 0)) else { return false }
+        // buildah would read wildcards in the file's own name.
+        let name = await build.workspace.newName()
+        try Files.link(build.job.folder + "/" + name, to: path)
+        func add(to container: Workspace.Container, at folder: String) async throws {
+            try await build.workspace.command(
+                ["add", "--quiet", "--", container.name, build.job.folder + "/" + name, folder + "/"], isIsolated: true
+            ).output(orFail: "cannot unpack \(file.top.name)")
+        }
+        let side = try await build.workspace.container(on: Layers())
+        try await add(to: side, at: "")
+        guard try side.tree.status([FileName(name)]) == nil else { return false }
+        if placement.owner == nil, step.excluded.isEmpty {
+            // Unlike a copy, this follows links to the folders that the archive does not list.
+            let folder = try container.tree.resolve(step.destination)
+            try container.tree.makeFolders(folder, owner: nil)
+            try await add(to: container, at: FileTree.joined(folder).description)
+        } else {
+            // As in BuildKit, `--chmod` does not apply.
+            let plain = FilePlacement(tree: container.tree, destination: step.destination, owner: placement.owner)
+            let filter = FileSelection.Filter(excluded: step.excluded)
+            try await BlockingWork.onFiles { try plain.copy(FileSelection([], in: side.tree, filter)) }
+        }
+        return true
+    }
+
+    /// A tar header has its checksum in octal at offset 148.
+    private static func mayBeArchive(_ start: [UInt8]) -> Bool {
+        if compressions.contains(where: start.starts) { return true }
+        guard start.count == 512 else { return false }
+        let sum = (start[..<148] + start[156...]).reduce(8 * 0x20) { $0 + Int($1) }
+        return Int(String(decoding: start[148..<156].filter { $0 > 0x20 }, as: UTF8.self), radix: 8) == sum
+    }
+}

@@ -1,0 +1,145 @@
+import BuildPlanning
+import ContainerdRuntime
+import Glibc
+import SwarmCore
+
+/// Runs one `RUN` step in a working container.
+struct RunExecution {
+    /// buildah calls this in place of runc. It takes variables only as arguments, which every user of the node can
+    /// read, and it mounts two files that BuildKit does not. So this edits the specification that buildah wrote.
+    private static let runtime: String = """
+        #!/bin/sh
+        for word; do
+          if [ "$previous" = --bundle ]; then sed -E -i -f "${0%/*}/edits" "$word/config.json" || exit; fi
+          previous=$word
+        done
+        exec runc --root "${0%/*}/state" "$@"
+        """
+    private static let unwantedMounts: [String] = ["/etc/hostname", "/run/.containerenv"]
+
+    let step: RunStep
+    let build: BuildEnvironment
+    let mounts: RunMounts
+
+    /// For `buildah from`.
+    static func containerFlags(_ build: BuildEnvironment) -> [String] {
+        var limit = rlimit()
+        unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+        let files = min(limit.rlim_max, 1 << 20)
+        var flags = ["--cgroup-parent=\(build.job.controlGroup)", "--ulimit=nofile=\(files):\(files)"]
+        if let bytes = build.options.memoryBytes { flags.append("--memory=\(bytes)") }
+        if let bytes = build.options.sharedMemoryBytes { flags.append("--shm-size=\(bytes)") }
+        return flags + (build.options.extraHosts + ["\(hostname(build)):127.0.0.1"]).map { "--add-host=\($0)" }
+    }
+
+    private static func hostname(_ build: BuildEnvironment) -> String {
+        build.options.arguments["BUILDKIT_SANDBOX_HOSTNAME"] ?? "buildkitsandbox"
+    }
+
+    func run(in container: Workspace.Container) async throws {
+        let memory = try await build.workspace.memory()
+        let scratch = FileTree(root: memory.root + "/" + container.name, prefix: memory.prefix)
+        try Files.makeFolder(scratch.prefix + scratch.root)
+        defer { Files.remove(scratch.prefix + scratch.root) }
+        var flags = try await mounts.flags(scratch: scratch)
+        try Files.write(Self.runtime.utf8, to: scratch.prefix + scratch.root + "/runtime", mode: 0o700)
+        try Files.write(try edits().utf8, to: scratch.prefix + scratch.root + "/edits")
+        let targets = step.mounts.map(\.target) + Self.unwantedMounts + ["/etc/hosts", "/etc/resolv.conf"]
+        let stubs = try await BlockingWork.onFiles { [step] in
+            try container.tree.makeFolders(container.tree.resolve(step.directory), owner: nil)
+            return try MountStubs(targets, in: container.tree)
+        }
+        flags += [
+            "--terminal=false", "--runtime=\(scratch.root)/runtime", "--hostname=\(Self.hostname(build))",
+            "--workingdir=\(step.directory)", "--user=\(step.user.isEmpty ? "0" : step.user)",
+            // buildah itself runs in the build's network namespace.
+            "--network=\(step.network == .none ? "none" : "host")",
+            // What Docker's build steps have, and buildah's lack.
+            "--cap-add=NET_RAW,MKNOD,AUDIT_WRITE",
+        ]
+        var buildah = try await build.workspace.command(
+            ["run"] + flags + ["--", container.name] + step.command, isIsolated: true)
+        (buildah.network, buildah.environment["TMPDIR"]) = (build.network, scratch.root)
+        var output = RunOutput()
+        let succeeded = try await buildah.run { lines in
+            if case let text = output.show(lines), !text.isEmpty { try await build.node.report(text) }
+        }
+        guard succeeded else { throw SwarmError(.unknown, output.failure) }
+        try await BlockingWork.onFiles { try stubs.remove() }
+    }
+
+    /// A sed script. It fails unless it finds the variables to replace.
+    private func edits() throws(SwarmError) -> String {
+        let variables = try step.variables.merging(RunStep.proxies(in: build.options.arguments)) { $1 }
+            .merging(mounts.secretVariables()) { $1 }
+        let list = JSONValue.array(variables.map { "\($0.key)=\($0.value)" }.sorted().map(JSONValue.string)).compact
+        let escaped = list.utf8.flatMap { #"\&|"#.utf8.contains($0) ? [UInt8(ascii: "\\"), $0] : [$0] }
+        let mount = #"\{"destination":"(\#(Self.unwantedMounts.joined(separator: "|")))"[^}]*\}"#
+        let found = #""env":\[("([^"\\]|\\.)*",?)*\]"#
+        return """
+            s#\(mount),##g
+            s#,\(mount)##g
+            /\(found)/!q1
+            s#\(found)#\\n#
+            s|\\n|"env":\(String(decoding: escaped, as: UTF8.self))|
+
+            """
+    }
+}
+
+/// Passes a step's output on, and finds buildah's reason for a failure in it.
+struct RunOutput {
+    private static let exitPrefix: String = "Error: while running runtime: "
+
+    private(set) var failure: String = "buildah failed"
+
+    /// Takes and returns whole lines.
+    mutating func show(_ text: String) -> String {
+        var shown = ""
+        for bytes in text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false).dropLast(
+            text.utf8.last == 0x0A ? 1 : 0)
+        {
+            let line = String(decoding: bytes, as: UTF8.self)
+            // The step's last line may have no end.
+            if let range = line.firstRange(of: Self.exitPrefix) {
+                failure = String(line[range.upperBound...].prefix(500))
+                if range.lowerBound > line.startIndex { shown += line[..<range.lowerBound] + "\n" }
+                continue
+            }
+            if line.hasPrefix("Error: ") { failure = String(line.dropFirst("Error: ".count).prefix(500)) }
+            shown += line + "\n"
+        }
+        return shown
+    }
+}
+
+/// The empty files and folders that runc creates to mount something on. They do not belong into the layer.
+struct MountStubs: Sendable {
+    private let tree: FileTree
+    private var paths: [FileTree.Path] = []
+
+    init(_ targets: [String], in tree: FileTree) throws(FileError) {
+        self.tree = tree
+        for target in targets {
+            var path = try tree.resolve(target)
+            while !path.isEmpty, try tree.status(path) == nil {
+                paths.append(path)
+                path.removeLast()
+            }
+        }
+        paths.sort { $0.count > $1.count }
+    }
+
+    /// Keeps those that the step has filled or replaced.
+    func remove() throws(FileError) {
+        for path in paths {
+            guard let name = path.last, let status = try? tree.status(path) else { continue }
+            let folder = try tree.open(path.dropLast())
+            let isEmpty =
+                status.isDirectory
+                ? try folder.directory(name).names(limit: 1).isEmpty
+                : status.st_mode & S_IFMT == S_IFREG && status.st_size == 0
+            if isEmpty { try folder.remove(name) }
+        }
+    }
+}
