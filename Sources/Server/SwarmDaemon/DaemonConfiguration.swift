@@ -1,5 +1,6 @@
 import Events
 import FoundationEssentials
+import HostSystem
 package import Logging
 import Monitoring
 package import SwarmCore
@@ -46,8 +47,8 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// Stops all containers and containerd, then exits.
     package var stopsContainers = false
     package var stopsKeeper = false
-
-    package static let file = "/etc/swarmd/swarmd.env"
+    /// Doubtful lines of the settings file, for the log.
+    package internal(set) var warnings: [String] = []
 
     /// The texts from which ``genericResources`` are parsed together.
     var genericTerms: [String] = []
@@ -55,20 +56,51 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// The defaults.
     init() {}
 
+    /// Reads the settings file, if there is one.
+    package static func load(
+        arguments: [String], environment: [String: String]
+    ) throws(SwarmError) -> DaemonConfiguration {
+        var (bytes, warnings): ([UInt8], [String]) = ([], [])
+        do { bytes = try UserFile.bytes(SettingsFile.path) } catch {
+            if FileManager.default.fileExists(atPath: SettingsFile.path) {
+                warnings = ["\(error); its settings are not used"]
+            }
+        }
+        var configuration = try DaemonConfiguration(
+            arguments: arguments, environment: environment, file: SettingsFile(bytes)
+        ) { path in
+            let names: [String]? = try? FileManager.default.contentsOfDirectory(atPath: path)
+            return names?.contains { $0 != "lost+found" } ?? FileManager.default.fileExists(atPath: path)
+        }
+        configuration.warnings += warnings
+        return configuration
+    }
+
+    package init(arguments: [String], environment: [String: String], fileText: String?) throws(SwarmError) {
+        let file = SettingsFile(Array((fileText ?? "").utf8))
+        try self.init(arguments: arguments, environment: environment, file: file) { _ in false }
+    }
+
     /// - Throws: `.invalidArgument` with the name of a key that is not known.
-    package init(
-        arguments: [String], environment: [String: String], fileText: String?
+    init(
+        arguments: [String], environment: [String: String], file: SettingsFile, isInUse: (String) -> Bool
     ) throws(SwarmError) {
         registries = RegistryOptions(environment: environment)
         traces = TraceSettings(environment: environment)
         var parser = SettingsParser(self)
-        try parser.read(file: fileText ?? "", named: Self.file)
-        try parser.read(environment: environment)
-        try parser.read(arguments: arguments)
-        self = parser.configuration
-        _ = try addresses()
-        try registries.validate()
-        for feature in DaemonFeatures.all { try feature.validate(self) }
+        do throws(SwarmError) {
+            try parser.read(file, isInUse: isInUse)
+            try parser.read(environment: environment)
+            try parser.read(arguments: arguments)
+            self = parser.configuration
+            _ = try addresses()
+            try registries.validate()
+            for feature in DaemonFeatures.all { try feature.validate(self) }
+        } catch {
+            // A warning often explains the error, and no log will show it.
+            let lines: [String] = [error.description] + parser.configuration.warnings
+            throw lines.count == 1 ? error : SwarmError(error.code, lines.joined(separator: "\nwarning: "))
+        }
     }
 
     /// The API's addresses.

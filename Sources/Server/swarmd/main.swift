@@ -21,10 +21,10 @@ unsafe clinux_widen_heap_caches(CommandLine.unsafeArgv)
 // Containers read files that the daemon writes, so their modes must not depend on how it was started.
 umask(0o022)
 do {
-    let file = try? String(contentsOf: URL(filePath: DaemonConfiguration.file), encoding: .utf8)
-    let configuration = try DaemonConfiguration(
-        arguments: arguments, environment: ProcessInfo.processInfo.environment, fileText: file)
+    let configuration = try DaemonConfiguration.load(
+        arguments: arguments, environment: ProcessInfo.processInfo.environment)
     let logger = ProcessLog.start(configuration)
+    for warning in configuration.warnings { logger.warning("\(warning)") }
     PrometheusRegistry.bootstrap()
     try await Daemon.run(configuration, dashboardFiles: dashboardFiles, logger: logger)
     DaemonProcess.exit(code: 0)

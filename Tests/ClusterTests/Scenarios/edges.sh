@@ -15,7 +15,7 @@ refuses() { # refuses WORDS CMD...
 refuses 'unknown setting SWARMD_NOPE in the command line' "$SWARM_BIN/swarmd" --nope 1
 refuses 'unknown setting SWARMD_NOPE in the environment' env SWARMD_NOPE=1 "$SWARM_BIN/swarmd"
 mkdir "$node/upper" "$node/work" "$node/upper/swarmd"
-printf 'SWARMD_LOG_LEVEL=debug\nSWARMD_NOPE=1\n' >"$node/upper/swarmd/swarmd.env"
+printf 'export SWARMD_LOG_LEVEL="debug" # quoted\r\nSWARMD_NOPE=1\n' >"$node/upper/swarmd/swarmd.env"
 refuses '/etc/swarmd/swarmd.env, line 2' nsenter -t "$holder" -m -n -u unshare -m bash -c "
   mount -t overlay overlay -o lowerdir=/etc,upperdir=$node/upper,workdir=$node/work /etc; exec '$SWARM_BIN/swarmd'"
 

@@ -45,7 +45,8 @@ struct SettingValue {
     let isRepeated: Bool
 
     var nonEmpty: String? { text.isEmpty ? nil : text }
-    var commaSeparated: [String] { text.split(separator: ",").map(String.init) }
+    /// Spaces may follow a comma.
+    var commaSeparated: [String] { text.split(separator: ",").map { String($0.drop(while: \.isWhitespace)) } }
     var words: [String] { text.split { $0 == "," || $0.isWhitespace }.map(String.init) }
 
     /// The values of one source add up, and replace those of a source with lower precedence.

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Renders ``DaemonSettings`` for people.
 package enum SettingsHelp {
     private static let width = 100
@@ -22,7 +24,7 @@ package enum SettingsHelp {
             \(commands.joined(separator: "\n"))
 
             Each option is also a variable, such as SWARMD_DATA_DIR for --data-dir. A flag overrides the
-            environment, which overrides \(DaemonConfiguration.file).
+            environment, which overrides \(SettingsFile.path).
             """
     }
 

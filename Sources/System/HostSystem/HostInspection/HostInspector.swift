@@ -46,12 +46,8 @@ package enum HostInspector {
 
     /// The `SWARMD_*` variables of the daemon's configuration file.
     package static func daemonSettings() -> [String: String] {
-        var settings: [String: String] = [:]
-        for line in SystemFile.text("/etc/swarmd/swarmd.env").split(separator: "\n") {
-            let parts = line.drop { $0 == " " }.split(separator: "=", maxSplits: 1)
-            if parts.count == 2 { settings[String(parts[0])] = String(parts[1]) }
-        }
-        return settings
+        let file = SettingsFile((try? UserFile.bytes(SettingsFile.path)) ?? [])
+        return Dictionary(file.entries.map { ($0.name, $0.value) }) { _, last in last }
     }
 
     private static func modules(release: String) -> [String: HostFacts.ModuleState] {
