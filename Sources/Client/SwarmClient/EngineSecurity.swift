@@ -20,11 +20,7 @@ package struct EngineSecurity: Sendable, Equatable {
     func configuration() throws(SwarmError) -> TLSConfiguration {
         var configuration = TLSConfiguration.client(verifies: authority != nil || usesSystemRoots)
         do {
-            if let authority {
-                try configuration.trust(only: authority)
-                // Read by the TLS library itself, the file may also hold TRUSTED CERTIFICATE blocks.
-                configuration.trustRoots = .file(authority)
-            }
+            if let authority { try configuration.trust(only: authority) }
             if let certificate, let key { try configuration.present(certificate: certificate, key: key) }
         } catch {
             let words = "could not load TLS file \(error.path): it must be a readable PEM file"

@@ -1,6 +1,7 @@
 import DockerAPI
 import EngineHTTP
 import Glibc
+import HostSystem
 import Logging
 import NIOSSL
 import SwarmCore
@@ -76,13 +77,13 @@ struct APIListeners {
                     .invalidArgument, "\(file) cannot be used: it must be a readable PEM file", cause: "\(error)")
             }
         }
-        let chain = try read(files.certificate) { try NIOSSLCertificate.fromPEMFile(files.certificate) }
-        let key = try read(files.key) { try NIOSSLPrivateKey(file: files.key, format: .pem) }
+        let chain = try read(files.certificate) { try PEMLoader.certificates(files.certificate) }
+        let key = try read(files.key) { try PEMLoader.key(files.key) }
         var settings = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
         if files.acceptsCertificates {
-            _ = try read(files.authority) { try NIOSSLCertificate.fromPEMFile(files.authority) }
-            settings.trustRoots = .file(files.authority)
+            let authorities = try read(files.authority) { try PEMLoader.certificates(files.authority) }
+            settings.trustRoots = .certificates(authorities)
             settings.certificateVerification = files.isOn ? .noHostnameVerification : .optionalVerification
         }
         settings.minimumTLSVersion = .tlsv12

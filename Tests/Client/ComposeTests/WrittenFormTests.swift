@@ -31,6 +31,16 @@ import Testing
         #expect(throws: StackFileErrors.self) { try rendered([0xff, 0xfe, 0x00, 0xd8], dialect) }
     }
 
+    @Test func `only comments may be in another encoding`() throws {
+        func latin1(_ text: String) -> [UInt8] { text.unicodeScalars.map { UInt8($0.value) } }
+        let expected = try rendered(latin1(service("user: u")), .specification)
+        #expect(try rendered(latin1("# é\n" + service("user: u # é")), .specification) == expected)
+        let error = #expect(throws: YAMLProblem.self) {
+            try YAMLReader.read(latin1("# é\na: |\n  x\n  # é\n"), file: "f")
+        }
+        #expect(error?.position.line == 4 && error?.message.contains("save the file as UTF-8") == true)
+    }
+
     @Test(arguments: [
         ("? dns\n: - a\n  - b", "dns: [a, b]"), ("? labels\n: a: b\n  c: d", "labels: {a: b, c: d}"),
         ("? <<\n: {user: u}", "user: u"), ("!!merge <<: {user: u}", "user: u"),

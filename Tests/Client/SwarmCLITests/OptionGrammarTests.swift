@@ -140,13 +140,19 @@ func complaint(_ body: () throws -> Void) -> String? {
     }
 
     @Test func `environment files skip comments and refuse nonsense`() throws {
-        let text = "# a comment\nA=1\n\n  B=two words\nC\r\n"
-        #expect(try EnvironmentFile.parse(text, named: "f") == ["A=1", "B=two words", "C"])
+        func parse(_ text: String) throws(SwarmError) -> [String] {
+            try EnvironmentFile.parse(UserText(text.unicodeScalars.map { UInt8($0.value) }, name: "f"))
+        }
+        let text = "# a comment in Latin-1: é\rA=1\n\n  B=two words\nC\r\n"
+        #expect(complaint { _ = try parse("\nA=x #é") } == "f, line 2: \(UserText.damage)")
+        let warning: String? = EnvironmentFile.warning(about: ["A=\"x\"", "B=a#b", "C=1 # c", "D=1 ", "E"], in: "f")
+        #expect(warning?.contains("the value of A, C, D, as") == true)
+        #expect(try parse(text) == ["A=1", "B=two words", "C"])
         #expect(
-            complaint { _ = try EnvironmentFile.parse("=x", named: "f") }
+            complaint { _ = try parse("=x") }
                 == "poorly formatted environment: no variable name on line '=x' of f")
         #expect(
-            complaint { _ = try EnvironmentFile.parse("a b=x", named: "f") }
+            complaint { _ = try parse("a b=x") }
                 == "poorly formatted environment: variable 'a b' contains whitespaces in f")
     }
 

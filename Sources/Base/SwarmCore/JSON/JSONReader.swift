@@ -4,6 +4,18 @@ extension JSONValue {
         var reader = JSONReader(rest: bytes[...])
         self = try reader.document()
     }
+
+    /// Reads a user's file. The error has the line, and leaves the file's name to the caller.
+    package init(parsing file: UserText) throws(SwarmError) {
+        let bytes: [UInt8] = Array(file.text.utf8)
+        var reader = JSONReader(rest: bytes[...])
+        do { self = try reader.document() } catch {
+            let line: Int = 1 + bytes[..<reader.rest.startIndex].count { $0 == 0x0a }
+            let advice = "not valid JSON, which has straight double quotes, no comments and no final commas"
+            throw SwarmError(
+                .invalidArgument, "line \(line): \(file.isDamaged(file.lines[line - 1]) ? UserText.damage : advice)")
+        }
+    }
 }
 
 /// A recursive-descent reader; nesting is bounded so that no answer exhausts the stack.

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Files of variables, in Docker's plain grammar and in the specification's.
 enum EnvironmentFile {
     typealias Entry = (name: String, value: String?)
@@ -6,6 +8,8 @@ enum EnvironmentFile {
         /// From 1.
         var line: Int
         var message: String
+        /// The line has bytes that are not text.
+        var isDamage = false
     }
 
     /// What the `.env` grammar makes of a file. No message contains a value.
@@ -18,26 +22,15 @@ enum EnvironmentFile {
         var used: Set<String> = []
     }
 
-    /// The file as UTF-8, with line feeds if it has only carriage returns; nil if it is invalid UTF-16.
-    static func normalized(_ bytes: [UInt8]) -> [UInt8]? {
-        TextEncoding.utf8(bytes).map { text in text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 } }
-    }
-
     /// `NAME=value` lines without quotes or variables; `NAME` alone is looked up by the caller.
-    static func plain(_ bytes: [UInt8]) throws(Problem) -> [Entry] {
+    static func plain(_ file: UserText) throws(Problem) -> [Entry] {
         var entries: [Entry] = []
-        var body = bytes[...]
-        if body.starts(with: [0xef, 0xbb, 0xbf]) { body = body.dropFirst(3) }
-        for (index, raw) in body.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated() {
-            let raw = raw.last == 0x0d ? raw.dropLast() : raw
-            guard let line = String(validating: raw, as: UTF8.self) else {
-                throw Problem(
-                    line: index + 1,
-                    message:
-                        "invalid utf8 bytes at line \(index + 1): [\(raw.map(String.init).joined(separator: " "))]")
-            }
+        for (index, line) in file.lines.enumerated() {
             let text = line.drop { $0.isWhitespace }
             guard let first = text.first, first != "#" else { continue }
+            guard !file.isDamaged(text) else {
+                throw Problem(line: index + 1, message: UserText.damage, isDamage: true)
+            }
             let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             let name = parts[0]
             guard !name.contains(where: \.isWhitespace) else {
@@ -54,10 +47,7 @@ enum EnvironmentFile {
     /// The grammar of `.env`: `export`, comments, quotes over several lines, escapes, and variables of the
     /// environment and of lines above.
     static func dotenv(_ bytes: [UInt8], variables: [String: String]) -> Reading {
-        guard let bytes = normalized(bytes) else {
-            return Reading(problems: [Problem(line: 1, message: "is not UTF-8 text")])
-        }
-        var reader = DotenvReader(bytes, variables: variables)
+        var reader = DotenvReader(UserText(bytes, name: ""), variables: variables)
         return reader.read()
     }
 }
@@ -65,8 +55,7 @@ enum EnvironmentFile {
 /// Reads `.env` text.
 private struct DotenvReader {
     private let text: [UnicodeScalar]
-    /// If not, U+FFFD stands for the invalid bytes.
-    private let isUTF8: Bool
+    private let file: UserText
     /// Holds the variables that a value may refer to.
     private var interpolation: Interpolation
     /// What no line changes: the environment's.
@@ -77,9 +66,8 @@ private struct DotenvReader {
     private var index = 0
     private var line = 1
 
-    init(_ bytes: [UInt8], variables: [String: String]) {
-        text = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
-        isUTF8 = String(validating: bytes, as: UTF8.self) != nil
+    init(_ file: UserText, variables: [String: String]) {
+        (self.file, text) = (file, Array(file.text.unicodeScalars))
         (interpolation, given) = (Interpolation(.specification, variables), Set(variables.keys))
     }
 
@@ -90,7 +78,7 @@ private struct DotenvReader {
         index += 1
     }
 
-    private mutating func skipBlanks() { while here == " " || here == "\t" || here == "\r" { advance() } }
+    private mutating func skipBlanks() { while here == " " || here == "\t" { advance() } }
 
     private mutating func skipLine() { while here != nil && here != "\n" { advance() } }
 
@@ -114,6 +102,7 @@ private struct DotenvReader {
             skipBlanks()
             name = word()
         }
+        guard !file.isDamaged(here.map(String.init) ?? "") else { throw problem(UserText.damage) }
         guard !name.isEmpty else { throw problem("a variable's name is expected") }
         skipBlanks()
         guard here == "=" || here == ":" else {
@@ -122,9 +111,7 @@ private struct DotenvReader {
         }
         advance()
         let value = try value(of: name)
-        guard isUTF8 || !(name + value).unicodeScalars.contains("\u{fffd}") else {
-            throw problem("the value of \(name) is not UTF-8 text")
-        }
+        guard !file.isDamaged(value) else { throw problem(UserText.damage) }
         if !given.contains(name) { interpolation.variables[name] = value }
         return (name, value)
     }
@@ -172,7 +159,7 @@ private struct DotenvReader {
     }
 
     private var isAtValueEnd: Bool {
-        let next = text[min(index, text.count)...].first { $0 != " " && $0 != "\t" && $0 != "\r" }
+        let next = text[min(index, text.count)...].first { $0 != " " && $0 != "\t" }
         return next == nil || next == "\n" || next == "#"
     }
 

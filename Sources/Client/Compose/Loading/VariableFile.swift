@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// An `env_file` or `label_file`: chooses its grammar, and reports where the other grammar gives other values.
 struct VariableFile {
     enum Format {
@@ -21,11 +23,15 @@ struct VariableFile {
     init(_ bytes: [UInt8], path: String, format: Format, dialect: Dialect, variables: [String: String]) {
         var refusedLine: Int?
         if format != .dotenv {
-            let text = dialect == .docker ? bytes : EnvironmentFile.normalized(bytes) ?? bytes
+            let file = UserText(bytes, name: path)
             do throws(EnvironmentFile.Problem) {
-                entries = try EnvironmentFile.plain(text)
+                // Docker refuses even a comment that is not UTF-8, which selects the other grammar.
+                if dialect != .docker, format == .automatic, let index = file.lines.firstIndex(where: file.isDamaged) {
+                    throw EnvironmentFile.Problem(line: index + 1, message: UserText.damage)
+                }
+                entries = try EnvironmentFile.plain(file)
                 if dialect != .docker && format == .automatic { remark = Self.remark(on: entries) }
-                if dialect != .docker, !bytes.contains(0x0a), text.dropLast().contains(0x0a) {
+                if !bytes.contains(0x0a), file.text.dropLast().contains("\n") {
                     let words = "carriage returns are read as line ends; docker stack deploy reads all as one line"
                     diagnostics = [Diagnostic(.warning, at: Position(file: path), words)]
                 }
@@ -33,7 +39,7 @@ struct VariableFile {
             } catch {
                 guard dialect != .docker && format == .automatic else {
                     // Docker's message quotes the line.
-                    let reason = dialect == .docker ? error.message : "a line of UTF-8 text, NAME=VALUE, is expected"
+                    let reason = dialect == .docker || error.isDamage ? error.message : "NAME=VALUE is expected"
                     let position = Position(file: path, line: error.line)
                     diagnostics = [Diagnostic(.error, at: position, "invalid env file (\(path)): \(reason)")]
                     return
@@ -69,11 +75,7 @@ struct VariableFile {
 
     /// Names the values that look as if they were written for docker compose.
     private static func remark(on entries: [EnvironmentFile.Entry]) -> String? {
-        let names = entries.filter { entry in
-            guard let value = entry.value, !value.isEmpty else { return false }
-            return value.hasPrefix("\"") || value.hasPrefix("'") || value.contains("${") || value.contains(" #")
-                || value.first?.isWhitespace == true || value.last?.isWhitespace == true
-        }.map(\.name)
+        let names = entries.filter { UserText.hasShellSyntax($0.value ?? "") }.map(\.name)
         guard !names.isEmpty else { return nil }
         let more = names.count > reportedMax ? " and \(names.count - reportedMax) more" : ""
         return "quotes, spaces, comments and ${…} are part of the value of "

@@ -213,6 +213,9 @@ struct Translation {
         if bytes.isEmpty && !isDocker {
             findings.error(at: source.position, path: path, "is empty, which the engine refuses")
         }
+        if section == "secrets", !isDocker, let warning = UserText.warning(aboutSecret: bytes) {
+            findings.warn(at: source.position, path: path, warning)
+        }
         return Base64.string(bytes)
     }
 }

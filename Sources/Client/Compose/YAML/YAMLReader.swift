@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Why a text is not YAML, or not YAML that a stack file may hold.
 struct YAMLProblem: Error {
     var position: Position
@@ -49,21 +51,22 @@ struct YAMLReader {
                 position: Position(file: file),
                 message: "the file has \(bytes.count) bytes; at most \(StackLimits.fileBytesMax) are read")
         }
-        guard let text = TextEncoding.utf8(bytes) else {
-            throw YAMLProblem(position: Position(file: file), message: "invalid UTF-16: save the file as UTF-8")
-        }
+        let source = UserText(bytes, name: file)
+        let text: [UInt8] = Array(source.text.utf8)
         func attempt(_ bytes: [UInt8]) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
             var reader = YAMLReader(file: file, bytes: bytes, allowsRepeatedMerges: allowsRepeatedMerges)
             try reader.checkText()
-            do throws(YAMLProblem) {
-                let document = try reader.document()
-                return (document, reader)
-            } catch {
-                throw YAMLProblem(position: error.position, message: error.message + reader.noBreakSpaceHint)
+            let document: Value?
+            do throws(YAMLProblem) { document = try reader.document() } catch {
+                let isDamaged: Bool = source.isDamaged(source.lines.dropFirst(error.position.line - 1).first ?? "")
+                let hint: String = isDamaged ? "; " + UserText.damage : reader.noBreakSpaceHint
+                throw YAMLProblem(position: error.position, message: error.message + hint)
             }
+            if let document, !source.isIntact { try checkValues(of: document, in: source) }
+            return (document, reader)
         }
-        let usual = TextEncoding.withLineFeeds(text, includingSeparators: false)
-        let separated = TextEncoding.withLineFeeds(text, includingSeparators: true)
+        let usual = withLineFeeds(text, includingSeparators: false)
+        let separated = withLineFeeds(text, includingSeparators: true)
         if usual != separated, let result = try? attempt(usual), result.document?.entries != nil { return result }
         return try attempt(separated)
     }
@@ -159,25 +162,13 @@ struct YAMLReader {
 
     // MARK: The document
 
-    /// Refuses what is not UTF-8 text, before anything counts on it.
+    /// Refuses control characters, before anything counts on their absence.
     private mutating func checkText() throws(YAMLProblem) {
         func line(of index: Int) -> Position {
             Position(file: file, line: 1 + bytes[..<index].count { $0 == 0x0a })
         }
-        if String(validating: bytes, as: UTF8.self) == nil {
-            throw problem("invalid UTF-8: save the file as UTF-8", at: line(of: validPrefix))
-        }
         let control = bytes.firstIndex { $0 < 0x20 && $0 != 0x09 && $0 != 0x0a && $0 != 0x0d || $0 == 0x7f }
         if let control { throw problem("control characters are not allowed", at: line(of: control)) }
-    }
-
-    /// How many bytes are text before the first that is not.
-    private var validPrefix: Int {
-        var decoder = UTF8()
-        var iterator = bytes.makeIterator()
-        var count = 0
-        while case .scalarValue(let scalar) = decoder.decode(&iterator) { count += UTF8.width(scalar) }
-        return min(count, bytes.count)
     }
 
     private mutating func document() throws(YAMLProblem) -> Value? {

@@ -46,7 +46,9 @@ struct BuildClient {
         if text == nil, options.builderImage == nil {
             let path = options.dockerfile.hasPrefix("/") ? options.dockerfile : context + "/" + options.dockerfile
             // The daemon knows the other standard names, and explains a missing file.
-            if options.dockerfile != "Dockerfile" || LocalFile.isPlain(path) == true { text = try TextFile.read(path) }
+            if options.dockerfile != "Dockerfile" || LocalFile.isPlain(path) == true {
+                text = try TextFile.read(path, keepingLineEnds: true)
+            }
         }
         if let text {
             // The Dockerfile may be ignored, a link, or outside the context. Its own ignore file has been applied.

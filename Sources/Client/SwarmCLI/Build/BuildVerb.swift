@@ -63,7 +63,7 @@ enum BuildVerb {
             throw CommandFailure("give --file or --builder-image, not both")
         }
         if file == "-" {
-            build.dockerfileText = try TextFile.read("/dev/stdin")
+            build.dockerfileText = try TextFile.read("/dev/stdin", keepingLineEnds: true)
         } else {
             // As in Docker, the path is relative to the working directory, or to the root of a repository.
             let isAsGiven = file.hasPrefix("/") || GitSource.isRemote(build.context)

@@ -44,11 +44,11 @@ enum ContainerOption {
         else { throw refusal("invalid --security-opt: \"\(text)\"") }
         let value = String(text[text.index(after: sign)...])
         guard text[..<sign] == "seccomp", !["unconfined", "builtin"].contains(value) else { return text }
-        let bytes: [UInt8]
-        do throws(SwarmError) { bytes = try TextFile.bytes(value) } catch {
+        let file: UserText
+        do throws(SwarmError) { file = try TextFile.text(value) } catch {
             throw refusal("opening seccomp profile (\(value)) failed: \(error.message)")
         }
-        do throws(SwarmError) { return "seccomp=" + (try JSONValue(parsing: bytes).compact) } catch {
+        do throws(SwarmError) { return "seccomp=" + (try JSONValue(parsing: file).compact) } catch {
             throw refusal("compacting json for seccomp profile (\(value)) failed: \(error.message)")
         }
     }

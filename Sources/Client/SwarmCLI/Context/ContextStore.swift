@@ -111,7 +111,7 @@ package struct ContextStore: Sendable {
     private func readConfiguration() throws(SwarmError) -> JSONValue {
         guard LocalFile.isPlain(configurationPath) == true else { return .object([]) }
         do throws(SwarmError) {
-            let document = try Self.readJSON(configurationPath)
+            let document = try LoginFile.document(at: configurationPath)
             guard case .object = document else { throw SwarmError(.invalidArgument, "it is not a JSON object") }
             return document
         } catch {
@@ -121,17 +121,10 @@ package struct ContextStore: Sendable {
 
     private static func read(_ path: String) throws(SwarmError) -> DockerContext {
         do {
-            return try DockerContext(document: try readJSON(path))
+            return try DockerContext(document: try LoginFile.document(at: path))
         } catch {
             throw SwarmError(.invalidArgument, "failed to read the context in \(path): \(error.message)")
         }
-    }
-
-    /// Skips a byte order mark. An empty file is an empty object, as for Docker's client.
-    private static func readJSON(_ path: String) throws(SwarmError) -> JSONValue {
-        let bytes = try TextFile.bytes(path)
-        let text = bytes.starts(with: [0xef, 0xbb, 0xbf]) ? Array(bytes.dropFirst(3)) : bytes
-        return text.allSatisfy { $0 <= 0x20 } ? .object([]) : try JSONValue(parsing: text)
     }
 
     private static func delete(_ path: String) throws(SwarmError) {

@@ -34,7 +34,7 @@ enum EndpointOption {
         context.tlsFiles = [:]
         for key in ["ca", "cert", "key"] {
             guard let path = values[key] else { continue }
-            let text = try TextFile.read(path)
+            let text = try TextFile.text(path).text
             guard text.contains("-----BEGIN ") else { throw CommandFailure("--docker \(key)=\(path): not a PEM file") }
             context.tlsFiles[key + ".pem"] = Array(text.utf8)
         }

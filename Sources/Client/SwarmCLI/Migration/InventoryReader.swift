@@ -42,7 +42,7 @@ enum InventoryReader {
         guard let data = FileManager.default.contents(atPath: path) else {
             throw SwarmError(.permissionDenied, "it cannot be read")
         }
-        guard let document = try? JSONValue(parsing: Array(data)) else {
+        guard let document = try? JSONValue(parsing: UserText(Array(data), name: path)) else {
             throw SwarmError(.invalidArgument, "it is not a complete file from `swarmctl migrate --save`")
         }
         return document

@@ -230,22 +230,34 @@ package enum OptionCheck {
 
 /// Reads `NAME=value` lines; a lone `NAME` takes the caller's own value.
 package enum EnvironmentFile {
-    /// The lines of several files, in order.
+    /// The lines of several files, in order. Warns of quotes and comments, which Docker's grammar keeps.
     static func read(_ paths: [String]) throws(SwarmError) -> [String] {
         var lines: [String] = []
-        for path in paths { lines += try parse(try TextFile.read(path), named: path) }
+        for path in paths {
+            let file: UserText = try TextFile.text(path)
+            let entries: [String] = try parse(file)
+            if let warning = warning(about: entries, in: file.name) { Console.standard().complain(warning) }
+            lines += entries
+        }
         return lines
     }
 
-    package static func parse(_ text: String, named path: String) throws(SwarmError) -> [String] {
+    package static func warning(about entries: [String], in path: String) -> String? {
+        let names: [String] = entries.map(\.keyAndValue).filter { UserText.hasShellSyntax($0.value ?? "") }.map(\.key)
+        guard !names.isEmpty else { return nil }
+        let more: String = names.count > 10 ? " and \(names.count - 10) more" : ""
+        return "WARNING: \(path): quotes, spaces, comments and ${…} are part of the value of "
+            + "\(names.prefix(10).joined(separator: ", "))\(more), as in Docker; remove those that do not belong"
+    }
+
+    package static func parse(_ file: UserText) throws(SwarmError) -> [String] {
         var lines: [String] = []
-        // A carriage return with its line feed is one character to Swift, and would split nowhere.
-        let text = text.replacing("\r\n", with: "\n")
-        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        let path: String = file.name
+        for (index, line) in file.lines.enumerated() {
             var line = String(line)
-            if index == 0, line.hasPrefix("\u{feff}") { line.removeFirst() }
             while line.first?.isWhitespace == true { line.removeFirst() }
             guard !line.isEmpty, !line.hasPrefix("#") else { continue }
+            try file.check(line, line: index + 1)
             let key = line.keyAndValue.key
             guard !key.isEmpty else {
                 throw SwarmError(

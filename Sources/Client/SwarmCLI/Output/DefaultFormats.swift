@@ -1,4 +1,3 @@
-import FoundationEssentials
 import SwarmCore
 
 extension Invocation {
@@ -7,20 +6,10 @@ extension Invocation {
     /// - Parameter key: Docker's name for it there, such as `servicesFormat`.
     func listFormat(_ key: String) -> String? {
         if let asked = flag("format"), !asked.isEmpty { return asked }
-        guard !isOn("quiet"), let text = try? TextFile.bytes(LoginFile(environment: ProcessEnvironment.current).path),
-            // A file that cannot be read, or is none, says nothing of formats.
-            let members = try? JSONDecoder().decode([String: DefaultFormat].self, from: Data(text)),
-            let format = members[key]?.text, !format.isEmpty
+        let path: String = LoginFile(environment: ProcessEnvironment.current).path
+        // A file that cannot be read, or is none, says nothing of formats.
+        guard !isOn("quiet"), case .string(let format)? = (try? LoginFile.document(at: path))?[key], !format.isEmpty
         else { return flag("format") }
         return format
-    }
-}
-
-/// A member of `config.json`, if it is text: the others have shapes of their own.
-private struct DefaultFormat: Decodable {
-    let text: String?
-
-    init(from decoder: any Decoder) throws {
-        text = try? decoder.singleValueContainer().decode(String.self)
     }
 }

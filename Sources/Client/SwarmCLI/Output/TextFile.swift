@@ -1,47 +1,33 @@
-import FoundationEssentials
+import Glibc
+import HostSystem
 package import SwarmCore
 
-#if canImport(Glibc)
-    import Glibc
-#endif
-
-/// Small files that flags name.
+/// Small files that flags name. `-` means standard input.
 package enum TextFile {
-    /// The largest file that is read whole, in bytes; archives are streamed instead.
-    static let bytesMax = 8 << 20
+    /// Refuses bytes that are not text, except in comments.
+    package static func read(_ path: String) throws(SwarmError) -> String { try read(path, keepingLineEnds: false) }
 
-    package static func read(_ path: String) throws(SwarmError) -> String {
-        String(decoding: try bytes(path), as: UTF8.self)
+    package static func read(_ path: String, keepingLineEnds: Bool) throws(SwarmError) -> String {
+        try UserText.decode(try bytes(path), name: name(path), keepingLineEnds: keepingLineEnds)
     }
 
-    /// `-` means standard input.
+    /// Refuses nothing, for formats that allow any text around their values, such as PEM.
+    package static func text(_ path: String) throws(SwarmError) -> UserText {
+        UserText(try bytes(path), name: name(path))
+    }
+
     package static func bytes(_ path: String) throws(SwarmError) -> [UInt8] {
-        let descriptor = path == "-" ? STDIN_FILENO : try open(path)
-        defer { if path != "-" { close(descriptor) } }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 64 << 10)
-        while true {
-            let count = unsafe chunk.withUnsafeMutableBytes {
-                unsafe Glibc.read(descriptor, $0.baseAddress, $0.count)
-            }
-            if count < 0 && errno == EINTR { continue }
-            guard count >= 0 else { throw SwarmError(.unknown, "read \(path): \(reason(errno))") }
-            guard count > 0 else { return bytes }
-            bytes += chunk[..<count]
-            guard bytes.count <= bytesMax else {
-                throw SwarmError(.invalidArgument, "\(path) is larger than \(bytesMax) bytes")
-            }
-        }
+        path == "-" ? try UserFile.bytes(from: STDIN_FILENO, name: path) : try UserFile.bytes(path)
     }
 
     /// Opens for reading; the caller closes.
-    package static func open(_ path: String) throws(SwarmError) -> CInt {
-        let descriptor = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw SwarmError(.notFound, "open \(path): \(reason(errno))") }
-        return descriptor
+    package static func open(_ path: String) throws(SwarmError) -> CInt { try UserFile.open(path) }
+
+    /// Warns of what an editor has probably added to a secret that was read from `path`.
+    static func check(secret bytes: [UInt8], from path: String, dropsLineEnd: Bool = false, _ console: Console) {
+        guard let warning = UserText.warning(aboutSecret: bytes, dropsLineEnd: dropsLineEnd) else { return }
+        console.complain("WARNING: \(name(path)) \(warning)")
     }
 
-    private static func reason(_ code: CInt) -> String {
-        code == ENOENT ? "no such file or directory" : unsafe String(cString: strerror(code)).lowercasedFirst
-    }
+    private static func name(_ path: String) -> String { path == "-" ? "standard input" : path }
 }

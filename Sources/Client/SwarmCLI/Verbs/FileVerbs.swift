@@ -43,6 +43,7 @@ package enum FileVerbs {
                     guard !bytes.isEmpty else {
                         throw CommandFailure("\(context)error reading from \(path): data is empty")
                     }
+                    if isSecret { TextFile.check(secret: bytes, from: path, invocation.console) }
                     spec.data = Data(bytes).base64EncodedString()
                 } catch let error as SwarmError {
                     throw CommandFailure("\(context)error reading from \(path): \(error.message)")

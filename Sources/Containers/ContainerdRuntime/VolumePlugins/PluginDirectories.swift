@@ -93,7 +93,7 @@ package struct PluginDirectories: Sendable {
     }
 
     private static func parse(_ bytes: Data, path: String) -> PluginAddress? {
-        let text = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}")
+        let text = UserText(Array(bytes), name: path).text
         let specification =
             path.hasSuffix(".json")
             ? try? JSONDecoder().decode(Specification.self, from: Data(text.utf8))

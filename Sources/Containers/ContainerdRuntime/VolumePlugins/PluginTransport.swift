@@ -59,7 +59,15 @@ package struct HTTPPluginTransport: PluginTransport {
 
     private static func configuration(_ files: PluginAddress.TLS) throws(SwarmError) -> TLSConfiguration {
         var tls = TLSConfiguration.client(minimumVersion: .tlsv1, verifies: files.skipsVerification != true)
-        if let authority = files.authority, !authority.isEmpty { tls.trustRoots = .file(authority) }
+        if let authority = files.authority, !authority.isEmpty {
+            do { try tls.trust(only: authority) } catch {
+                guard !SystemFile.names(in: authority).isEmpty else {
+                    throw SwarmError(.failedPrecondition, "failed to read \(authority): \(error.cause)")
+                }
+                // The TLS library searches a directory by itself.
+                tls.trustRoots = .file(authority)
+            }
+        }
         if let certificate = files.certificate, let key = files.key, !certificate.isEmpty {
             do { try tls.present(certificate: certificate, key: key) } catch {
                 throw SwarmError(.failedPrecondition, "failed to read \(certificate) or \(key): \(error.cause)")

@@ -67,9 +67,11 @@ package struct BackupFile: Sendable, Equatable {
             plaintext = try AES256GCM.open(
                 file[header.count..<end], key: key, nonce: Array(header[Self.nonceField]), authenticating: header)
         } catch {
+            let hint: String? = UserText.warning(aboutSecret: passphrase.bytes).map { ". It " + $0 }
             throw SwarmError(
                 .invalidArgument,
-                "wrong passphrase: the backup's checksum is correct, but this passphrase does not decrypt it")
+                "wrong passphrase: the backup's checksum is correct, but this passphrase does not decrypt it"
+                    + (hint ?? ""))
         }
         let body = plaintext.dropFirst(Self.manifestLengthBytes)
         let manifestLength = Int(Self.number(plaintext.prefix(Self.manifestLengthBytes)))

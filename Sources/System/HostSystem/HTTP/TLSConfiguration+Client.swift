@@ -17,16 +17,16 @@ extension TLSConfiguration {
 
     /// Trusts the CAs in a file instead of the system's.
     package mutating func trust(only file: String) throws(TLSFileError) {
-        trustRoots = .certificates(try Self.load(file, NIOSSLCertificate.fromPEMFile))
+        trustRoots = .certificates(try Self.load(file, PEMLoader.certificates))
     }
 
     package mutating func trust(also file: String) throws(TLSFileError) {
-        additionalTrustRoots.append(.certificates(try Self.load(file, NIOSSLCertificate.fromPEMFile)))
+        additionalTrustRoots.append(.certificates(try Self.load(file, PEMLoader.certificates)))
     }
 
     package mutating func present(certificate: String, key: String) throws(TLSFileError) {
-        certificateChain = try Self.load(certificate, NIOSSLCertificate.fromPEMFile).map { .certificate($0) }
-        privateKey = .privateKey(try Self.load(key) { try NIOSSLPrivateKey(file: $0, format: .pem) })
+        certificateChain = try Self.load(certificate, PEMLoader.certificates).map { .certificate($0) }
+        privateKey = .privateKey(try Self.load(key, PEMLoader.key))
     }
 
     private static func load<Value>(_ path: String, _ read: (String) throws -> Value) throws(TLSFileError) -> Value {

@@ -29,12 +29,17 @@ package struct LoginConfiguration: Sendable {
     }
 
     package init(parsing bytes: [UInt8], name: String) throws(SwarmError) {
-        guard bytes.contains(where: { $0 > 0x20 }) else { return }
+        let file = UserText(bytes, name: name)
+        guard file.text.utf8.contains(where: { $0 > 0x20 }) else { return }
         // The decoder's error is left out, because it may quote a password.
-        guard let parsed = try? JSONDecoder().decode(Content.self, from: Data(bytes)) else {
-            throw SwarmError(
-                .invalidArgument,
-                "\(name) is not valid: expected a JSON object in the format of Docker's config.json. Fix or remove it")
+        guard let parsed = try? JSONDecoder().decode(Content.self, from: Data(file.text.utf8)) else {
+            var reason = "expected a JSON object in the format of Docker's config.json"
+            do { _ = try JSONValue(parsing: file) } catch { reason = error.message }
+            throw SwarmError(.invalidArgument, "\(name) is not valid: \(reason). Fix or remove it")
+        }
+        let logins: [StringFields] = (parsed.auths ?? [:]).values.compactMap(\.self)
+        if logins.contains(where: { file.isDamaged($0["username"] + $0["password"]) }) {
+            for (index, line) in file.lines.enumerated() { try file.check(line, line: index + 1) }
         }
         content = parsed
     }

@@ -26,6 +26,19 @@ import Testing
         for bytes in encodings(of: "\u{feff}") + [[]] { #expect(try UserText.decode(bytes, name: "f") == "") }
     }
 
+    @Test func `an error in JSON has its line`() {
+        let file = UserText(Array("\u{feff}{\r\"a\": 1,\r}".utf8), name: "f")
+        let error = #expect(throws: SwarmError.self) { try JSONValue(parsing: file) }
+        #expect(error?.message.hasPrefix("line 3: not valid JSON") == true)
+    }
+
+    @Test(
+        arguments: [("\u{feff}a", "begins"), ("a\r\n", "ends"), ("a\n", nil), ("a\r\nb\r\n", nil)]
+            as [(String, String?)])
+    func `what an editor adds to a secret gets a warning`(secret: String, word: String?) {
+        #expect(UserText.warning(aboutSecret: Array(secret.utf8)).map { String($0.prefix { $0 != " " }) } == word)
+    }
+
     @Test func `a comment may be in another encoding`() throws {
         #expect(try UserText.decode(latin1("# é\na # é\n"), name: "f") == "# \u{fffd}\na # \u{fffd}\n")
     }

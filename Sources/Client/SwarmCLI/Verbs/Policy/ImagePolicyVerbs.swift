@@ -98,24 +98,16 @@ enum ImagePolicyVerbs {
             throw CommandFailure("--scanner-timeout and --scanner-token-file can only be used with --scanner")
         }
         policy.scanner = ImageScanner(
-            url: url, token: try flags.text("scanner-token-file").map(text),
+            url: url, token: try flags.text("scanner-token-file").map { try TextFile.read($0).trimmed },
             timeout: try flags.text("scanner-timeout").map { try GoDuration.parse($0) })
         return policy
     }
 
     private static func publicKey(_ file: String) throws -> String {
-        let text = try text(file)
+        let text = try TextFile.text(file).text.trimmed
         guard !text.contains("PRIVATE KEY") else {
             throw CommandFailure("\(file) holds a private key: use the public key, such as cosign.pub")
         }
         return text + "\n"
-    }
-
-    /// The file's text without a byte order mark and the white space around it.
-    private static func text(_ file: String) throws -> String {
-        var bytes = try TextFile.bytes(file)[...]
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes = bytes.dropFirst(3) }
-        while let last = bytes.last, last <= 0x20 { bytes = bytes.dropLast() }
-        return String(decoding: bytes.drop { $0 <= 0x20 }, as: UTF8.self)
     }
 }

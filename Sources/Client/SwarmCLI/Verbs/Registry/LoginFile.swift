@@ -56,11 +56,16 @@ package struct LoginFile: Sendable {
         return true
     }
 
+    /// An empty file is an empty object, as for Docker's client.
+    static func document(at path: String) throws(SwarmError) -> JSONValue {
+        let file: UserText = try TextFile.text(path)
+        return file.text.utf8.allSatisfy { $0 <= 0x20 } ? .object([]) : try JSONValue(parsing: file)
+    }
+
     private func read() throws(SwarmError) -> JSONValue {
         guard FileManager.default.fileExists(atPath: path) else { return .object([]) }
         do throws(SwarmError) {
-            let bytes = try TextFile.bytes(path)
-            return bytes.contains { $0 > 0x20 } ? try JSONValue(parsing: bytes) : .object([])
+            return try Self.document(at: path)
         } catch {
             throw SwarmError(.invalidArgument, "\(path) cannot be read: \(error.message): fix or remove it")
         }

@@ -25,8 +25,10 @@ enum RegistryVerbs {
                 throw CommandFailure("--password and --password-stdin are mutually exclusive")
             }
             guard !username.isEmpty else { throw CommandFailure("Must provide --username with --password-stdin") }
-            password = String(decoding: try TextFile.bytes("-"), as: UTF8.self)
+            let bytes: [UInt8] = try TextFile.bytes("-")
+            password = String(decoding: bytes, as: UTF8.self)
             while password.last?.isNewline == true { password.removeLast() }
+            TextFile.check(secret: bytes, from: "-", dropsLineEnd: true, console)
         } else if !password.isEmpty {
             console.complain("WARNING! Using --password via the CLI is insecure. Use --password-stdin.")
         }

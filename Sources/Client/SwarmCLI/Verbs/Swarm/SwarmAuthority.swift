@@ -44,7 +44,7 @@ extension SwarmVerbs {
     }
 
     private static func pemFlag(_ name: String, _ usage: String) -> Flag {
-        Flag(name, FlagKind("pem-file") { text throws(SwarmError) in _ = try TextFile.read(text) }, usage)
+        Flag(name, FlagKind("pem-file") { text throws(SwarmError) in _ = try TextFile.bytes(text) }, usage)
     }
 
     private static func print(_ cluster: Cluster, _ invocation: Invocation) {
@@ -96,10 +96,10 @@ package enum RootRotationRequest {
         var spec = try ClusterChange.apply(flags, to: old)
         var certificates = spec.caConfig ?? CAConfig()
         certificates.signingCACert = try flags.text("ca-cert").map { path throws(SwarmError) in
-            try TextFile.read(path)
+            try TextFile.text(path).text
         }
         certificates.signingCAKey = try flags.text("ca-key").map { path throws(SwarmError) in
-            try TextFile.read(path)
+            try TextFile.text(path).text
         }
         // Which external CA signs for which root, as Docker says it.
         if let certificate = certificates.signingCACert, flags.isSet("external-ca") {

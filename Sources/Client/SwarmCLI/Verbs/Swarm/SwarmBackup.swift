@@ -103,6 +103,7 @@ enum SwarmBackup {
         guard (1...passphraseFileBytesMax).contains(bytes.count) else {
             throw CommandFailure("the passphrase file \(path) is \(bytes.isEmpty ? "empty" : "too large")")
         }
+        TextFile.check(secret: bytes, from: path, dropsLineEnd: true, invocation.console)
         return bytes
     }
 

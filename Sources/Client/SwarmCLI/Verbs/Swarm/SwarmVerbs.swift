@@ -311,7 +311,7 @@ enum ExternalCAOption {
                 authority.proto = "cfssl"
             case "url": authority.url = value
             case "cacert":
-                do throws(SwarmError) { authority.caCert = try TextFile.read(value) } catch {
+                do throws(SwarmError) { authority.caCert = try TextFile.text(value).text } catch {
                     throw SwarmError(error.code, "unable to read CA cert for external CA: \(error.message)")
                 }
             default: authority.options = (authority.options ?? [:]).merging([key: value]) { $1 }

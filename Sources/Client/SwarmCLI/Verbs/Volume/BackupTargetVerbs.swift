@@ -72,9 +72,11 @@ enum BackupTargetVerbs {
         guard let passwordFile = invocation.flag("password-file"), !passwordFile.isEmpty else {
             throw CommandFailure("--password-file is required: restic encrypts every repository")
         }
-        // restic drops a byte order mark and the white space around a file's password, too.
-        guard let text = String(validating: try TextFile.bytes(passwordFile), as: UTF8.self) else {
-            throw CommandFailure("the password file \(passwordFile) is not UTF-8 text")
+        // restic reads UTF-16, and drops a byte order mark and the white space around a file's password, too.
+        let bytes: [UInt8] = try TextFile.bytes(passwordFile)
+        let wide = UserText(bytes, name: passwordFile, keepingLineEnds: true)
+        guard let text = String(validating: bytes, as: UTF8.self) ?? (wide.isIntact ? wide.text : nil) else {
+            throw CommandFailure("the password file \(passwordFile) is not UTF-8 text: save it as UTF-8")
         }
         var password: Substring = text.drop { $0 == "\u{FEFF}" }.drop(while: \.isWhitespace)
         while password.last?.isWhitespace == true { password.removeLast() }
@@ -83,7 +85,7 @@ enum BackupTargetVerbs {
         body.environment = variables(
             for: body.address, given: try EnvironmentFile.read(invocation.list("env-file")) + invocation.list("env"),
             own: invocation.environment)
-        func file(_ flag: String) throws -> String? { try invocation.flag(flag).map { try TextFile.read($0) } }
+        func file(_ flag: String) throws -> String? { try invocation.flag(flag).map { try TextFile.text($0).text } }
         (body.sshKey, body.knownHosts) = (try file("ssh-key"), try file("known-hosts"))
         (body.caCertificates, body.replace) = (try file("cacert"), invocation.isOn("replace"))
         return body

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import LogDrivers
 import NIOCore
 import NIOPosix
@@ -46,13 +47,13 @@ final class StreamConnection: CollectorConnection {
         if files.skipsVerification {
             configuration.certificateVerification = .none
         } else if files.authority != nil {
-            let authorities = try load("syslog-tls-ca-cert", files.authority, NIOSSLCertificate.fromPEMFile)
+            let authorities = try load("syslog-tls-ca-cert", files.authority, PEMLoader.certificates)
             configuration.additionalTrustRoots = [.certificates(authorities)]
         }
         if files.certificate != nil || files.key != nil {
-            let chain = try load("syslog-tls-cert", files.certificate, NIOSSLCertificate.fromPEMFile)
+            let chain = try load("syslog-tls-cert", files.certificate, PEMLoader.certificates)
             configuration.certificateChain = chain.map { .certificate($0) }
-            let key = try load("syslog-tls-key", files.key) { try NIOSSLPrivateKey(file: $0, format: .pem) }
+            let key = try load("syslog-tls-key", files.key, PEMLoader.key)
             configuration.privateKey = .privateKey(key)
         }
         do { return try NIOSSLContext(configuration: configuration) } catch {

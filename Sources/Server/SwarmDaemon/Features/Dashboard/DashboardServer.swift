@@ -3,6 +3,7 @@ import Dashboard
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
+import HostSystem
 import Logging
 import NIOHTTP1
 import NIOSSL
@@ -91,8 +92,7 @@ final class DashboardServer: DaemonFeature {
         case .plain: return nil
         case .files(let certificate, let key):
             do {
-                return try Self.tlsContext(
-                    NIOSSLCertificate.fromPEMFile(certificate), NIOSSLPrivateKey(file: key, format: .pem))
+                return try Self.tlsContext(PEMLoader.certificates(certificate), PEMLoader.key(key))
             } catch {
                 throw SwarmError(
                     .invalidArgument,

@@ -58,7 +58,7 @@ struct WebhookSettings: FeatureSettings {
             guard let data = FileManager.default.contents(atPath: secretFile) else {
                 throw CocoaError(.fileReadUnknown)
             }
-            return try WebhookSecrets(parsing: String(decoding: data, as: UTF8.self))
+            return try WebhookSecrets(parsing: UserText(Array(data), name: secretFile).text)
         } catch {
             let reason: String = (error as? SwarmError)?.message ?? "it is missing or cannot be read"
             throw SwarmError(.invalidArgument, "cannot use the webhook's secret file \(secretFile): \(reason)")

@@ -1,22 +1,25 @@
-/// The encodings that editors and shells save text in.
-enum TextEncoding {
-    private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
+import SwarmCore
 
-    /// Converts UTF-16 that has a byte order mark to UTF-8, and removes leading marks. Returns nil for invalid UTF-16.
-    static func utf8(_ bytes: [UInt8]) -> [UInt8]? {
-        var text = bytes[...]
-        let isLittleEndian = bytes.starts(with: [0xff, 0xfe])
-        if isLittleEndian || bytes.starts(with: [0xfe, 0xff]) {
-            guard bytes.count.isMultiple(of: 2) else { return nil }
-            let units = stride(from: 0, to: bytes.count, by: 2).map { index in
-                let (first, second) = (UInt16(bytes[index]), UInt16(bytes[index + 1]))
-                return isLittleEndian ? second << 8 | first : first << 8 | second
-            }
-            guard let decoded = String(validating: units, as: UTF16.self) else { return nil }
-            text = ArraySlice(decoded.utf8)
+extension YAMLReader {
+    /// Refuses keys and values with bytes that are not text. Comments may have them.
+    static func checkValues(of value: Value, in file: UserText) throws(YAMLProblem) {
+        func check(_ text: String, at position: Position) throws(YAMLProblem) {
+            guard file.isDamaged(text) else { return }
+            // A value may have several lines.
+            let index: Int? = file.lines.dropFirst(position.line - 1).firstIndex { file.isDamaged($0) }
+            let place = Position(file: file.name, line: index.map { $0 + 1 } ?? position.line)
+            throw YAMLProblem(position: place, message: UserText.damage)
         }
-        while text.starts(with: byteOrderMark) { text = text.dropFirst(byteOrderMark.count) }
-        return Array(text)
+        switch value.content {
+        case .string(let text): try check(text, at: value.position)
+        case .list(let items): for item in items { try checkValues(of: item, in: file) }
+        case .map(let entries):
+            for entry in entries {
+                try check(entry.key, at: entry.keyPosition)
+                try checkValues(of: entry.value, in: file)
+            }
+        case .null, .bool, .integer, .float: break
+        }
     }
 
     /// Replaces the Unicode line ends of YAML 1.1 with line feeds.
