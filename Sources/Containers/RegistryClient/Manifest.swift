@@ -29,6 +29,15 @@ package struct ImageManifest: Sendable, Equatable, Codable {
     package init(mediaType: String, config: BlobDescriptor, layers: [BlobDescriptor]) {
         (self.schemaVersion, self.mediaType, self.config, self.layers) = (2, mediaType, config, layers)
     }
+
+    package init(from decoder: any Decoder) throws {
+        let members = try decoder.container(keyedBy: CodingKeys.self)
+        schemaVersion = try members.decode(Int.self, forKey: .schemaVersion)
+        mediaType = try members.decodeIfPresent(String.self, forKey: .mediaType)
+        config = try members.decode(BlobDescriptor.self, forKey: .config)
+        // Go writes null for an image without layers.
+        layers = try members.decode([BlobDescriptor]?.self, forKey: .layers) ?? []
+    }
 }
 
 /// A manifest list (Docker) or image index (OCI): one image for several platforms.

@@ -63,6 +63,25 @@ import Testing
         }
     }
 
+    @Test func `an image without layers or a date is loaded, tagged, saved and removed`() async throws {
+        let files = [
+            "c.json": #"{"architecture":"amd64","os":"linux","rootfs":{"type":"layers"}}"#,
+            "manifest.json": #"[{"Config":"c.json","RepoTags":["bare:1"],"Layers":null}]"#,
+        ]
+        let archive = files.flatMap { TarEncoder.file($0.key, content: Array($0.value.utf8)) } + TarEncoder.end
+        try await Self.withService { service in
+            #expect(try await service.load(RootFileSystemArchive.stream(archive)) == ["bare:1"])
+            try await service.tag("bare:1", as: "bare:2")
+            let saved = ByteStore()
+            try await service.save(["bare:2"]) { await saved.add($0) }
+            #expect(try await service.list().map(\.diffIDs) == [[], []])
+            _ = try await service.prune(all: true, users: [])
+            #expect(try await ImagePullTests.leftovers(service) == [])
+            #expect(try await service.load(RootFileSystemArchive.stream(await saved.bytes)) == ["bare:2"])
+            #expect(try await service.remove("bare:2", force: false, users: []).count == 2)
+        }
+    }
+
     private actor ByteStore {
         var bytes: [UInt8] = []
         func add(_ more: [UInt8]) { bytes += more }

@@ -91,10 +91,17 @@ extension Timestamp {
     }
     /// As the stock client's `inspect --pretty` has it, in small letters.
     package var prettyDescription: String { goDescription.lowercased() }
+
+    /// From seconds since 1970. An image without a date has the year 1, which nanoseconds cannot count.
+    init(wholeSeconds: Int64) { self = wholeSeconds < 0 ? .zero : Timestamp(nanoseconds: 0) + .seconds(wholeSeconds) }
 }
 
 /// How long ago something was, in Docker's rounding.
 package enum Age {
+    static func text(since time: Timestamp, now: Timestamp) -> String {
+        time == .zero ? "N/A" : text(now - time) + " ago"
+    }
+
     package static func text(_ duration: Duration) -> String {
         let seconds = max(0, duration.components.seconds)
         let minutes = seconds / 60

@@ -49,7 +49,9 @@ package struct BuildImageStore: Sendable {
     package func add(
         configuration: [UInt8], diffIDs: [String], layers: [Layer], names: [String], movesTags: Bool
     ) async throws(SwarmError) -> (id: String, digest: String) {
-        try await service.withLease { @Sendable [service] lease throws(SwarmError) in
+        // An image that cannot be read could be neither listed nor removed.
+        let _: ImageFile = try ImageService.decode(configuration, "configuration")
+        return try await service.withLease { @Sendable [service] lease throws(SwarmError) in
             let writer = ContentWriter(client: service.client, lease: lease)
             let descriptors = layers.map(\.descriptor)
             // First, because its labels keep the layers that are here already.

@@ -38,6 +38,15 @@ struct ImageFile: Codable, Sendable {
     }
 }
 
+extension ImageFile.RootFileSystem {
+    /// Docker and buildah omit the list for an image without layers.
+    init(from decoder: any Decoder) throws {
+        let members = try decoder.container(keyedBy: CodingKeys.self)
+        type = try members.decode(String.self, forKey: .type)
+        diffIDs = try members.decodeIfPresent([String].self, forKey: .diffIDs) ?? []
+    }
+}
+
 extension ImageService {
     static func decode<Value: Decodable>(_ bytes: [UInt8], _ what: String) throws(SwarmError) -> Value {
         do {

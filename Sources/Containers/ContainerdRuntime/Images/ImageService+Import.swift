@@ -81,10 +81,16 @@ extension ImageService {
     ) async throws(SwarmError) -> (id: String, descriptor: BlobDescriptor) {
         let config = try await writer.write(
             configuration, mediaType: MediaType.dockerConfiguration, labels: Self.snapshotLabels(diffIDs))
-        let manifest = ImageManifest(mediaType: MediaType.dockerManifest, config: config, layers: layers)
-        let target = try await writer.write(
-            try Self.encode(manifest), mediaType: MediaType.dockerManifest, labels: Self.manifestLabels(manifest))
-        return (config.digest, target)
+        return (config.digest, try await storeManifest(of: config, layers, writer))
+    }
+
+    /// Stores a manifest that is all Docker's or all OCI's, whatever types its parts have.
+    func storeManifest(
+        of config: BlobDescriptor, _ layers: [BlobDescriptor], _ writer: ContentWriter
+    ) async throws(SwarmError) -> BlobDescriptor {
+        let manifest = ImageManifest(configurationDigest: config.digest, size: config.size, layers: layers)
+        return try await writer.write(
+            try Self.encode(manifest), mediaType: manifest.mediaType ?? "", labels: Self.manifestLabels(manifest))
     }
 
     /// What keeps an image's unpacked layers for as long as its configuration is kept.

@@ -42,7 +42,8 @@ private struct ArchiveContents: Sendable {
 private struct ArchivedImage: Codable {
     var config: String
     var repoTags: [String]?
-    var layers: [String]
+    /// Null for an image without layers.
+    var layers: [String]?
 
     enum CodingKeys: String, CodingKey { case config = "Config", repoTags = "RepoTags", layers = "Layers" }
 }
@@ -130,7 +131,7 @@ extension ImageService {
             let bytes = try await writer.read(config.digest, limit: Self.configurationBytesMax)
             let decoded: ImageFile = try Self.decode(bytes, "configuration")
             var layers: [BlobDescriptor] = []
-            for path in image.layers {
+            for path in image.layers ?? [] {
                 guard let layer = contents[Self.plain(path)] else { throw Self.lacks(path) }
                 let suffix = layer.compression.replacing("+", with: ".")
                 layers.append(

@@ -64,7 +64,11 @@ private struct ImagePush: Sendable {
 
     /// - Returns: the manifest that the tag names in the registry.
     func run(as tag: String) async throws(SwarmError) -> BlobDescriptor {
-        let (descriptor, bytes, manifest) = try await find()
+        var (descriptor, bytes, manifest) = try await find()
+        if manifest.mixesFormats {
+            try await repair(manifest)
+            (descriptor, bytes, manifest) = try await find()
+        }
         // Docker's names for layers on their way: of what they unpack to, the topmost first.
         let layers = zip(manifest.layers, image.diffIDs).map { ($0, String($1.dropFirst(7).prefix(12))) }
         for (_, id) in layers.reversed() { await report(ImageProgress(status: "Preparing", id: id)) }
@@ -86,6 +90,15 @@ private struct ImagePush: Sendable {
         result.pushed = PushedImage(tag: tag, digest: descriptor.digest, sizeBytes: descriptor.size)
         await report(result)
         return descriptor
+    }
+
+    /// Gives the tag a manifest that other tools can pull. The image's ID stays, and so does a built image's digest.
+    private func repair(_ manifest: ImageManifest) async throws(SwarmError) {
+        try await service.withLease { @Sendable lease throws(SwarmError) in
+            let writer = ContentWriter(client: service.client, lease: lease)
+            let target = try await service.storeManifest(of: manifest.config, manifest.layers, writer)
+            try await service.putRecords([image.name], target, origin: image.origin)
+        }
     }
 
     /// This machine's manifest, looked for in the index where there is one.

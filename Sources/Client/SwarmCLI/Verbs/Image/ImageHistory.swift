@@ -37,11 +37,12 @@ package enum ImageSteps {
                 Column("CreatedBy", "CREATED BY"), Column("Size", "SIZE"), Column("Comment", "COMMENT"),
             ], shown: ["ID", isHuman ? "CreatedSince" : "CreatedAt", "CreatedBy", "Size", "Comment"])
         listing.rows = steps.map { step in
-            let created = Timestamp(nanoseconds: (step["Created"]?.integer ?? 0) * 1_000_000_000)
+            let created = Timestamp(wholeSeconds: step["Created"]?.integer ?? 0)
             let (id, size) = (step["Id"]?.text ?? "", step["Size"]?.integer ?? 0)
             let instruction = (step["CreatedBy"]?.text ?? "").replacing("\t", with: " ")
             return [
-                "ID": .string(truncates ? id.shortID : id), "CreatedSince": .string(Age.text(now - created) + " ago"),
+                "ID": .string(truncates ? id.shortID : id),
+                "CreatedSince": .string(Age.text(since: created, now: now)),
                 "CreatedAt": .string(created.description),
                 "CreatedBy": .string(truncates ? instruction.ellipsis(instructionColumns) : instruction),
                 "Size": .string(isHuman ? Size.human(size) : String(size)),

@@ -243,12 +243,12 @@ package enum ImageListing {
         for image in sorted {
             let shared = image.sharedBytes ?? -1
             for entry in names(image) where matches(entry, pattern) {
-                let created = Timestamp(nanoseconds: (image.created ?? 0) * 1_000_000_000)
+                let created = Timestamp(wholeSeconds: image.created ?? 0)
                 listing.rows.append([
                     "Repository": .string(entry.repository), "Tag": .string(entry.tag),
                     "Digest": .string(entry.digest),
                     "ID": .string(truncates ? image.id.shortID : image.id),
-                    "CreatedSince": .string(Age.text(now - created) + " ago"),
+                    "CreatedSince": .string(Age.text(since: created, now: now)),
                     "CreatedAt": .string(created.goDescription),
                     "Size": .string(Size.human(image.sizeBytes ?? 0)),
                     "Containers": counted(image.containerCount) { String($0) },
