@@ -10,6 +10,8 @@ package struct Project: Sendable {
     package var errors: [Diagnostic] = []
     /// Which variables came from `.env` files; names only.
     package var notices: [String] = []
+    /// The secrets that builds name, also in services whose profile is not active.
+    var buildSecretKeys: Set<String> = []
 
     /// What the specification calls the stack's name among a file's variables.
     static let nameVariable = "COMPOSE_PROJECT_NAME"

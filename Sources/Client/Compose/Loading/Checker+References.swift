@@ -122,7 +122,7 @@ extension Checker {
             mustBe([.string], value, path)
             return nil
         }
-        if isDocker {
+        if isDocker, !builds {
             if let size = value["shm_size"], size.string == nil && size.wholeNumber == nil {
                 mustBe([.integer, .string], size, path.key("shm_size"))
             }
@@ -131,7 +131,7 @@ extension Checker {
         // Unknown keys are reported by `--build`, which alone reads them.
         let checked = entries.compactMap { entry in
             var entry = entry
-            let shape = FormShapes.build[entry.key]?.shape ?? .anything
+            let shape = FormShapes.build[entry.key]?.shape ?? (entry.key == "secrets" ? .fileReferences : .anything)
             guard let part = check(entry.value, shape, path.key(entry.key)) else { return nil as Value.Entry? }
             entry.value = part
             return entry

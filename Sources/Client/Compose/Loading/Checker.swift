@@ -11,6 +11,7 @@ struct Checker {
     let projectDirectory: String
     let home: String
     let interpolates: Bool
+    let builds: Bool
     var interpolation: Interpolation
     /// Docker's rules, to warn where they give another value.
     private var dockerInterpolation: Interpolation
@@ -32,6 +33,7 @@ struct Checker {
         self.projectDirectory = projectDirectory
         home = options.home
         interpolates = options.interpolates
+        builds = options.builds
         interpolation = Interpolation(options.dialect, variables)
         dockerInterpolation = Interpolation(.docker, variables)
     }

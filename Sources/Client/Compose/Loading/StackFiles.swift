@@ -47,6 +47,8 @@ package struct StackOptions: Sendable {
     package var stack: String?
     /// Whether `include` and `extends` may name files outside the project's directory.
     package var allowsOutsideFiles: Bool
+    /// Whether images will be built. Then Docker's dialect too keeps every key under `build`.
+    package var builds = false
 
     package init(
         dialect: Dialect = .specification, workingDirectory: String, home: String = "/root",

@@ -81,6 +81,7 @@ package struct StackLoader {
         guard var document = merged else {
             throw StackFileErrors([Diagnostic(.error, at: nil, "no stack file was read")])
         }
+        let buildSecretKeys = Project.buildSecretKeys(in: document)
         if !loader.isDocker {
             loader.findings.isFollowing = true
             document = loader.finished(document, context)
@@ -90,7 +91,8 @@ package struct StackLoader {
         loader.noteOptions()
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
-            warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices)
+            warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
+            buildSecretKeys: buildSecretKeys)
     }
 
     private var notices: [String] {

@@ -10,14 +10,16 @@ package struct StackBuild: Sendable, Equatable {
     package var inlineDockerfile: String?
     /// A size as written, such as `128m`.
     package var sharedMemory: String?
+    /// The files that its secrets were read from, by ID.
+    package var secretFiles: [String: String] = [:]
     package var options = BuildOptions()
 
     private static let supported: Set = [
         "context", "dockerfile", "dockerfile_inline", "args", "target", "labels", "no_cache", "pull", "network",
-        "extra_hosts", "shm_size", "x-swarmd-builder",
+        "extra_hosts", "shm_size", "secrets", "x-swarmd-builder",
     ]
     /// Without these the result would be wrong. Other keys only get a warning.
-    private static let refused: Set = ["secrets", "ssh", "additional_contexts", "privileged", "entitlements"]
+    private static let refused: Set = ["ssh", "additional_contexts", "privileged", "entitlements"]
 
     fileprivate init(_ service: String, _ build: Value, _ variables: [String: String], _ findings: inout Findings) {
         let path = "services.\(service).build"
@@ -56,7 +58,11 @@ extension Project {
     /// Returns the services' builds, and names the image `STACK_SERVICE` where a service that is built names none.
     ///
     /// The builds store their images by digest only, so that planning moves no tag.
-    package mutating func takeBuilds(stack: String) -> (builds: [StackBuild], warnings: [Diagnostic]) {
+    /// `variableBytes` gets the name and the text of a variable that holds a secret.
+    package mutating func takeBuilds(
+        stack: String, from files: any StackFiles = FilesInMemory(),
+        variableBytes: (String, String) -> [UInt8] = { Array($1.utf8) }
+    ) -> (builds: [StackBuild], warnings: [Diagnostic]) {
         var (builds, findings): ([StackBuild], Findings) = ([], Findings())
         for entry in (document["services"]?.entries ?? []).sorted(by: { $0.key < $1.key }) {
             guard let value = entry.value["build"], value.entries != nil else { continue }
@@ -70,6 +76,7 @@ extension Project {
             }
             var build = StackBuild(entry.key, value, variables, &findings)
             (build.options.names, build.options.stack, build.options.movesTags) = ([image], stack, false)
+            addSecrets(value["secrets"], to: &build, from: files, variableBytes, &findings)
             builds.append(build)
         }
         errors += findings.errors

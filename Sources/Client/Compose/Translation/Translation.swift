@@ -144,7 +144,8 @@ struct Translation {
     // MARK: Secrets and configs
 
     private mutating func addSecrets(to specs: inout StackSpecs) {
-        for entry in sorted("secrets") {
+        let buildOnly = project.buildOnlySecretKeys
+        for entry in sorted("secrets") where !buildOnly.contains(entry.key) {
             if isExternal(entry.value) {
                 specs.externalSecrets.append(name(entry.value, key: entry.key))
                 continue

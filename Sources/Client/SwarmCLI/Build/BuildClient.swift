@@ -1,5 +1,6 @@
 import BuildPlanning
 import FoundationEssentials
+import NIOCore
 import SwarmClient
 import SwarmCore
 
@@ -10,6 +11,9 @@ struct BuildClient {
     var options: BuildOptions
     /// A Dockerfile that is not a file of the context.
     var dockerfileText: String?
+    /// The files that secrets were read from, by ID.
+    var secretFiles: [String: String] = [:]
+    var warnings: [String] = []
 
     /// Returns the image's ID and the digest of its manifest. `show` gets the progress.
     func run(_ client: EngineClient, show: (String) -> Void) async throws -> (id: String, digest: String) {
@@ -36,7 +40,15 @@ struct BuildClient {
             guard dockerfileText == nil else { throw CommandFailure("a git context must contain its Dockerfile") }
             _ = try GitSource(context)
             options.remote = context
-            return try await client.stream(.post, "/build", Self.query(options), headers: Self.logins(options, nil))
+            let logins = Self.logins(options, nil)
+            if options.secrets.values.isEmpty {
+                return try await client.stream(.post, "/build", Self.query(options), headers: logins)
+            }
+            let body = AsyncThrowingStream<ByteBuffer, any Error> {
+                $0.yield(ByteBuffer(bytes: SecretPreamble.encode(options.secrets)))
+                $0.finish()
+            }
+            return try await Self.sendWithSecrets(body, options, logins, client)
         }
         guard LocalFile.isFolder(context) == true else {
             throw CommandFailure("unable to prepare context: path \(context.debugDescription) is not a folder")
@@ -56,15 +68,51 @@ struct BuildClient {
             source.leadingBytes += TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
             options.dockerfile = BuildOptions.addedDockerfile
         }
-        return try await client.upload(
-            "/build", Self.query(options), contentType: "application/x-tar", headers: Self.logins(options, text),
-            from: source)
+        let logins = Self.logins(options, text)
+        if options.secrets.values.isEmpty {
+            return try await client.upload(
+                "/build", Self.query(options), contentType: "application/x-tar", headers: logins, from: source)
+        }
+        source.leadingBytes = SecretPreamble.encode(options.secrets) + source.leadingBytes
+        return try await Self.sendWithSecrets(source, options, logins, client)
+    }
+
+    private static func sendWithSecrets(
+        _ body: some AsyncSequence<ByteBuffer, any Error> & Sendable, _ options: BuildOptions,
+        _ logins: [(String, String)], _ client: EngineClient
+    ) async throws -> EngineStream {
+        do throws(SwarmError) {
+            return try await client.upload(
+                SecretPreamble.route, query(options), contentType: "application/octet-stream", headers: logins,
+                from: body)
+        } catch {
+            guard EngineRefusal.isUnknownRoute(error) else { throw error }
+            throw CommandFailure("this daemon does not support build secrets: connect to a current release of swarmd")
+        }
+    }
+
+    /// A warning for each secret whose file is sent with the context, as it is in Docker.
+    func exposedSecrets() throws -> [String] {
+        guard !secretFiles.isEmpty, !GitSource.isRemote(context) else { return [] }
+        let (rules, disk) = (try ignoreRules(), StackDisk())
+        let root = disk.resolved(context).split(separator: "/")
+        return secretFiles.sorted { $0.key < $1.key }.compactMap { id, file in
+            let parts = disk.resolved(file).split(separator: "/")
+            let name = parts.dropFirst(root.count).joined(separator: "/")
+            guard parts.starts(with: root), !rules.excludes(name) else { return nil }
+            return "the file of build secret \(id) is part of the build context, so COPY can put it into the image: "
+                + "add \(name) to .dockerignore"
+        }
+    }
+
+    private func ignoreRules() throws -> IgnoreRules {
+        let names = IgnoreRules.fileNames(dockerfile: options.dockerfile, usesBuilderImage: options.builderImage != nil)
+        let file = names.map { $0.hasPrefix("/") ? $0 : context + "/" + $0 }.first { LocalFile.isPlain($0) == true }
+        return IgnoreRules(try file.map(TextFile.read) ?? "")
     }
 
     private func archive() throws -> TarSource {
-        let names = IgnoreRules.fileNames(dockerfile: options.dockerfile, usesBuilderImage: options.builderImage != nil)
-        let file = names.map { $0.hasPrefix("/") ? $0 : context + "/" + $0 }.first { LocalFile.isPlain($0) == true }
-        let rules = IgnoreRules(try file.map(TextFile.read) ?? "")
+        let rules = try ignoreRules()
         let source = try TarSource(context + "/.", named: "", keepsOwners: false) { name in
             !rules.excludes(name) ? .take : rules.mayInclude(below: name) ? .lookInside : .leave
         }

@@ -19,6 +19,7 @@ enum BuildVerb {
             Flag("no-cache", .bool, "Do not use the layer cache"),
             Flag("pull", .bool, "Pull the base images even if the node has them"),
             Flag("quiet", short: "q", .bool, "Print only the image's ID, and the output of a build that fails"),
+            Flag("secret", .list(), "Secret for RUN --mount=type=secret (id=ID[,src=FILE|,env=VARIABLE])"),
             Flag("stack", .string, "Use this stack's cache and policies"),
             Flag("tag", short: "t", .list(), "Name of the image (NAME[:TAG])"),
             Flag("target", .string, "Stage to build"),
@@ -58,6 +59,13 @@ enum BuildVerb {
         build.options.builderImage = invocation.flag("builder-image")
         build.options.network = try BuildOptions.network(named: invocation.flag("network") ?? "")
         build.options.memoryBytes = try invocation.flag("memory").map(ByteCount.flag.parse)
+        for text in invocation.list("secret") {
+            let secret = try SecretFlag(text, environment: invocation.environment)
+            guard secret.source != .file("/dev/stdin") || invocation.flag("file") != "-" else {
+                throw CommandFailure("the Dockerfile and build secret \(secret.id) cannot both come from stdin")
+            }
+            try secret.add(to: &build, environment: invocation.environment)
+        }
         guard let file = invocation.flag("file") else { return build }
         guard build.options.builderImage == nil else {
             throw CommandFailure("give --file or --builder-image, not both")
@@ -80,6 +88,7 @@ extension BuildClient {
     func run(
         _ client: EngineClient, isQuiet: Bool, _ console: Console, show: (String) -> Void
     ) async throws -> (id: String, digest: String) {
+        for warning in try warnings + exposedSecrets() { console.complain(warning) }
         var kept: [UInt8] = []
         do {
             return try await run(client) { text in

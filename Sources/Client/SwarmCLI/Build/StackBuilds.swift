@@ -20,6 +20,7 @@ enum StackBuilds {
             let name = specs.services[index].spec.name
             var client = BuildClient(
                 context: context(of: build, invocation), options: build.options, dockerfileText: build.inlineDockerfile)
+            client.secretFiles = build.secretFiles
             client.options.sharedMemoryBytes = try build.sharedMemory.map(ByteCount.flag.parse)
             if !isQuiet { console.complain("Building \(name)") }
             let digest: String

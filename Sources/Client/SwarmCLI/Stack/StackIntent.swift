@@ -35,7 +35,10 @@ struct StackIntent {
         let builds = invocation.isOn("build")
         var project = try StackSource.project(invocation, isTranslated: true, builds: builds)
         let stack = try StackSource.name(project, invocation)
-        let images = builds ? project.takeBuilds(stack: stack) : (builds: [], warnings: [])
+        let images =
+            builds
+            ? project.takeBuilds(stack: stack, from: StackDisk(), variableBytes: SecretFlag.bytes)
+            : (builds: [], warnings: [])
         for warning in images.warnings { invocation.console.complain(warning.description) }
         var specs = try StackSource.specs(project, stack: stack, invocation)
         try await requireManager(invocation)

@@ -30,6 +30,7 @@ enum StackSource {
         if let home = invocation.environment["HOME"], !home.isEmpty { options.home = home }
         let profiles = words(invocation.list("profile"))
         if !profiles.isEmpty { options.profiles = Set(profiles) }
+        options.builds = builds
         options.stack = invocation.arguments.first
         do throws(StackFileErrors) {
             let project = try StackLoader.read(names, options, from: StackDisk())

@@ -30,6 +30,7 @@ package struct RouteAction: Sendable, Equatable {
         "POST /secrets/{id}/matches": ("secret", "compare"),
         "POST /swarmd/backup": ("swarm", "backup"),
         "POST /swarmd/backup/upload": ("swarm", "backup"),
+        "POST /swarmd/build": ("image", "build"),
         "POST /swarmd/restore": ("swarm", "restore"),
     ]
 
@@ -39,7 +40,7 @@ package struct RouteAction: Sendable, Equatable {
     /// Routes that change nothing although their method may.
     private static let harmless: Set<String> = [
         "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
-        "POST /swarmd/admission/review", "POST /swarmd/image-review",
+        "POST /swarmd/admission/review", "POST /swarmd/image-review", "POST /swarmd/image-availability",
     ]
 
     package init(method: String, pattern: String) {

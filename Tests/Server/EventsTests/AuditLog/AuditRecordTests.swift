@@ -101,6 +101,7 @@ import Testing
         ("DELETE /swarmd/volumes/{name}/copies/{id}", "volume.discard", true),
         ("POST /swarmd/volume-settings", "swarm.update", true),
         ("POST /swarmd/backup-targets", "backup-target.create", true),
+        ("POST /swarmd/build", "image.build", true),
     ])
     func `a route's action follows from its pattern`(route: String, name: String, isRecorded: Bool) {
         let words = route.split(separator: " ").map(String.init)

@@ -7,12 +7,34 @@ import SwarmModel
 struct BuildQuery {
     private static let maximumNames = 32
 
+    /// Docker's parameters that have no effect here, with the values that ask for nothing, and the reason.
+    private static let ineffective: [(names: [String], neutral: Set<String>, reason: String)] = [
+        (["cachefrom"], ["null", "[]"], "builds use only this node's cache"),
+        (["cpushares", "cpuperiod", "cpuquota"], ["0"], "RUN steps have no CPU limit"),
+        (["cpusetcpus", "cpusetmems"], [], "RUN steps may use every CPU and memory node"),
+        (["memswap"], ["0"], "only memory can be limited"),
+        (["ulimits"], ["null", "[]"], "RUN steps have fixed limits; use the shell's ulimit"),
+        (["cgroupparent"], [], "RUN steps run under the daemon's cgroup parent"),
+        (["isolation"], ["default"], "Linux has only the default isolation"),
+        (["securityopt"], [], "RUN steps have the default security options"),
+    ]
+
     let items: [(name: String, value: String)]
 
     func value(_ name: String) -> String? { items.first { $0.name == name && !$0.value.isEmpty }?.value }
 
     /// docker-py writes `False`.
     func isOn(_ name: String) -> Bool { !["0", "no", "false", "none"].contains(value(name)?.lowercased() ?? "0") }
+
+    /// One line for each parameter that asks for something in vain.
+    var warnings: [String] {
+        let ignored = Self.ineffective.flatMap { names, neutral, reason in
+            names.filter { !values($0).allSatisfy(neutral.contains) }.map { "\($0) has no effect: \(reason)" }
+        }
+        // docker-py sends `False` unless it is told otherwise.
+        guard ["0", "false"].contains(value("rm") ?? "") else { return ignored }
+        return ignored + ["rm=false has no effect: the containers of RUN steps are always removed"]
+    }
 
     /// `architecture` is the node's.
     func options(architecture: String) throws(SwarmError) -> BuildOptions {

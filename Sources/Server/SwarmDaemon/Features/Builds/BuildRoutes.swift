@@ -10,17 +10,23 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// Docker's classic `POST /build`, and the pruning of its cache.
+/// Docker's classic `POST /build`, the same with secrets, and the pruning of its cache.
 enum BuildRoutes {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let builder = Builder(api.node.context.configuration.buildSettings(architecture: api.facts.architecture))
-        router.on(.POST, "/build", access: .build, stacks: .filtered) { try await build($0, builder, api) }
+        for path in ["/build", SecretPreamble.route] {
+            router.on(.POST, path, access: .build, stacks: .filtered) {
+                try await build($0, hasSecrets: path == SecretPreamble.route, builder, api)
+            }
+        }
         router.on(.POST, "/build/prune", access: .operator) { _ in
             .json(.ok, "{\"CachesDeleted\":null,\"SpaceReclaimed\":\(await builder.prune())}")
         }
     }
 
-    private static func build(_ request: Request, _ builder: Builder, _ api: NodeAPI) async throws -> Response {
+    private static func build(
+        _ request: Request, hasSecrets: Bool, _ builder: Builder, _ api: NodeAPI
+    ) async throws -> Response {
         let query = BuildQuery(items: request.query)
         var options = try query.options(architecture: api.facts.architecture)
         options.stack = try BuildPermit.stack(of: options, for: request.principal)
@@ -36,12 +42,17 @@ enum BuildRoutes {
         guard let runtime = api.runtime as? ContainerdRuntimeService else {
             throw SwarmError(.unimplemented, "cannot build: this node does not use containerd")
         }
+        let body = try await BuildBody(request.body, hasSecrets: hasSecrets)
+        options.secrets = body.secrets
+        guard options.builderImage == nil || options.secrets.values.isEmpty else {
+            throw SwarmError(.invalidArgument, "cannot build: a builder image cannot use secrets. Write a Dockerfile")
+        }
         let job = try await builder.accept(options)
-        if options.remote == nil { try await job.receive(EngineRoutes.bytes(of: request.body)) }
+        if options.remote == nil { try await job.receive(body.context) }
         let requirements = try store?.imageRequirements(stack: options.stack)
         let logins = RegistryLoginTable(header: request.head.headers.first(name: "x-registry-config"))
         RequestNotes.current?.change { $0.reportsInBody = true }
-        let isQuiet = query.isOn("q")
+        let (isQuiet, warnings) = (query.isOn("q"), query.warnings)
         return Response(
             .ok, headers: Response.jsonHeaders,
             body: .stream { writer in
@@ -49,6 +60,7 @@ enum BuildRoutes {
                     api: api, permit: permit, stack: job.options.stack, requirements: requirements, logins: logins,
                     writer: isQuiet ? nil : writer)
                 do {
+                    for warning in warnings { try await node.report("[Warning] \(warning)\n") }
                     let image = try await builder.run(job, images: BuildImageStore(runtime), on: node)
                     try await announce(image, job.options, isQuiet: isQuiet, to: writer, api)
                 } catch let error as SwarmError {
