@@ -33,7 +33,7 @@ struct CallRightsTests {
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",
-                "webhook-backlog", "webhook-progress",
+                "image-presence", "webhook-backlog", "webhook-progress",
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",

@@ -48,12 +48,20 @@ struct NodeAPI: ControlPlane {
             return try await node.settings.update(version: version, spec, rotation, as: principal)
         default:
             if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
-            for feature in node.features {
-                if let response = try await feature.submit(request, as: principal) { return response }
-            }
-            return try await node.driver.write(needsManager: true) { [principal] in
-                .request(ticket: $0, request, freshTokens: nil, principal: principal)
-            }
+            let warning = try await RollbackImageCheck(api: self).check(request)
+            let response = try await write(request, as: principal)
+            guard let warning, case .updateService(let id, _, _, _) = request else { return response }
+            guard case .created(_, let others) = response else { return .created(id, warnings: [warning]) }
+            return .created(id, warnings: others + [warning])
+        }
+    }
+
+    private func write(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        for feature in node.features {
+            if let response = try await feature.submit(request, as: principal) { return response }
+        }
+        return try await node.driver.write(needsManager: true) {
+            .request(ticket: $0, request, freshTokens: nil, principal: principal)
         }
     }
 

@@ -46,6 +46,36 @@ create removed --constraint node.hostname==node3 --restart-condition none loaded
 eventually 60 "the task is rejected" has_error removed 'No such image: loaded:1.*build or load it on a manager'
 ctl service rm removed >/dev/null
 
+# Build secrets arrive byte for byte, and one that only a build uses is not stored in the swarm.
+mkdir -p "$work/app"
+printf 'a\0\377\r\n' >"$work/key"
+printf '%s\n' 'FROM busybox:latest' 'LABEL part=images' \
+  'RUN --mount=type=secret,id=key,required cat /run/secrets/key | md5sum >/sum' >"$work/app/Dockerfile"
+cat >"$work/stack.yml" <<'END'
+services:
+  app: {build: {context: app, secrets: [key], labels: [version=$VERSION]}, deploy: {replicas: 0}}
+secrets: {key: {file: key}}
+END
+app_image() { ctl service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' gone_app; }
+VERSION=1 ctl stack deploy -q --build -c "$work/stack.yml" gone >/dev/null
+first=$(app_image)
+is "the secret's checksum" "$(md5sum <"$work/key")" "$(ctl run --rm --network none "$first" cat /sum)"
+is "the stack's secrets" "" "$(ctl secret ls -q --filter name=gone_)"
+
+# A rollback to an image that is gone changes nothing.
+VERSION=2 ctl stack deploy -q --build -c "$work/stack.yml" gone >/dev/null
+second=$(app_image)
+is_refused() {
+  for node in 1 2 3; do cluster ctl $node image rm --force "$first" >/dev/null 2>&1 || true; done
+  { ctl stack rollback --dry-run gone 2>&1 || true; } | finds 'gone_app@sha256:.* is gone'
+}
+# A second copy may still be on its way.
+eventually 30 "the first image is gone" is_refused
+refused 'is gone' ctl stack rollback gone
+refused 'is gone' ctl service rollback --detach gone_app
+is "the image after refused rollbacks" "$second" "$(app_image)"
+ctl stack rm gone >/dev/null
+
 # With two workers, a built image is pinned and gets one more copy.
 ctl node demote node2 >/dev/null
 eventually 60 "node 2 is a worker" ctl node demote node3

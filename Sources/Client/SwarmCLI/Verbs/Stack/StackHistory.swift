@@ -65,7 +65,7 @@ extension StackVerbs {
                 default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
-            StackIntent.formatFlag,
+            StackIntent.formatFlag, RollbackImages.flag,
         ] + StackDeployment.flags
     ) { invocation in
         let stack = invocation.arguments[0]
@@ -89,6 +89,7 @@ extension StackVerbs {
         intent.skipsCanaries = true
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         try await StackPreflight.run(intent, invocation)
+        try await RollbackImages.check(intent, revision: wanted, invocation)
         guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
         try await deployment.run()

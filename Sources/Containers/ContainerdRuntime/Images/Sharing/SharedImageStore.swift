@@ -50,6 +50,22 @@ package struct SharedImageStore: Sendable {
             architecture: Self.architecture, images: Array(shared.prefix(ImageInventory.maximumImages)))
     }
 
+    /// What this node has of an image, whether it offers it or not.
+    package func presence(of key: ImageKey) async throws(SwarmError) -> ImagePresence {
+        let local: ResolvedImage? = try await unlessMissing { try await images.resolve(key.name) }
+        var offered: ImageInventory = try await inventory()
+        let repository: String? = ImageReference(key.name)?.repository
+        var hasVersions: Bool = false
+        for image in offered.images where !hasVersions && ImageReference(image.name)?.repository == repository {
+            // Only a built image is pinned to a digest without a registry.
+            hasVersions = key.isTag ? true : (try? await images.resolve(image.name)).map(Self.isBuilt) == true
+        }
+        offered.images = offered.images.filter(key.matches)
+        return ImagePresence(
+            offered: offered, isPresent: local != nil, tagOwner: local?.origin.tagOwner,
+            hasUnpushedVersions: hasVersions)
+    }
+
     /// The sizes of the blobs of an offered image, by digest. Nil if this node does not offer it.
     package func blobs(of key: ImageKey, target: String) async throws(SwarmError) -> [String: Int64]? {
         guard let image = try await inventory(for: key).images.first(where: { key.matches($0) && $0.digest == target })

@@ -18,6 +18,8 @@ enum ImageCalls {
     /// A manager to any node: which images do you offer?
     static let inventory = NodeCall<AnyManager, InventoryRequest, ImageInventory>(
         "nodes.image-inventory", since: .automation)
+    /// A manager to any node: what do you have of this image?
+    static let presence = NodeCall<AnyManager, String, ImagePresence>("nodes.image-presence", since: .devices)
     /// The leader to any node: fetch this image. The answer is false while the fetch is in progress.
     static let copy = NodeCall<AnyManager, String, Bool>("nodes.image-copy", since: .automation)
 

@@ -102,7 +102,7 @@ final class ImageDirectory {
         return store.nodes.contains(node) && images.contains { ImageKey($0) == key }
     }
 
-    private static func holder(_ node: Node) -> ImageHolder {
+    nonisolated static func holder(_ node: Node) -> ImageHolder {
         ImageHolder(
             nodeID: node.id, hostname: node.description.hostname ?? node.id, isManager: node.spec.role == "manager")
     }

@@ -1,5 +1,6 @@
 import ClusterSecurity
 import ContainerdRuntime
+import EngineHTTP
 import Execution
 import HostSystem
 import RegistryClient
@@ -32,10 +33,15 @@ final class ImageExchange: DaemonFeature, ImagePeers {
         host.calls.on(ImageCalls.inventory) { request, _ throws(SwarmError) in
             try await store.inventory(for: request.image.map(ImageCalls.key))
         }
+        host.calls.on(ImageCalls.presence) { name, _ throws(SwarmError) in
+            try await store.presence(of: ImageCalls.key(name))
+        }
         let copies: OrderedCopies = OrderedCopies(store)
         host.calls.on(ImageCalls.copy) { name, _ throws(SwarmError) in try await copies.make(ImageCalls.key(name)) }
         await store.connect(to: self)
     }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) { RollbackImageCheck(api: api).add(to: &router) }
 
     /// Keeps the images that services need on two nodes, until the task is cancelled.
     func run(_ api: NodeAPI) async { await ImageReplicator(context, driver, nodeCalls, directory).run() }
