@@ -16,3 +16,7 @@ steps:
       SWARM_HOST: tcp://manager1.example.com:2376
       SWARM_CA: $(ca.secureFilePath)
       SWARMCTL_TOKEN: $(SWARMCTL_TOKEN)
+      # For private images, with a login that outlasts the job:
+      # DEPLOY_REGISTRY: registry.example.com
+      # DEPLOY_REGISTRY_USER: shop
+      # DEPLOY_REGISTRY_PASSWORD: $(DEPLOY_REGISTRY_PASSWORD)

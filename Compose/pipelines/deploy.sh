@@ -6,6 +6,9 @@
 #   SWARMCTL_TOKEN   a deployer's token for STACK
 #   SWARM_CA         for tcp://, the certificate of the manager's CA: its text, or its file's path
 #   DEPLOY_TIMEOUT   for the deployment, and again for a rollback (10m)
+#   DEPLOY_REGISTRY, DEPLOY_REGISTRY_USER, DEPLOY_REGISTRY_PASSWORD
+#                    a login for this run only, in place of those that the job has from `docker login`
+#   DEPLOY_REGISTRY_AUTH   false keeps logins out of the services, for nodes that have their own (true)
 # Exit status: 0 deployed; 1 failed, and the stack is unchanged or back at its last revision; 2 usage; 3 failed, and the
 # stack needs attention. A rollback also undoes changes that were made by hand since that revision.
 set -eu
@@ -22,6 +25,12 @@ for file; do set -- "$@" --compose-file "$file"; shift; done
   stop 2 "SWARMCTL_TOKEN is not set. Make one with 'swarmctl token create --role deployer --stack $stack NAME'."
 
 case $timeout in *[0-9][hms] | *[0-9]ms) ;; *) stop 2 "DEPLOY_TIMEOUT is $timeout. Give it a unit, as in 10m or 90s." ;; esac
+auth=${DEPLOY_REGISTRY_AUTH:-true}
+case $auth in true | false) ;; *) stop 2 "DEPLOY_REGISTRY_AUTH is $auth. Set it to true or false." ;; esac
+registry=${DEPLOY_REGISTRY:-} user=${DEPLOY_REGISTRY_USER:-} password=${DEPLOY_REGISTRY_PASSWORD:-}
+if [ -n "$registry$user$password" ] && { [ -z "$registry" ] || [ -z "$user" ] || [ -z "$password" ]; }; then
+  stop 2 "set all of DEPLOY_REGISTRY, DEPLOY_REGISTRY_USER and DEPLOY_REGISTRY_PASSWORD, or none."
+fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -43,9 +52,19 @@ newest_revision() {
   fi
 }
 
+if [ -n "$registry" ]; then
+  echo "== Log in to $registry"
+  # The login must not stay on a shared runner.
+  export DOCKER_CONFIG="$work/config"
+  ctl login --username "$user" --password-stdin "$registry" >"$work/log" 2>&1 <<END ||
+$password
+END
+    stop 1 "the login to $registry failed. Nothing was changed. $(cat "$work/log")"
+fi
+
 echo "== Build and plan"
 status=0
-ctl stack plan --build --prune "$@" "$stack" || status=$?
+ctl stack plan --build --prune --with-registry-auth="$auth" "$@" "$stack" || status=$?
 [ $status = 0 ] || [ $status = 2 ] || stop 1 "stack $stack could not be built or planned. Nothing was changed."
 if $plan_only; then exit 0; fi
 
@@ -53,7 +72,8 @@ echo "== Deploy"
 before=$(newest_revision) || stop 1 "the revisions of stack $stack could not be read. Nothing was changed."
 {
   status=0
-  ctl stack deploy --build --prune --wait --timeout "$timeout" "$@" "$stack" 2>&1 || status=$?
+  ctl stack deploy --build --prune --with-registry-auth="$auth" --wait --timeout "$timeout" "$@" "$stack" 2>&1 ||
+    status=$?
   echo $status >"$work/status"
 } | tee "$work/log"
 if [ "$(cat "$work/status")" = 0 ]; then exit 0; fi
@@ -65,6 +85,6 @@ fi
 [ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
 [ -n "$before" ] || stop 3 "the first deployment of stack $stack failed. It is left in place for 'swarmctl explain'."
 echo "== Roll back to revision $before"
-ctl stack rollback --to "$before" --wait --timeout "$timeout" "$stack" ||
+ctl stack rollback --to "$before" --with-registry-auth="$auth" --wait --timeout "$timeout" "$stack" ||
   stop 3 "the deployment of stack $stack failed, and so did the rollback to revision $before."
 stop 1 "the deployment of stack $stack failed, and was rolled back to revision $before."

@@ -6,5 +6,6 @@ set --
 while IFS= read -r file; do set -- "$@" --compose-file "$file"; done <<END
 $STACK_FILES
 END
-ctl stack deploy --build="$STACK_BUILD" --prune --wait --timeout "$STACK_TIMEOUT" "$@" "$STACK"
+ctl stack deploy --build="$STACK_BUILD" --with-registry-auth="${STACK_AUTH:-true}" \
+  --prune --wait --timeout "$STACK_TIMEOUT" "$@" "$STACK"
 ctl stack baseline "$STACK" "$STACK_MARK"

@@ -45,6 +45,7 @@ resource "terraform_data" "deployment" {
     environment = merge(var.variables, local.connection, {
       STACK_FILES   = join("\n", var.files)
       STACK_BUILD   = var.build
+      STACK_AUTH    = var.with_registry_auth
       STACK_TIMEOUT = var.timeout
       STACK_MARK    = data.terraform_remote_state.live.outputs.mark
     })

@@ -47,6 +47,12 @@ variable "build" {
   default     = false
 }
 
+variable "with_registry_auth" {
+  description = "Whether services get the registry logins of the user who applies. The state holds none of them."
+  type        = bool
+  default     = true
+}
+
 variable "timeout" {
   description = "The longest wait for the services."
   type        = string

@@ -41,6 +41,29 @@ echo "== on another node, by digest"
 docker service create -d --with-registry-auth --name app --stop-grace-period 1s --constraint node.hostname==node2 "$host/team/app@$digest" sleep 1000 >/dev/null 2>&1
 eventually 30 "the service" runs app 1
 
+echo "== by the pipelines' script, with a login of its own"
+cat >"$registry/stack.yml" <<END
+services:
+  app:
+    image: $host/team/app:2
+    command: sleep 1000
+    stop_grace_period: 0s
+    deploy: {update_config: {monitor: 1s}, placement: {constraints: [node.hostname==node2]}}
+END
+token=$(ctl token create -q --role deployer --stack ci ci)
+pipeline() {
+  env "PATH=$SWARM_BIN:$PATH" "SWARM_HOST=$(cluster sock 1)" "SWARMCTL_TOKEN=$token" "DOCKER_CONFIG=$registry/runner" \
+    DEPLOY_TIMEOUT=60s "DEPLOY_REGISTRY=$host" DEPLOY_REGISTRY_USER=tester "DEPLOY_REGISTRY_PASSWORD=$1" \
+    sh "$root/Compose/pipelines/deploy.sh" ci "$registry/stack.yml" >"$registry/out" 2>&1
+}
+if pipeline wrong; then fail "deploy.sh with a wrong password"; fi
+finds 'login to .* failed' "$registry/out" || fail "deploy.sh with a wrong password says: $(cat "$registry/out")"
+pipeline secret || fail "deploy.sh: $(cat "$registry/out")"
+ctl service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' ci_app | finds @sha256: ||
+  fail "the private image was not resolved"
+[ ! -e "$registry/runner" ] || fail "the login stays on the runner"
+ctl stack rm ci >/dev/null
+
 echo "== a credential helper in swarmctl"
 cat >"$registry/docker-credential-test" <<END
 #!/bin/sh
