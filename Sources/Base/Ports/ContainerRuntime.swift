@@ -92,9 +92,8 @@ package protocol ContainerRuntime: TaskLogs {
         _ containerID: String, to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
     ) async throws(SwarmError)
     /// Puts a tar archive's files into a directory of the container.
-    /// - Parameter keepsKinds: a directory does not give way to a file, nor a file to a directory.
     func writeArchive(
-        _ containerID: String, _ path: String, keepsKinds: Bool,
+        _ containerID: String, _ path: String, options: ArchiveOptions,
         _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) async throws(SwarmError)
     /// Makes an image of the container's file system, without its volumes.

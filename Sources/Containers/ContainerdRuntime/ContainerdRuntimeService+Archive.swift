@@ -11,7 +11,7 @@ import SwiftProtobuf
 /// Copying into containers and out of them, whether they run or not.
 extension ContainerdRuntimeService {
     private func withTree<Value: Sendable>(
-        of id: String, _ body: @Sendable (ContainerTree) async throws -> Value
+        of id: String, toWrite: Bool = false, _ body: @Sendable (ContainerTree) async throws -> Value
     ) async throws(SwarmError) -> Value {
         let record = try table.record(of: id)
         do {
@@ -24,7 +24,7 @@ extension ContainerdRuntimeService {
             }
             await pluginVolumes.pin(id)
             defer { Task { await pluginVolumes.unpin(id) } }
-            let root = try await mountTree(of: record)
+            let root = try await mountTree(of: record, toWrite: toWrite)
             defer { unmountTree(root) }
             return try await body(ContainerTree(root: root))
         } catch let error as SwarmError {
@@ -35,7 +35,9 @@ extension ContainerdRuntimeService {
     }
 
     /// Its file system with its volumes, for as long as it does not run.
-    private func mountTree(of record: ContainerRecord) async throws(SwarmError) -> String {
+    ///
+    /// - Parameter toWrite: makes read-only what is read-only for the container.
+    private func mountTree(of record: ContainerRecord, toWrite: Bool) async throws(SwarmError) -> String {
         for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount, for: record.id) }
         let root = configuration.runDirectory + "/trees/\(record.id)-\(UInt32.random(in: 0 ... .max))"
         try Directory.make(root)
@@ -66,12 +68,19 @@ extension ContainerdRuntimeService {
             }
             guard place >= 0 else { continue }
             defer { close(place) }
-            guard
-                unsafe Glibc.mount(source, "/proc/self/fd/\(place)", "", UInt(MS_BIND | MS_REC), nil) == 0
+            // What is mounted below a read-only source would stay writable, so it is left out.
+            let isProtected = toWrite && !mount.isWritable
+            let flags = isProtected ? UInt(MS_BIND) : UInt(MS_BIND | MS_REC)
+            guard unsafe Glibc.mount(source, "/proc/self/fd/\(place)", "", flags, nil) == 0,
+                !isProtected || tree.makeReadOnly(mount.destination)
             else {
                 unmountTree(tree.root)
                 throw SwarmError(.internal, "cannot mount \(mount.destination) of container \(record.id)")
             }
+        }
+        if toWrite, record.spec.readOnly == true, !tree.makeReadOnly("/") {
+            unmountTree(root)
+            throw SwarmError(.internal, "cannot mount the file system of container \(record.id) read-only")
         }
         return root
     }
@@ -126,14 +135,23 @@ extension ContainerdRuntimeService {
     }
 
     package func writeArchive(
-        _ containerID: String, _ path: String, keepsKinds: Bool,
+        _ containerID: String, _ path: String, options: ArchiveOptions,
         _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) async throws(SwarmError) {
         keepThawed(containerID)
         defer { table[containerID].operations.thawedCalls -= 1 }
-        try await withTree(of: containerID) { tree in
-            try await tree.write(path, container: containerID, keepsKinds: keepsKinds, archive)
+        let owner = options.isOwnedByUser ? try table.record(of: containerID).namedUser : nil
+        try await withTree(of: containerID, toWrite: true) { tree in
+            try await tree.write(path, container: containerID, options, owner: owner, archive)
         }
+    }
+}
+
+extension ContainerRecord {
+    /// Nil if it runs as root without having asked to.
+    fileprivate var namedUser: ContainerTree.Owner? {
+        guard let user = process?.user else { return nil }
+        return user.uid != 0 || user.gid != 0 || spec.user?.isEmpty == false ? (user.uid, user.gid) : nil
     }
 }
 
@@ -150,18 +168,31 @@ struct ContainerTree: Sendable {
         SwarmError(.notFound, "Could not find the file \(path) in container \(container)")
     }
 
-    private static func failure(_ what: String, _ path: String) -> SwarmError {
+    static func failure(_ what: String, _ path: String) -> SwarmError {
         SwarmError(
             errno == ENOSPC ? .resourceExhausted : .unknown,
             "cannot \(what) \(path): \(SystemText.error(errno))")
+    }
+
+    /// By bytes, as the kernel does: a slash followed by a combining mark is one Character.
+    static func parts(of path: String) -> [String] {
+        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Changes only the mount at this path, and neither its source nor those below it.
+    fileprivate func makeReadOnly(_ path: String) -> Bool {
+        let place = unsafe clinux_open_beneath(root, path, Self.pathOnly, 0)
+        guard place >= 0 else { return false }
+        defer { close(place) }
+        return unsafe Glibc.mount(nil, "/proc/self/fd/\(place)", nil, UInt(MS_REMOUNT | MS_BIND | MS_RDONLY), nil) == 0
     }
 
     /// The directory that holds the path's last part, open, and that part; `.` for the root.
     private func parent(of path: String, container: String) throws(SwarmError) -> (
         descriptor: Int32, name: String
     ) {
-        let parts = path.split(separator: "/").filter { $0 != "." }
-        let name = parts.last.map(String.init) ?? "."
+        let parts = Self.parts(of: path).filter { $0 != "." }
+        let name = parts.last ?? "."
         let folder = "/" + parts.dropLast().joined(separator: "/")
         let isPlain = name != ".."
         let descriptor = unsafe clinux_open_beneath(root, isPlain ? folder : path, O_RDONLY | O_DIRECTORY, 0)
@@ -190,7 +221,7 @@ struct ContainerTree: Sendable {
     }
 
     /// Why a path could not be opened as a directory.
-    private static func missing(_ path: String, _ container: String) -> SwarmError {
+    static func missing(_ path: String, _ container: String) -> SwarmError {
         errno == ENOTDIR ? SwarmError(.invalidArgument, "\(path): not a directory") : notFound(path, container)
     }
 
@@ -314,136 +345,5 @@ struct ContainerTree: Sendable {
             }
         }
         try await deliver(TarEncoder.padding(after: size))
-    }
-
-    // MARK: In
-
-    func write(
-        _ path: String, container: String, keepsKinds: Bool,
-        _ archive: AsyncThrowingStream<[UInt8], any Error>
-    ) async throws {
-        let place = unsafe clinux_open_beneath(root, path, ContainerTree.pathOnly, 0)
-        guard place >= 0 else { throw Self.missing(path, container) }
-        var about = stat()
-        let isDirectory = unsafe fstat(place, &about) == 0 && about.st_mode & S_IFMT == S_IFDIR
-        close(place)
-        guard isDirectory else { throw SwarmError(.invalidArgument, "extraction point is not a directory") }
-        let reader = TarReader(
-            Inflate.ifCompressed(archive), keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
-        let base = path.hasSuffix("/") ? path : path + "/"
-        while let entry = try await reader.next() {
-            guard !entry.name.isEmpty else { continue }
-            try await put(entry, at: base + entry.name, base, keepsKinds, reader)
-        }
-    }
-
-    private func put(
-        _ entry: TarEntry, at path: String, _ base: String, _ keepsKinds: Bool, _ reader: TarReader
-    ) async throws {
-        let parts = path.split(separator: "/")
-        let (folderPath, name) = ("/" + parts.dropLast().joined(separator: "/"), String(parts.last ?? "."))
-        let folder = try openFolder(folderPath)
-        defer { close(folder) }
-        var about = stat()
-        let isThere = unsafe fstatat(folder, name, &about, AT_SYMLINK_NOFOLLOW) == 0
-        let isFolder = isThere && about.st_mode & S_IFMT == S_IFDIR
-        if isThere, keepsKinds, isFolder != (entry.kind == .folder) {
-            throw SwarmError(
-                .invalidArgument,
-                isFolder
-                    ? "cannot overwrite directory \"\(path)\" with non-directory"
-                    : "cannot overwrite non-directory \"\(path)\" with directory")
-        }
-        // A file replaces anything but a directory by its rename.
-        if isThere, isFolder ? entry.kind != .folder : entry.kind != .file {
-            guard unsafe unlinkat(folder, name, isFolder ? AT_REMOVEDIR : 0) == 0 else {
-                throw Self.failure("replace", path)
-            }
-        }
-        let target = entry.target
-        switch entry.kind {
-        case .folder:
-            guard unsafe mkdirat(folder, name, 0o700) == 0 || errno == EEXIST else {
-                throw Self.failure("make", path)
-            }
-        case .file: return try await putFile(entry, named: name, in: folder, at: path, reader)
-        case .symbolicLink:
-            guard unsafe symlinkat(target, folder, name) == 0 else { throw Self.failure("make", path) }
-        case .hardLink:
-            let source = unsafe clinux_open_beneath(root, base + target, Self.pathOnly | O_NOFOLLOW, 0)
-            guard source >= 0 else { throw Self.failure("link to", base + target) }
-            defer { close(source) }
-            guard unsafe linkat(AT_FDCWD, "/proc/self/fd/\(source)", folder, name, AT_SYMLINK_FOLLOW) == 0
-            else {
-                throw Self.failure("link to", base + target)
-            }
-            return
-        }
-        let (uid, gid) = (uid_t(truncatingIfNeeded: entry.uid), gid_t(truncatingIfNeeded: entry.gid))
-        guard unsafe fchownat(folder, name, uid, gid, AT_SYMLINK_NOFOLLOW) == 0 else {
-            throw Self.failure("give an owner to", path)
-        }
-        if entry.kind == .symbolicLink { return }
-        guard unsafe fchmodat(folder, name, entry.mode & 0o7777, 0) == 0 else {
-            throw Self.failure("set the mode of", path)
-        }
-        let time = timespec(tv_sec: Int(entry.modified), tv_nsec: 0)
-        _ = unsafe utimensat(folder, name, [time, time], AT_SYMLINK_NOFOLLOW)
-    }
-
-    /// The file gets its name only when it is complete, so an interrupted copy keeps the file that was there.
-    private func putFile(
-        _ entry: TarEntry, named name: String, in folder: Int32, at path: String, _ reader: TarReader
-    ) async throws {
-        let temporary = ".swarmd-cp-" + String(UInt64.random(in: 0 ... .max), radix: 16)
-        let file = unsafe openat(folder, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw Self.failure("make", path) }
-        do {
-            // Closed before the rename, because a program that is open for writing cannot be run.
-            defer { close(file) }
-            try await reader.read { bytes in try Self.fill(file, bytes, path) }
-            guard fchown(file, uid_t(truncatingIfNeeded: entry.uid), gid_t(truncatingIfNeeded: entry.gid)) == 0 else {
-                throw Self.failure("give an owner to", path)
-            }
-            guard fchmod(file, entry.mode & 0o7777) == 0 else { throw Self.failure("set the mode of", path) }
-            let time = timespec(tv_sec: Int(entry.modified), tv_nsec: 0)
-            _ = unsafe futimens(file, [time, time])
-        } catch {
-            _ = unsafe unlinkat(folder, temporary, 0)
-            throw error
-        }
-        guard unsafe renameat(folder, temporary, folder, name) == 0 else {
-            let error = Self.failure("replace", path)
-            _ = unsafe unlinkat(folder, temporary, 0)
-            throw error
-        }
-    }
-
-    /// Makes what is missing on the way.
-    fileprivate func openFolder(_ path: String) throws(SwarmError) -> Int32 {
-        var folder = unsafe clinux_open_beneath(root, path, O_RDONLY | O_DIRECTORY, 0)
-        guard folder < 0, errno == ENOENT else {
-            guard folder >= 0 else { throw Self.failure("open", path) }
-            return folder
-        }
-        let parts = path.split(separator: "/")
-        guard let name = parts.last else { throw Self.failure("open", path) }
-        let parent = try openFolder("/" + parts.dropLast().joined(separator: "/"))
-        defer { close(parent) }
-        guard unsafe mkdirat(parent, String(name), 0o755) == 0 || errno == EEXIST else {
-            throw Self.failure("make", path)
-        }
-        folder = unsafe clinux_open_beneath(root, path, O_RDONLY | O_DIRECTORY, 0)
-        guard folder >= 0 else { throw Self.failure("open", path) }
-        return folder
-    }
-
-    private static func fill(_ file: Int32, _ bytes: [UInt8], _ path: String) throws(SwarmError) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(file, $0.baseAddress, $0.count) }
-            guard count > 0 || errno == EINTR else { throw failure("write", path) }
-            rest = rest.dropFirst(max(0, count))
-        }
     }
 }

@@ -38,10 +38,11 @@ extension EngineRoutes {
         }
         router.on(.PUT, "/containers/{id}/archive", access: .exec, stacks: .filtered) { request in
             let (info, path) = try await archivePlace(request)
-            try Self.checkWritable(info, path)
+            let options = ArchiveOptions(
+                keepsKinds: request.flag("noOverwriteDirNonDir"), isOwnedByUser: request.flag("copyUIDGID"),
+                needsWritableDestination: true)
             try await Self.naming(request, info) { () throws(SwarmError) in
-                try await node.runtime.writeArchive(
-                    info.id, path, keepsKinds: request.flag("noOverwriteDirNonDir"), Self.bytes(of: request.body))
+                try await node.runtime.writeArchive(info.id, path, options: options, Self.bytes(of: request.body))
             }
             await tell("extract-to-dir", info)
             return Response(.ok)
@@ -76,18 +77,6 @@ extension EngineRoutes {
             let words = error.message.replacing(info.id, with: request.capture("id"))
             throw SwarmError(error.code, words, cause: error.cause)
         }
-    }
-
-    /// What the container itself cannot write to, nobody writes to through it.
-    private static func checkWritable(_ info: ContainerInfo, _ path: String) throws(SwarmError) {
-        let path = ContainerPath.normalized(path)
-        let mounts = info.mounts.filter { (path + "/").hasPrefix($0.destination + "/") }
-        if let innermost = mounts.max(by: { $0.destination.utf8.count < $1.destination.utf8.count }) {
-            guard !innermost.isWritable else { return }
-            throw SwarmError(.permissionDenied, "mounted volume is marked read-only")
-        }
-        guard info.request?.spec.readOnly == true else { return }
-        throw SwarmError(.permissionDenied, "container rootfs is marked read-only")
     }
 
     private static let statusHeader = "X-Docker-Container-Path-Stat"

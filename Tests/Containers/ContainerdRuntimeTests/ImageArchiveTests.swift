@@ -97,9 +97,9 @@ import Testing
         flipped[good.count / 2] ^= 1
         let cases: [(String, [UInt8])] = [
             ("outside its root", Tar.header("../evil", size: 0, mode: 0o644, type: "0") + end),
-            ("outside its root", Tar.header("/evil", size: 0, mode: 0o644, type: "0") + end),
+            ("lacks", Self.text("/manifest.json", "[{\"Config\":\"c.json\",\"Layers\":[]}]") + end),
             ("outside its root", Tar.header("a", size: 0, mode: 0o777, type: "2", link: "../../etc/passwd") + end),
-            ("outside its root", Tar.header("a", size: 0, mode: 0o777, type: "2", link: "/etc/passwd") + end),
+            ("no images", Tar.header("a", size: 0, mode: 0o777, type: "2", link: "/etc/passwd") + end),
             ("no images", Tar.header("x", size: 1, mode: 0o644, type: "0") + Tar.padded([1]) + end),
             ("ends early", Array(good.prefix(good.count / 2))),
             ("not a tar file", [UInt8](repeating: 7, count: 4096)), ("not a tar file", []),

@@ -147,6 +147,39 @@ extension ProcessStreams {
         }
     }
 
+    @Test(arguments: [false, true])
+    func `an archive cannot write to what is read-only, wherever links lead`(isUp: Bool) async throws {
+        let host = "/tmp/archive-" + UUID().uuidString
+        try Shell.run("mkdir -p \(host)/ro \(host)/rw; ln -s /ro \(host)/rw/ro; ln -s /rw \(host)/ro/rw")
+        defer { try? FileManager.default.removeItem(atPath: host) }
+        try await withRuntime { runtime, _ in
+            let asked = standalone(["sleep", "1000"]) { spec in
+                (spec.readOnly, spec.user) = (true, "5:6")
+                spec.mounts = ["/ro", "/rw"].map {
+                    Mount(type: "bind", source: host + $0, target: $0, readOnly: $0 == "/ro")
+                }
+            }
+            try await runtime.create(asked)
+            if isUp { _ = try await runtime.start(asked.id) }
+            func refusal(_ name: String, into path: String) async -> String {
+                let (archive, input) = AsyncThrowingStream<[UInt8], any Error>.makeStream()
+                input.yield(TarEncoder.file(name, content: [1]) + TarEncoder.end)
+                input.finish()
+                let options = ArchiveOptions(isOwnedByUser: true, needsWritableDestination: true)
+                do throws(SwarmError) {
+                    try await runtime.writeArchive(asked.id, path, options: options, archive)
+                    return ""
+                } catch { return error.message }
+            }
+            #expect(await refusal("f", into: "/") == "container rootfs is marked read-only")
+            #expect(await refusal("f", into: "/rw/ro") == "mounted volume is marked read-only")
+            #expect(await refusal("ro/f", into: "/rw").hasPrefix("cannot make /rw/ro/f"))
+            #expect(await refusal("/f", into: "/ro/rw") == "")
+            #expect(try Shell.run("stat -c %u:%g \(host)/rw/f").hasPrefix("5:6"))
+            #expect(!FileManager.default.fileExists(atPath: host + "/ro/f"))
+        }
+    }
+
     @Test func filesAreCopiedInAndOutWhetherItRunsOrNotAndNeverOutOfIt() async throws {
         try await withRuntime { runtime, _ in
             let asked = standalone(["sleep", "1000"])
@@ -164,7 +197,7 @@ extension ProcessStreams {
                     + TarEncoder.header(link) + TarEncoder.header(inside) + Array("abc".utf8)
                     + TarEncoder.padding(after: 3) + TarEncoder.end
                 try await runtime.writeArchive(
-                    asked.id, "/", keepsKinds: false,
+                    asked.id, "/", options: ArchiveOptions(),
                     AsyncThrowingStream {
                         $0.yield(archive); $0.finish()
                     })

@@ -61,7 +61,8 @@ extension EmptyRuntime: ContainerRuntime {
         throws(SwarmError)
     { throw missing }
     func writeArchive(
-        _ containerID: String, _ path: String, keepsKinds: Bool, _ archive: AsyncThrowingStream<[UInt8], any Error>
+        _ containerID: String, _ path: String, options: ArchiveOptions,
+        _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) throws(SwarmError) { throw missing }
     func commit(_ containerID: String, _ wish: ImageCommit) throws(SwarmError) -> String { throw missing }
     func writtenBytes(_ containerID: String) throws(SwarmError) -> Int64 { throw missing }

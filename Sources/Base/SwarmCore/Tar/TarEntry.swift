@@ -32,23 +32,24 @@ package struct TarEntry: Sendable, Equatable {
         if kind == .hardLink {
             entry.target = try Self.confined(target)
         } else if kind == .symbolicLink && !keepingSymbolicLinks {
-            guard !target.hasPrefix("/") else { throw Self.outside(target) }
-            let folder = entry.name.split(separator: "/").dropLast()
+            let folder = target.utf8.first == UInt8(ascii: "/") ? [] : entry.name.split(separator: "/").dropLast()
             entry.target = try Self.confined((folder + [target[...]]).joined(separator: "/"))
             entry.kind = .hardLink
         }
         return entry
     }
 
-    /// The path without `.` and `..`. Throws if it is absolute or leaves the archive.
+    /// The path without `.` and `..`. Throws if it leaves the archive.
+    ///
+    /// As in Docker, an absolute path starts at the archive's root, where `..` leads nowhere.
     package static func confined(_ path: String) throws(SwarmError) -> String {
         // By bytes, as the kernel does: a slash followed by a combining mark is one Character.
         let slash = UInt8(ascii: "/")
-        guard path.utf8.first != slash, !path.utf8.contains(0) else { throw outside(path) }
+        guard !path.utf8.contains(0) else { throw outside(path) }
         var parts: [String] = []
         for part in path.utf8.split(separator: slash).map({ String(decoding: $0, as: UTF8.self) }) where part != "." {
             if part == ".." {
-                guard parts.popLast() != nil else { throw outside(path) }
+                guard parts.popLast() != nil || path.utf8.first == slash else { throw outside(path) }
             } else {
                 parts.append(part)
             }

@@ -164,6 +164,7 @@ protocol NodeRuntime: TaskLogs {
         _ containerID: String, _ path: String, to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
     ) async throws(SwarmError)
     func writeArchive(
-        _ containerID: String, _ path: String, keepsKinds: Bool, _ archive: AsyncThrowingStream<[UInt8], any Error>
+        _ containerID: String, _ path: String, options: ArchiveOptions,
+        _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) async throws(SwarmError)
 }

@@ -154,14 +154,23 @@ struct TarTests {
     }
 
     @Test func `paths and links that leave the archive are refused`() {
-        let names = ["/", "/a", "..", "a/../../b", "a\0b", "/\u{301}a", "../\u{301}a"]
-        let links = [link("a", .hardLink, to: "../b"), link("a", .hardLink, to: "/b")]
+        let names = ["..", "a/../../b", "a\0b", "../\u{301}a"]
+        let links = [link("a", .hardLink, to: "../b")]
         for entry in names.map({ TarEntry(name: $0, kind: .file) }) + links {
             #expect(throws: SwarmError.self, "\(entry)") { try entry.confined(keepingSymbolicLinks: true) }
         }
-        for entry in [link("a/b", .symbolicLink, to: "../../c"), link("a/b", .symbolicLink, to: "/c")] {
-            #expect(throws: SwarmError.self) { try entry.confined(keepingSymbolicLinks: false) }
-            #expect(throws: Never.self) { try entry.confined(keepingSymbolicLinks: true) }
+        let entry = link("a/b", .symbolicLink, to: "../../c")
+        #expect(throws: SwarmError.self) { try entry.confined(keepingSymbolicLinks: false) }
+        #expect(throws: Never.self) { try entry.confined(keepingSymbolicLinks: true) }
+    }
+
+    @Test func `absolute paths start at the root of the archive`() throws {
+        for (path, expected) in [("/", ""), ("//a/./b", "a/b"), ("/../../a", "a"), ("/\u{301}a", "\u{301}a")] {
+            #expect(try TarEntry.confined(path) == expected)
+        }
+        for kind in [TarEntry.Kind.hardLink, .symbolicLink] {
+            let entry = try link("/a/b", kind, to: "/c").confined(keepingSymbolicLinks: false)
+            #expect(entry == link("a/b", .hardLink, to: "c"))
         }
     }
 

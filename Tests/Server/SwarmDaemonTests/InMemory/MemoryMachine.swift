@@ -111,7 +111,7 @@ final class MemoryRuntime: NodeRuntime {
     ) throws(SwarmError) { throw noFiles }
 
     func writeArchive(
-        _ id: String, _ path: String, keepsKinds: Bool, _ archive: AsyncThrowingStream<[UInt8], any Error>
+        _ id: String, _ path: String, options: ArchiveOptions, _ archive: AsyncThrowingStream<[UInt8], any Error>
     ) throws(SwarmError) { throw noFiles }
 
     func readLog(

@@ -135,8 +135,8 @@ extension ContainerVerbs {
             (folder, name) = (CopyPlace.parent(place), CopyPlace.name(place))
         }
         let tar = try TarSource(source, named: name, keepsOwners: invocation.isOn("archive"))
-        var query: Query = ["path": folder, "noOverwriteDirNonDir": "true"]
-        if invocation.isOn("archive") { query.append("copyUIDGID", "true") }
+        // No `copyUIDGID`: despite its name, it replaces the archive's owners by the container's user.
+        let query: Query = ["path": folder, "noOverwriteDirNonDir": "true"]
         do throws(SwarmError) {
             _ = try await client.upload(
                 "/containers/\(container)/archive", query, method: .put, contentType: "application/x-tar", from: tar)

@@ -42,6 +42,6 @@ struct TaskFile: Sendable {
             stream.yield(bytes)
             stream.finish()
         }
-        try await runtime.writeArchive(containerID, "/", keepsKinds: true, archive)
+        try await runtime.writeArchive(containerID, "/", options: ArchiveOptions(keepsKinds: true), archive)
     }
 }
