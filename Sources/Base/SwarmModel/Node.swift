@@ -45,7 +45,10 @@ package struct EnginePlugin: Sendable, Hashable, Codable {
 
 /// The engine on a node.
 package struct EngineDescription: Sendable, Hashable, Codable {
+    /// In the store, the release of swarmd. In the API, the release of Docker that it stands in for.
     package var engineVersion: String?
+    /// Only in the API, where older managers and Docker leave it out.
+    package var swarmdVersion: String?
     package var labels: [String: String]?
     package var plugins: [EnginePlugin]?
 
@@ -59,6 +62,7 @@ package struct EngineDescription: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case engineVersion = "EngineVersion", labels = "Labels", plugins = "Plugins"
+        case swarmdVersion = "SwarmdVersion"
     }
 }
 

@@ -15,6 +15,9 @@ package import Telemetry
 package struct EngineRoutes: Sendable {
     package static let minimumVersion = APIVersion(1, 24)
     package static let maximumVersion = APIVersion(1, 50)
+    /// The release of Docker whose API is `maximumVersion`, for tools that check the engine's version. It has no
+    /// suffix: cAdvisor refuses a text with two versions in it, and a pre-release would rank below this release.
+    package static let dockerVersion = "28.2.2"
     let node: any ControlPlane
     private let eventLines = EventLines()
 
@@ -99,8 +102,12 @@ package struct EngineRoutes: Sendable {
         ]
         return [
             "Platform": ["Name": "swarmd"],
-            "Components": [["Name": "Engine", "Version": .string(facts.version), "Details": details]],
-            "Version": .string(facts.version), "ApiVersion": .string(Self.maximumVersion.description),
+            "Components": [
+                ["Name": "Engine", "Version": .string(Self.dockerVersion), "Details": details],
+                ["Name": "swarmd", "Version": .string(facts.version)],
+            ],
+            "SwarmdVersion": .string(facts.version),
+            "Version": .string(Self.dockerVersion), "ApiVersion": .string(Self.maximumVersion.description),
             "MinAPIVersion": .string(Self.minimumVersion.description), "GitCommit": .string(facts.gitCommit),
             "GoVersion": "", "Os": "linux", "Arch": architecture, "KernelVersion": .string(facts.kernelVersion),
             "BuildTime": .string(facts.buildTime),
@@ -143,12 +150,12 @@ package struct EngineRoutes: Sendable {
             "MemTotal": .integer(facts.memoryBytes),
             "DockerRootDir": .string(facts.dataDirectory), "Labels": .strings(facts.labels),
             "ExperimentalBuild": false,
-            "ServerVersion": .string(facts.version), "Runtimes": ["runc": ["path": "runc"]],
+            "ServerVersion": .string(Self.dockerVersion), "Runtimes": ["runc": ["path": "runc"]],
             "DefaultRuntime": "runc",
             "GenericResources": facts.genericResources.isEmpty ? .null : .value(facts.genericResources),
             "InitBinary": "tini", "SecurityOptions": .strings(security),
             "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "",
-            "Swarm": await swarmInfo(for: principal),
+            "Swarm": await swarmInfo(for: principal), "SwarmdVersion": .string(facts.version),
         ]
         return answer
     }

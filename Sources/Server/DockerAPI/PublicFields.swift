@@ -19,7 +19,7 @@ enum PublicFields {
 
         (Node.self, "\(metadata) Description Status ManagerStatus"),
         (NodeDescription.self, "Hostname Platform Resources Engine TLSInfo"),
-        (EngineDescription.self, "EngineVersion Labels Plugins"),
+        (EngineDescription.self, "EngineVersion Labels Plugins SwarmdVersion"),
         (EnginePlugin.self, "Type Name"),
         (NodeStatus.self, "State Message Addr"),
         (ManagerStatus.self, "Leader Reachability Addr"),

@@ -56,10 +56,10 @@ extension EngineRoutes {
                     && Lookup.matches(node.spec.labels, filters["node.label"] ?? [])
                     && Lookup.matches(node.description.engine.labels, filters["label"] ?? [])
             }
-            return try Self.json(nodes)
+            return try Self.json(nodes.map(Self.withDockerVersion))
         }
         router.on(.GET, "/nodes/{id}", access: .viewer, stacks: .shared, mayBlock: false) { request in
-            try Self.json(try await findNode(request.capture("id")))
+            try Self.json(Self.withDockerVersion(try await findNode(request.capture("id"))))
         }
         router.on(.POST, "/nodes/{id}/update", access: .operator, mayBlock: false) { request in
             let found = try await findNode(request.capture("id"))
@@ -77,6 +77,15 @@ extension EngineRoutes {
             _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")), as: request.principal)
             return Response(.ok)
         }
+    }
+
+    /// Every release of swarmd serves the same version of the API, so this holds for older nodes too.
+    private static func withDockerVersion(_ stored: Node) -> Node {
+        guard let release = stored.description.engine.engineVersion else { return stored }
+        var node = stored
+        node.description.engine.engineVersion = dockerVersion
+        node.description.engine.swarmdVersion = release
+        return node
     }
 
     private func findNode(_ argument: String) async throws(SwarmError) -> Node {

@@ -108,6 +108,9 @@ import Testing
                 id: "237dszl0zfllgi2c9edvrm5d6", spec: NodeSpec(availability: "drain"),
                 description: NodeDescription(hostname: "node2"), status: NodeStatus(state: "down")),
         ]
+        var newer = nodes[0]
+        (newer.description.engine.engineVersion, newer.description.engine.swarmdVersion) = ("28.2.2", "0.2.0")
+        #expect(try NodeListing.listing([newer], own: "", trust: nil).render(format: "{{.EngineVersion}}") == "0.2.0\n")
         let listing = NodeListing.listing(nodes, own: "137dszl0zfllgi2c9edvrm5d6", trust: nil)
         #expect(
             try listing.render(format: nil) == """

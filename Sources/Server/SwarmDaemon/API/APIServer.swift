@@ -18,7 +18,7 @@ struct APIServer: Service {
         let logger = api.node.context.logger
         let headers = [
             ("Api-Version", EngineRoutes.maximumVersion.description), ("Ostype", "linux"),
-            ("Server", "Docker/\(MachineFacts.version) (linux)"), ("Docker-Experimental", "false"),
+            ("Server", "Docker/\(EngineRoutes.dockerVersion) (linux)"), ("Docker-Experimental", "false"),
         ]
         let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)

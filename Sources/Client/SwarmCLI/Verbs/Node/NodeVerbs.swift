@@ -158,13 +158,14 @@ package enum NodeListing {
         }
         listing.rows = sorted.map { node in
             let reachability = node.managerStatus.map { $0.leader == true ? "leader" : $0.reachability } ?? ""
+            let engine = node.description.engine
             return [
                 "ID": .string(node.id), "Marked": .string(node.id + (node.id == own ? " *" : "  ")),
                 "Self": .bool(node.id == own), "Hostname": .string(node.description.hostname ?? ""),
                 "Status": .string(TaskListing.capitalized(node.status.state)),
                 "Availability": .string(TaskListing.capitalized(node.spec.availability)),
                 "ManagerStatus": .string(TaskListing.capitalized(reachability)),
-                "EngineVersion": .string(node.description.engine.engineVersion ?? ""),
+                "EngineVersion": .string(engine.swarmdVersion ?? engine.engineVersion ?? ""),
                 "TLSStatus": .string(tlsStatus(node, trust)),
             ]
         }

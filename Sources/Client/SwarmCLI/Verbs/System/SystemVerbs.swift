@@ -141,12 +141,13 @@ package enum SystemText {
         func names(_ value: JSONValue?) -> String {
             (value?.elements ?? []).compactMap(\.text).joined(separator: " ")
         }
+        let release = info["SwarmdVersion"]?.text.map { " (swarmd \($0))" } ?? ""
         var lines = [
             "Client: swarmctl", " Version:    \(SystemVerbs.clientVersion)", "", "Server:",
             " Containers: \(text("Containers"))",
             "  Running: \(text("ContainersRunning"))", "  Paused: \(text("ContainersPaused"))",
             "  Stopped: \(text("ContainersStopped"))", " Images: \(text("Images"))",
-            " Server Version: \(text("ServerVersion"))", " Storage Driver: \(text("Driver"))",
+            " Server Version: \(text("ServerVersion"))\(release)", " Storage Driver: \(text("Driver"))",
             " Logging Driver: \(text("LoggingDriver"))", " Cgroup Driver: \(text("CgroupDriver"))",
             " Cgroup Version: \(text("CgroupVersion"))", " Plugins:",
             "  Volume: \(names(info["Plugins"]?["Volume"]))",
