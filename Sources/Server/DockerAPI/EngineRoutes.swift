@@ -41,6 +41,7 @@ package struct EngineRoutes: Sendable {
         routes.addContainers(&router)
         routes.addImages(&router)
         routes.addVolumes(&router)
+        BuildKitRefusal.add(to: &router)
         return router
     }
 

@@ -23,6 +23,35 @@ fi
 cluster up 1 >/dev/null
 socket=$CLUSTER_DIR/n1/swarmd.sock
 
+if command -v micromamba >/dev/null; then
+  # Compose copies inline configs and secrets into the container before it starts.
+  compose=$(conda_program docker-compose) buildx=$(conda_program docker-buildx)
+  mkdir "$CLUSTER_DIR/inline"
+  cat >"$CLUSTER_DIR/inline/compose.yml" <<'END'
+services:
+  app:
+    image: busybox:latest
+    network_mode: none
+    command: cat /etc/app/one /two /run/secrets/three
+    configs: [{source: one, target: /etc/app/one}, two]
+    secrets: [three]
+configs: {one: {content: "1"}, two: {environment: TWO}}
+secrets: {three: {environment: THREE}}
+END
+  inline() (
+    cd "$CLUSTER_DIR/inline" || exit
+    DOCKER_HOST=unix://$socket DOCKER_CONFIG=$PWD/config TWO=2 THREE=3 timeout 60 "$@" 2>&1
+  )
+  output=$(inline "$compose" up) || fail "compose up: $output"
+  is "Compose's inline files" 123 "$(docker logs inline-app-1)"
+  output=$(inline "$compose" down) || fail "compose down: $output"
+  echo 'FROM busybox:latest' >"$CLUSTER_DIR/inline/Dockerfile"
+  if output=$(inline "$buildx" build .); then fail "buildx built without BuildKit"; fi
+  finds DOCKER_BUILDKIT=0 <<<"$output" || fail "buildx does not show the remedy: $output"
+else
+  echo "SKIPPED: Compose and buildx, because micromamba is missing"
+fi
+
 # The SDK: creates, reads back, changes, follows, removes.
 DOCKER_HOST=unix://$socket timeout 120 "$tools/venv/bin/python" - <<'SDK' || fail "the Python SDK"
 import time
