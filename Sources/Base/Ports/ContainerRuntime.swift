@@ -223,6 +223,10 @@ package struct ContainerInfo: Sendable {
     package var finishedAt: Timestamp?
     /// What it was made from; nil for a container whose record was lost.
     package var request: ContainerRequest?
+    /// The name of the runtime that it was created with.
+    package var runtime: String = NodeRuntimes.runc
+    /// False if it chose a runtime that is neither the node's default nor allowed there.
+    package var isRuntimeAllowed: Bool = true
     /// The command line as merged with the image's.
     package var arguments: [String] = []
     package var environment: [String] = []

@@ -53,6 +53,8 @@ package struct HostSettings: Sendable, Equatable, Codable {
     package var controlGroupMode: String?
     /// `--volume-driver` as asked for, to be shown.
     package var volumeDriver: String?
+    /// `--runtime` as asked for; nil is the node's default.
+    package var runtime: String?
     /// Rows and columns of its terminal at the start.
     package var consoleSize: [Int]?
     /// True for a privileged task. A standalone container has ``StandaloneContainer/isPrivileged`` instead.

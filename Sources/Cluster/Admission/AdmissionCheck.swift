@@ -70,6 +70,7 @@ package struct AdmissionCheck {
             let isolation = IsolationCheck(store: store, known: known, stack: stack, policy: policy)
             if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
             found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: spec)
+            found += RuntimeCheck(store: store).violations(of: spec, policy: policy, stack: stack)
         }
         found += QuotaResource.allCases.filter { $0.quota(in: policy) != nil }.compactMap { $0.missingLimit(in: spec) }
         let isScaleDown = !found.isEmpty && old.map { Self.isScaleDown(from: $0, to: spec) } == true

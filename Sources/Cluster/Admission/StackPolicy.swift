@@ -41,7 +41,8 @@ package struct StackPolicy: ResourcePayload, Equatable {
         }
         for entry in shared ?? [] where !Self.isValidShare(entry) {
             throw Self.invalid(
-                "cannot share \(quoted(entry)): write network:NAME, secret:NAME, config:NAME or volume:NAME")
+                "cannot share \(quoted(entry)): write network:NAME, secret:NAME, config:NAME, volume:NAME or "
+                    + "runtime:NAME")
         }
     }
 
@@ -75,5 +76,5 @@ package struct StackPolicy: ResourcePayload, Equatable {
 
 /// The kinds of objects that a policy can share with a stack.
 package enum SharedKind: String, Sendable {
-    case network, secret, config, volume
+    case network, secret, config, volume, runtime
 }

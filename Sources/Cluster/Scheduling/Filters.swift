@@ -26,6 +26,14 @@ struct PluginFilter: NodeFilter {
     }
 }
 
+struct RuntimeFilter: NodeFilter {
+    var name: String?
+
+    func accepts(_ node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Bool {
+        name.map { ledger.nodes[node].description.hasRuntime($0) } ?? true
+    }
+}
+
 struct ConstraintFilter: NodeFilter {
     /// Nil stands for a constraint that cannot be parsed, which no node satisfies.
     var constraints: [PlacementConstraint?] = []
@@ -96,6 +104,7 @@ struct FilterChain {
     private var platforms = PlatformFilter()
     private var hostPorts = HostPortFilter()
     private var replicas = ReplicaFilter()
+    private var runtime = RuntimeFilter()
     var affinity = AffinityFilter()
     var antiAffinity = AntiAffinityFilter()
 
@@ -112,6 +121,7 @@ struct FilterChain {
             case .platform(let wanted): platforms.platforms = wanted
             case .hostPort(let port): hostPorts.ports.insert(port)
             case .maxReplicas(let limit): replicas.limit = Int(clamping: limit)
+            case .runtime(let name): runtime.name = name
             case .with(let service): affinity.require(locations.nodes(ofPartner: service))
             case .avoid(let service, _): antiAffinity.exclude(locations.nodes(running: service))
             case .alone: antiAffinity.avoidsOwnTasks = true
@@ -130,6 +140,7 @@ struct FilterChain {
         if !platforms.accepts(node, ledger, tally) { return .platform }
         if !hostPorts.accepts(node, ledger, tally) { return .hostPort }
         if !replicas.accepts(node, ledger, tally) { return .maxReplicas }
+        if !runtime.accepts(node, ledger, tally) { return .runtime }
         if !affinity.accepts(node, ledger, tally) { return .with }
         return antiAffinity.accepts(node, ledger, tally) ? nil : .avoid
     }

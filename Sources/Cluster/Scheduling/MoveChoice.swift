@@ -122,7 +122,9 @@ extension SwarmTask {
     /// A task as the service would create it now, for filters.
     package static func template(of service: Service) -> SwarmTask {
         let endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
-        return SwarmTask(id: "", spec: service.spec.taskTemplate, serviceID: service.id, endpoint: endpoint)
+        var task = SwarmTask(id: "", spec: service.spec.taskTemplate, serviceID: service.id, endpoint: endpoint)
+        task.serviceLabels = service.spec.options.labels
+        return task
     }
 
     /// It serves, and nothing else is replacing or holding it.

@@ -9,6 +9,7 @@ package enum Requirement: Sendable, Hashable {
     case memory(Int64)
     case generic(kind: String, count: Int64)
     case plugin(EnginePlugin)
+    case runtime(String)
     case constraint(String)
     case platform([Platform])
     case hostPort(PortConfig)
@@ -26,7 +27,7 @@ package enum Requirement: Sendable, Hashable {
     package var dependsOnOtherTasks: Bool {
         switch self {
         case .nanoCPUs, .memory, .generic, .hostPort, .maxReplicas, .with, .avoid, .alone: true
-        case .availability, .plugin, .constraint, .platform, .slotNode: false
+        case .availability, .plugin, .runtime, .constraint, .platform, .slotNode: false
         }
     }
 
@@ -43,6 +44,7 @@ package enum Requirement: Sendable, Hashable {
             [EnginePlugin(type: "Log", name: spec.logDriver?.name ?? "")]
             + volumes.map { EnginePlugin(type: "Volume", name: $0) }
         found += plugins.filter { !$0.name.isEmpty }.map { .plugin($0) }
+        if let name = task.options.containerRuntime { found.append(.runtime(name)) }
         found += spec.constraintTexts.map { .constraint($0) }
         if let platforms = spec.placement?.platforms, !platforms.isEmpty { found.append(.platform(platforms)) }
         let ports = task.fixedHostPorts.sorted {
@@ -56,7 +58,7 @@ package enum Requirement: Sendable, Hashable {
 
 /// Why a node does not take a task. Docker's reasons come first, in the order in which Docker checks.
 enum Refusal: Int, Hashable, Comparable {
-    case notAvailable, resources, plugin, constraints, platform, hostPort, maxReplicas, with, avoid
+    case notAvailable, resources, plugin, constraints, platform, hostPort, maxReplicas, runtime, with, avoid
 
     static func < (left: Refusal, right: Refusal) -> Bool { left.rawValue < right.rawValue }
 
@@ -70,6 +72,7 @@ enum Refusal: Int, Hashable, Comparable {
         case .platform: "unsupported platform on \(nodes)"
         case .hostPort: "host-mode port already in use on \(nodes)"
         case .maxReplicas: "max replicas per node limit exceed"
+        case .runtime: "missing runtime on \(nodes)"
         case .with: "placement.with not satisfied on \(nodes)"
         case .avoid: "placement.avoid not satisfied on \(nodes)"
         }

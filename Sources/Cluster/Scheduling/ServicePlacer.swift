@@ -17,6 +17,7 @@ struct ServicePlacer {
     private struct Kind {
         let spec: TaskSpec
         let endpoint: Endpoint?
+        let labels: [String: String]?
         let filters: FilterChain
         var search: Search?
     }
@@ -224,11 +225,12 @@ struct ServicePlacer {
     }
 
     private mutating func kind(of task: SwarmTask, _ locations: ServiceLocations) -> Int {
-        if let index = kinds.firstIndex(where: { $0.spec == task.spec && $0.endpoint == task.endpoint }) {
-            return index
+        let known: Int? = kinds.firstIndex {
+            $0.spec == task.spec && $0.endpoint == task.endpoint && $0.labels == task.serviceLabels
         }
+        if let known { return known }
         let filters = FilterChain(Requirement.all(of: task) + affinities, locations)
-        kinds.append(Kind(spec: task.spec, endpoint: task.endpoint, filters: filters))
+        kinds.append(Kind(spec: task.spec, endpoint: task.endpoint, labels: task.serviceLabels, filters: filters))
         return kinds.count - 1
     }
 

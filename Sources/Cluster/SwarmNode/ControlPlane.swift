@@ -203,6 +203,7 @@ package struct NodeFacts: Sendable, Equatable {
     package var cgroupVersion = "1"
     package var containerdVersion = ""
     package var runcVersion = ""
+    package var runtimes = NodeRuntimes()
     /// `key=value`.
     package var labels: [String] = []
     package var genericResources: [GenericResource] = []

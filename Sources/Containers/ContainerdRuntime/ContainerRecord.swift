@@ -43,6 +43,8 @@ struct ContainerRecord: Codable, Sendable {
     var imageDirectory: String?
     /// `80/tcp`: what its image exposes. Nil in older records.
     var imagePorts: [String]?
+    /// The name of its runtime; nil is runc.
+    var runtime: String?
 
     /// Anonymous volumes that cover another mount at the same path, as an earlier swarmd made for `VOLUME /db/` and a
     /// mount at `/db`. They hold the data that was meant for that mount.
@@ -127,6 +129,7 @@ struct ContainerRecord: Codable, Sendable {
         info.imagePorts = imagePorts ?? []
         info.appArmorProfile = process?.apparmorProfile ?? ""
         info.request = request
+        info.runtime = runtime ?? NodeRuntimes.runc
         return info
     }
 

@@ -31,15 +31,25 @@ extension RPCError {
     /// The shim exits with the process, sometimes in the middle of a response.
     var isShimGone: Bool { message.contains("ttrpc: closed") }
 
+    /// The runtime's program was removed, or gVisor's sandbox has exited.
+    var isRuntimeGone: Bool { message.contains("fork/exec") || message.contains("sandbox is not running") }
+
     var isProgramMissing: Bool {
-        message.contains("executable file not found") || message.contains("no such file or directory")
+        ["executable file not found", "not found in $PATH", "no such file or directory"].contains(where: has)
     }
 
     /// runc got as far as the container, and could not start the process there. A full disk is the node's fault.
     var isProcessRefused: Bool {
-        (message.contains("unable to start container process") || message.contains("starting container process caused"))
-            && !isDiskFull && !message.contains("too many open files in system")
+        Self.processRefusals.contains(where: has) && !isDiskFull && !message.contains("too many open files in system")
     }
+
+    /// Two each of runc, crun and gVisor.
+    private static let processRefusals: [String] = [
+        "unable to start container process", "starting container process caused", "executable file `",
+        "open executable", "error finding executable", "in sandbox: failed to load",
+    ]
+
+    private func has(_ text: String) -> Bool { message.contains(text) }
 
     /// runc's message without containerd's prefixes, or nil if the error is not runc's.
     var runcMessage: String? { message.firstRange(of: "OCI runtime").map { String(message[$0.lowerBound...]) } }

@@ -15,16 +15,16 @@ extension ContainerdRuntimeService {
     ) async throws(SwarmError) -> Value {
         let record = try table.record(of: id)
         do {
-            if let pid = table[id].pid {
-                return try await body(ContainerTree(root: "/proc/\(pid)/root"))
-            }
+            var pid: Int? = table[id].pid
             // A task's container has its process and its mounts, read-only ones too, before it is started.
             if table[id].state == .created, record.standalone == nil {
-                return try await body(ContainerTree(root: "/proc/\(client.waitingProcess(of: id))/root"))
+                pid = Int(try await client.waitingProcess(of: id))
             }
+            let mounted: String? = pid.map { rootDirectory(of: id, pid: $0) }
+            if let mounted, !isSandboxed(id) { return try await body(ContainerTree(root: mounted)) }
             await pluginVolumes.pin(id)
             defer { Task { await pluginVolumes.unpin(id) } }
-            let root = try await mountTree(of: record, toWrite: toWrite)
+            let root = try await mountTree(of: record, mounted: mounted, toWrite: toWrite)
             defer { unmountTree(root) }
             return try await body(ContainerTree(root: root))
         } catch let error as SwarmError {
@@ -34,14 +34,18 @@ extension ContainerdRuntimeService {
         }
     }
 
-    /// Its file system with its volumes, for as long as it does not run.
+    /// Its file system with its volumes, for as long as it does not run or runs in a sandbox.
     ///
-    /// - Parameter toWrite: makes read-only what is read-only for the container.
-    private func mountTree(of record: ContainerRecord, toWrite: Bool) async throws(SwarmError) -> String {
+    /// `mounted` is where its snapshot is in use. A second overlay of the same layers could damage it.
+    /// `toWrite` makes read-only what is read-only for the container.
+    private func mountTree(
+        of record: ContainerRecord, mounted: String?, toWrite: Bool
+    ) async throws(SwarmError) -> String {
         for mount in record.mounts ?? [] where mount.type == "volume" { try await remountVolume(mount, for: record.id) }
         let root = configuration.runDirectory + "/trees/\(record.id)-\(UInt32.random(in: 0 ... .max))"
         try Directory.make(root)
-        let mounts = try await client.snapshotMounts(of: record.id)
+        var mounts = try await client.snapshotMounts(of: record.id)
+        if let mounted { mounts = [.with { ($0.type, $0.source) = ("bind", mounted) }] }
         for mount in mounts {
             let isBind = mount.type == "bind"
             let data = isBind ? "" : shortened(mount.options.filter { $0 != "rw" }.joined(separator: ","))

@@ -34,6 +34,7 @@ extension ContainerdRuntimeService {
     }
 
     private func make(_ request: ContainerRequest) async throws(SwarmError) {
+        let runtime: NodeRuntimes.Runtime = try runtime(for: request)
         let image = try await images.use(request.image)
         let directory = directory(of: request.id)
         let healthcheck = HealthConfig.merged(
@@ -87,9 +88,10 @@ extension ContainerdRuntimeService {
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone
             record.taskHost = request.taskHost
+            record.runtime = runtime.name == NodeRuntimes.runc ? nil : runtime.name
             try LogStore.check(record)
             logStore.open(record)
-            try await createContainer(request.id, image: image, specification)
+            try await createContainer(request.id, image: image, runtime: runtime, specification)
             if request.standalone == nil {
                 try await appArmor.prepare(specification.process.apparmorProfile)
                 do throws(SwarmError) {
@@ -119,24 +121,17 @@ extension ContainerdRuntimeService {
     }
 
     private func createContainer(
-        _ id: String, image: ResolvedImage, _ specification: OCISpecification
+        _ id: String, image: ResolvedImage, runtime: NodeRuntimes.Runtime, _ specification: OCISpecification
     ) async throws(SwarmError) {
         let bytes = try ImageService.encode(specification)
-        let options = Containerd_Services_Events_V1_RuncOptions.with {
-            $0.root = configuration.runDirectory + "/runc"
-        }
         try await containerdOnce("Containers.Create") {
-            let encoded: [UInt8] = try options.serializedBytes()
             _ = try await client.containers.create(
                 .with {
                     $0.container.id = id
                     $0.container.image = image.name
                     $0.container.snapshotter = ImageService.snapshotter
                     $0.container.snapshotKey = id
-                    $0.container.runtime.name = "io.containerd.runc.v2"
-                    // containerd 1.6 wants bare type names, not SwiftProtobuf's prefixed ones.
-                    $0.container.runtime.options.typeURL = "containerd.runc.v1.Options"
-                    $0.container.runtime.options.value = Data(encoded)
+                    try select(runtime, in: &$0)
                     $0.container.spec.typeURL = "types.containerd.io/opencontainers/runtime-spec/1/Spec"
                     $0.container.spec.value = Data(bytes)
                 }, options: ContainerdClient.quick)
@@ -158,6 +153,7 @@ extension ContainerdRuntimeService {
                         ($0.stdin, $0.stdout, $0.stderr) = (input, pipes?.stdout ?? "", pipes?.stderr ?? "")
                     }, options: ContainerdClient.slow)
             }
+            if record.runtime != nil { try runc.note(pid: try await client.waitingProcess(of: id), of: id) }
             pipes?.attach(to: pump, containerID: id, file: file)
         } catch {
             pipes?.close()
@@ -193,7 +189,7 @@ extension ContainerdRuntimeService {
         let pid: Int
         do throws(SwarmError) { pid = try await client.startProcess(containerID) } catch {
             // The answer may be lost, or the previous daemon's call may have come first.
-            guard case .running(let found) = runc.state(of: containerID) else {
+            guard case .running(let found) = runc.state(of: containerID, wasStarted: false) else {
                 // A start that was reported as failed must not happen later, beside the task's replacement.
                 if error.isUnanswered { _ = runc.process(of: containerID)?.signal(SIGKILL) }
                 throw error
@@ -224,7 +220,7 @@ extension ContainerdRuntimeService {
         if table[containerID].pid != nil {
             broadcast(.signalled(containerID: containerID, signal: Int(number)))
         }
-        if isUrgent, case .running(let pid) = state,
+        if isUrgent, case .running(let pid) = state, !isSandboxed(containerID),
             ContainerProcess(pid: pid, containerID: containerID).signal(Int32(clamping: number))
         {
             return
@@ -237,7 +233,7 @@ extension ContainerdRuntimeService {
                         $0.signal = number
                     }, options: ContainerdClient.slow)
             }
-        } catch  where error.code == .notFound || error.rpc?.isShimGone == true {
+        } catch  where error.code == .notFound || error.rpc?.isShimGone == true || error.rpc?.isRuntimeGone == true {
             // containerd may have lost a task that still runs.
             if runc.process(of: containerID)?.signal(Int32(clamping: number)) != true { throw .notRunning(containerID) }
         }

@@ -67,7 +67,7 @@ extension ContainerdRuntimeService {
         try await appArmor.prepare(record.process?.apparmorProfile)
         // It may have been removed meanwhile, and nothing would release what is opened here.
         _ = try table.record(of: id)
-        try sharedNamespaces.prepare(record, partners: table)
+        try sharedNamespaces.prepare(record, partners: table, isSandboxed: isSandboxed)
         defer { sharedNamespaces.release(record) }
         try openInput(of: record)
         logStore.open(record)

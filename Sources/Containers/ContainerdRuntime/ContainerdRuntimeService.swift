@@ -75,7 +75,8 @@ package actor ContainerdRuntimeService {
             client = try ContainerdClient(socket: supervisor?.socket ?? "")
         }
         images = ImageService(client: client, logger: logger, settings: configuration.registries)
-        runc = RuncState(directory: configuration.runDirectory + "/runc/" + client.namespace)
+        runc = RuncState(
+            directory: configuration.runDirectory + "/runc/" + client.namespace, notes: recordFiles.privateDirectory)
         monitor = ContainerdMonitor(client: client, supervisor: supervisor, logger: logger)
     }
 
@@ -222,19 +223,19 @@ package actor ContainerdRuntimeService {
     private func state(
         of record: ContainerRecord, _ process: Containerd_Services_Tasks_V1_Process?
     ) -> ContainerEntry.State {
-        guard let process else { return runc.state(of: record.id) ?? .exited }
+        guard let process else { return runc.state(of: record) ?? .exited }
         switch process.status {
         case .running, .pausing: return .running(pid: Int(process.pid))
         case .paused: return .paused(pid: Int(process.pid))
         case .created: return .created
         case .stopped: return .exited
         default:
-            guard record.hadProcess else { return runc.state(of: record.id) ?? .exited }
+            guard record.hadProcess else { return runc.state(of: record) ?? .exited }
             logger.warning(
                 "containerd did not report a container's state; keeping the container",
                 metadata: ["container.id": "\(record.id)"])
             // If the process is gone, its shim still has the exit status.
-            return runc.state(of: record.id) ?? .running(pid: 0)
+            return runc.state(of: record) ?? .running(pid: 0)
         }
     }
 
@@ -412,6 +413,7 @@ package actor ContainerdRuntimeService {
     private func describe(_ id: String) -> ContainerInfo? {
         guard var info = table[id].info else { return nil }
         info.execIDs = execs.identifiers(of: id)
+        info.isRuntimeAllowed = info.request?.host.runtime == nil || configuration.runtimes.isAllowed(info.runtime)
         describeHealth(&info)
         return info
     }

@@ -1,4 +1,5 @@
 package import RegistryClient
+package import SwarmModel
 
 /// Where the runtime keeps things, and under which names.
 package struct RuntimeConfiguration: Sendable {
@@ -9,6 +10,7 @@ package struct RuntimeConfiguration: Sendable {
     /// Containers' cgroup on every hierarchy, such as `/swarm`.
     package var cgroupParent: String
     package var registries = RegistrySettings()
+    package var runtimes = NodeRuntimes()
     /// Nil leaves binds of Docker's paths as they are.
     package var dockerPaths: DockerPaths?
     /// Nil refuses the binds of tasks that have `api.role`.

@@ -19,7 +19,9 @@ struct SharedNamespaces: Sendable {
         return modes.compactMap { type, mode in HostSettings.partner(mode).map { (type: type, partner: $0) } }
     }
 
-    func prepare(_ record: ContainerRecord, partners table: ContainerTable) throws(SwarmError) {
+    func prepare(
+        _ record: ContainerRecord, partners table: ContainerTable, isSandboxed: (String) -> Bool
+    ) throws(SwarmError) {
         if let host = record.standalone?.host, host.ipcMode == "shareable" {
             try makeSharedMemory(of: record.id, host)
         }
@@ -27,6 +29,9 @@ struct SharedNamespaces: Sendable {
             let what = type == "net" ? "network" : type.uppercased()
             guard case .running(let pid) = table[partner].state else {
                 throw SwarmError(.conflict, "cannot join \(what) of a non running container: \(partner)")
+            }
+            guard !isSandboxed(partner) else {
+                throw SwarmError(.conflict, "cannot join \(what) of container \(partner): it runs in a sandbox")
             }
             if type == "ipc", table[partner].record?.standalone?.host?.ipcMode != "shareable" {
                 throw SwarmError(

@@ -10,7 +10,7 @@ struct ShimProcess: Sendable, Equatable {
     /// Path of its containerd's socket, as the shim sees it.
     var address: String
 
-    private static let program = "containerd-shim-runc-v2"
+    private static let programPrefix = "containerd-shim-"
     /// Processes below a shim that are ended with it; a half-made task has one or two.
     private static let descendantsMax = 1000
 
@@ -19,7 +19,7 @@ struct ShimProcess: Sendable, Equatable {
     /// It gives nil for other programs, and for the shim program's short runs that start or clean up another shim.
     init?(pid: pid_t, commandLine: String) {
         let words = commandLine.split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
-        guard let first = words.first, ("/" + first).hasSuffix("/" + Self.program) else { return nil }
+        guard words.first?.split(separator: "/").last?.hasPrefix(Self.programPrefix) == true else { return nil }
         var options: [String: String] = [:]
         var rest = words.dropFirst()
         if rest.last?.isEmpty == true { rest.removeLast() }

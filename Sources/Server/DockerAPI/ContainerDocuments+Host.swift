@@ -34,7 +34,7 @@ extension ContainerDocuments {
         ]
         if let sysctls = spec?.sysctls, !sysctls.isEmpty { members["Sysctls"] = .labels(sysctls) }
         if let tmpfs = host.tmpfs { members["Tmpfs"] = .labels(tmpfs) }
-        members["Runtime"] = "runc"
+        members["Runtime"] = .string(info.runtime)
         members["ConsoleSize"] = .array((host.consoleSize ?? [0, 0]).map { .integer(Int64($0)) })
         members["Isolation"] = .string(spec?.isolation ?? "default")
         for (name, value) in resources { members[name] = value }

@@ -14,6 +14,7 @@ extension ContainerCreation {
             throw SwarmError(.invalidArgument, "conflicting options: hostname and the UTS mode")
         }
         settings.sharedMemoryBytes = try Self.natural(host.ShmSize, "SHM size can not be less than 0")
+        settings.runtime = host.Runtime.flatMap { $0.isEmpty ? nil : $0 }
         settings.swapBytes = try Self.swap(host)
         try Self.addShares(host, to: &settings)
         settings.devices = try (host.Devices ?? []).map { device throws(SwarmError) in

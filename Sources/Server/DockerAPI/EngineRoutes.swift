@@ -151,14 +151,22 @@ package struct EngineRoutes: Sendable {
             "MemTotal": .integer(facts.memoryBytes),
             "DockerRootDir": .string(facts.dataDirectory), "Labels": .strings(facts.labels),
             "ExperimentalBuild": false,
-            "ServerVersion": .string(Self.dockerVersion), "Runtimes": ["runc": ["path": "runc"]],
-            "DefaultRuntime": "runc",
+            "ServerVersion": .string(Self.dockerVersion),
+            "Runtimes": runtimes, "DefaultRuntime": .string(facts.runtimes.defaultName),
             "GenericResources": facts.genericResources.isEmpty ? .null : .value(facts.genericResources),
             "InitBinary": "tini", "SecurityOptions": .strings(security),
             "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "",
             "Swarm": await swarmInfo(for: principal), "SwarmdVersion": .string(facts.version),
         ]
         return answer
+    }
+
+    private var runtimes: JSONValue {
+        var members: [String: JSONValue] = [:]
+        for runtime in node.facts.runtimes.all {
+            members[runtime.name] = [runtime.isShim ? "runtimeType" : "path": .string(runtime.target)]
+        }
+        return JSONValue(sorted: members)
     }
 
     /// What is wrong with this swarm at a look, in Docker's words; null when nothing is.

@@ -35,6 +35,7 @@ enum HostAccess {
         guard let request = info.request else { return "has no record of its settings" }
         let host = request.host
         if request.isPrivileged { return "is privileged" }
+        if !info.isRuntimeAllowed { return "has the runtime \(info.runtime) instead of the node's default" }
         if info.mounts.contains(where: { $0.type == "bind" }) { return "mounts a path of the node" }
         if !host.devices.isEmpty || !host.deviceRules.isEmpty { return "has devices of the node" }
         let modes = [host.pidMode, host.ipcMode, host.utsMode, request.standalone?.networkMode ?? ""]

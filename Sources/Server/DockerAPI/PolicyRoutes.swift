@@ -73,8 +73,9 @@ struct PolicyRoutes: Sendable {
         let store = try await node.read()
         let verdicts = review.verdicts(in: store, for: principal)
         Self.noteRefusals(verdicts, labels: review.services?.first?.labels ?? review.networks?.first?.labels)
+        let unknown: [String] = RuntimeCheck(store: store).refusals(of: review.services ?? [])
         return try EngineRoutes.json([
-            "Errors": verdicts.compactMap { $0.error?.message }, "Warnings": verdicts.flatMap(\.warningLines),
+            "Errors": verdicts.compactMap { $0.error?.message } + unknown, "Warnings": verdicts.flatMap(\.warningLines),
         ])
     }
 

@@ -59,7 +59,8 @@ extension NodeFacts {
             pairs.map { (String($0[0]), $0.count == 2 ? String($0[1]) : "") }, uniquingKeysWith: { _, last in last })
         let collectors = LogDriver.allCases.filter(\.hasCollector).map { EnginePlugin(type: "Log", name: $0.rawValue) }
         let volumes = volumePlugins.map { EnginePlugin(type: "Volume", name: $0) }
-        let plugins = (EnginePlugin.builtIn + collectors + volumes).sorted { ($0.type, $0.name) < ($1.type, $1.name) }
+        let plugins = (EnginePlugin.builtIn + collectors + volumes + runtimes.plugins)
+            .sorted { ($0.type, $0.name) < ($1.type, $1.name) }
         return NodeDescription(
             hostname: hostname, platform: Platform(architecture: architecture, os: "linux"),
             resources: Resources(

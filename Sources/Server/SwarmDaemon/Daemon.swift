@@ -71,6 +71,7 @@ package enum Daemon {
             logger: logger)
         (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
         runtime.pump = pump
+        runtime.runtimes = configuration.runtimes
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {

@@ -25,6 +25,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     /// A containerd that is there already; nil runs one of our own.
     package var containerdSocket: String?
     package var cgroupParent = "/swarmd"
+    var runtimes = NodeRuntimes()
     var buildCacheMebibytes: UInt32 = 10240
     package var logLevel = Logger.Level.info
     var logFormat = LogEncoder.Format.logfmt
@@ -95,6 +96,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
             self = parser.configuration
             _ = try addresses()
             try registries.validate()
+            try runtimes.validate()
             for feature in DaemonFeatures.all { try feature.validate(self) }
         } catch {
             // A warning often explains the error, and no log will show it.

@@ -28,6 +28,7 @@ enum MachineFacts {
         facts.namespaceDirectory = configuration.runDirectory + "/network/netns"
         let isUnified = FileManager.default.fileExists(atPath: "/sys/fs/cgroup/cgroup.controllers")
         facts.cgroupVersion = isUnified ? "2" : "1"
+        facts.runtimes = configuration.runtimes
         facts.hasAppArmor = AppArmorLoader.isAvailable
         facts.defaultAddress = defaultAddress()
         facts.insecureRegistries = configuration.insecureRegistries

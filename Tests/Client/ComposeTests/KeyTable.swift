@@ -253,7 +253,7 @@ enum KeyTable {
         !services.a.provider | {type: x} | strict
         !services.a.pull_policy | always | [1]
         !services.a.pull_refresh_after | 1d | [1]
-        !services.a.runtime | runc | [1]
+        services.a.runtime | runc | [1]
         !services.a.storage_opt | {size: 1G} | strict
         !services.a.use_api_socket | true | maybe
         !services.a.uts | host | [1]

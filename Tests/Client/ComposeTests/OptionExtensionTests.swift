@@ -23,6 +23,11 @@ import Testing
         #expect(try specs(printed, .docker).services.first?.spec.options.labels == expected)
     }
 
+    @Test func `the key runtime becomes a label, unless it is empty`() throws {
+        #expect(try options(file("runtime: runsc")) == ["com.swarmd.container.runtime": "runsc"])
+        #expect(try options(file("runtime: ''")) == nil)
+    }
+
     @Test func `a service with outside addresses needs no image and has no replicas`() throws {
         let spec = try #require(
             try specs("services: {db: {x-swarmd: {external: {addresses: [192.0.2.5, 192.0.2.6]}}}}").services.first
@@ -45,6 +50,7 @@ import Testing
         ("x-swarmd: {privileged: true}", "is not an option; the nearest one is container.privileged"),
         ("x-swarmd: {container: {shm-size: big}}", "x-swarmd.container.shm-size: must be a size"),
         ("x-swarmd: {container: {privileged: [true]}}", "must be true or false"),
+        ("runtime: a, x-swarmd: {container: {runtime: b}}", "is b, but com.swarmd.container.runtime is a"),
         ("x-swarmd: [a]", "must be a mapping, not a list"),
         ("deploy: {x-swarmd: {}}", "belongs on the service, not under deploy"),
         (

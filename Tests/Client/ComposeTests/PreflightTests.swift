@@ -26,6 +26,7 @@ import Testing
         ("logging: {driver: splunk}", "has the log driver splunk"),
         ("volumes: ['gone:/d']", "has the volume driver other"),
         ("deploy: {placement: {constraints: [node.labels.disk==nvme]}}", "meets the constraint node.labels.disk==nvme"),
+        ("runtime: runsc", "has the runtime runsc"),
         ("platform: linux/arm64", "runs the platform linux/arm64"),
         ("deploy: {resources: {reservations: {cpus: '2.5'}}}", "has 2.5 CPUs to reserve"),
         ("mem_reservation: 2g", "has 2048 MiB of memory to reserve"),

@@ -106,6 +106,34 @@ finds -F 'nearest known one is com.swarmd.container.privileged' <<<"$refusal" ||
 create --name absent --restart-condition none --label com.swarmd.container.devices=/dev/absent busybox:latest true
 names_device() { docker service ps --no-trunc --format '{{.Error}}' absent | finds -F '/dev/absent'; }
 eventually 20 "the error about a missing device" names_device
+# Only node 3 has a second runtime: a wrapper of runc that logs its calls.
+marked=$CLUSTER_DIR/marked
+printf '#!/bin/sh\necho "$*" >>%s.log\nexec runc "$@"\n' "$marked" >"$marked"
+chmod +x "$marked"
+restart_third() { cluster stop 3; DAEMON_ARGS="${DAEMON_ARGS:-} $*" cluster start 3 >/dev/null; }
+if refusal=$(cluster docker 3 run --rm --runtime marked busybox:latest true 2>&1); then
+  fail "an unknown runtime ran"
+fi
+finds -F 'unknown or invalid runtime name: marked' <<<"$refusal" || fail "the refusal: $refusal"
+if refusal=$(create --label com.swarmd.container.runtime=marked busybox:latest true 2>&1); then
+  fail "a service with an unknown runtime was accepted"
+fi
+finds -F 'no node has the runtime marked' <<<"$refusal" || fail "the refusal: $refusal"
+restart_third --add-runtime "marked=$marked"
+is "the runtime in info" "$marked" "$(cluster docker 3 info --format '{{(index .Runtimes "marked").Path}}')"
+advertises() { docker node inspect --format '{{.Description.Engine.Plugins}}' node3 | finds -F '{Runtime marked}'; }
+eventually 20 "node 3 to advertise the runtime" advertises
+create --name marked --replicas 2 --replicas-max-per-node 1 --label com.swarmd.container.runtime=marked \
+  busybox:latest sleep 1000
+eventually 30 "a task with the runtime" runs marked 1
+lacks_runtime() { docker service ps --no-trunc --format '{{.Error}}' marked | finds -F 'missing runtime on 3 nodes'; }
+eventually 10 "the other task's reason" lacks_runtime
+restart_third
+container=$(cluster docker 3 ps -q --filter name=marked)
+is "the dropped runtime" marked "$(cluster docker 3 inspect -f '{{.HostConfig.Runtime}}' "$container")"
+cluster docker 3 exec "$container" true
+finds ' exec ' <"$marked.log" || fail "the exec did not use the container's runtime"
+docker service rm marked >/dev/null
 # Five restarts wait 0.2 + 0.4 + 0.8 + 1.6 + 3.2 s. A slow machine only adds to that, and the history keeps the tasks.
 create --name backoff --restart-delay 200ms --restart-max-attempts 5 --label com.swarmd.restart.max-delay=1m \
   busybox:latest false

@@ -12,13 +12,17 @@ import Testing
 @testable import ContainerdRuntime
 
 /// A runtime of the test's own with busybox in it; everything goes afterwards.
-func withRuntime(_ body: (ContainerdRuntimeService, RuntimeConfiguration) async throws -> Void) async throws {
+func withRuntime(
+    runtimes: NodeRuntimes = NodeRuntimes(),
+    _ body: (ContainerdRuntimeService, RuntimeConfiguration) async throws -> Void
+) async throws {
     let name = "\(getpid())-\(UInt32.random(in: 0 ... .max))"
     let base = "/tmp/swarm-runtime-" + name
-    let configuration = RuntimeConfiguration(
+    var configuration = RuntimeConfiguration(
         dataDirectory: base + "/data", runDirectory: base + "/run",
         // Of its own: other suites run at the same time.
         cgroupParent: "/swarm-test-" + name)
+    configuration.runtimes = runtimes
     let runtime = try ContainerdRuntimeService(configuration: configuration, logger: Logger(label: "test"))
     try await runtime.start()
     var failure: (any Error)?

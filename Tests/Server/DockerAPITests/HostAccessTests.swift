@@ -11,6 +11,7 @@ import Testing
 
     enum Opening: CaseIterable {
         case privileged, bind, device, hostProcesses, hostNetwork, capability, unconfined, boundVolume, lostRecord
+        case otherRuntime
 
         func apply(to runtime: inout EmptyRuntime) {
             var (info, host) = (runtime.storedContainers[0], HostSettings())
@@ -27,6 +28,7 @@ import Testing
                 info.mounts = [
                     ContainerMount(type: "volume", name: "ours_volume", source: "", destination: "/v", isWritable: true)
                 ]
+            case .otherRuntime: (info.runtime, info.isRuntimeAllowed) = ("nvidia", false)
             case .lostRecord: info.request = nil
             }
             info.request?.taskHost = host

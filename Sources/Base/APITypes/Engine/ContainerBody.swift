@@ -90,6 +90,7 @@ package struct ContainerBody: Sendable, Codable {
         /// Only Docker Engine acts on it.
         package var UsernsMode: String?
         package var ShmSize: Int64?
+        package var Runtime: String?
         package var CpuShares: Int64?
         package var CpusetCpus: String?
         package var CpusetMems: String?

@@ -284,6 +284,10 @@ package struct ServiceOptionTable: Sendable {
         "container.devices", .devices, default: [], since: .extensions, scope: .version, replacesTasks: true,
         help: "Add devices of the node to the containers")
 
+    package let containerRuntime = ServiceOption<String?>(
+        "container.runtime", .optional(.runtimeName), default: nil, since: .devices, scope: .version,
+        replacesTasks: true, help: "Run the containers with this runtime, on the nodes that have it")
+
     package let containerShmSize = ServiceOption(
         "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,
         help: "Size of /dev/shm")

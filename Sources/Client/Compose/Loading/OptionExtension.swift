@@ -1,7 +1,7 @@
 import SwarmCore
 import SwarmModel
 
-/// Turns a service's `x-swarmd` into `com.swarmd.*` labels under `deploy.labels`.
+/// Turns a service's `x-swarmd` and `runtime` into `com.swarmd.*` labels under `deploy.labels`.
 struct OptionExtension {
     static let key = "x-swarmd"
 
@@ -34,6 +34,7 @@ struct OptionExtension {
         if let deploy = service["deploy"], deploy[Self.key] != nil {
             fail(deploy.keyPosition(Self.key), "\(path).deploy.\(Self.key)", "belongs on the service, not under deploy")
         }
+        expandRuntime(&service, path: path)
         guard let options = service[Self.key] else { return }
         let position = service.keyPosition(Self.key)
         service[Self.key] = nil
@@ -41,17 +42,33 @@ struct OptionExtension {
         guard let entries = options.entries else {
             return fail(options.position, "\(path).\(Self.key)", "must be a mapping, not \(options.kindName)")
         }
+        editLabels(of: &service, at: position) {
+            for entry in entries { $0.add(entry, key: entry.key, path: "\(path).\(Self.key)") }
+        }
+    }
+
+    private mutating func expandRuntime(_ service: inout Value, path: String) {
+        guard let entry = service.entries?.first(where: { $0.key == "runtime" }) else { return }
+        service["runtime"] = nil
+        // An unset variable leaves the choice to the node.
+        guard entry.value.string != "" else { return }
+        editLabels(of: &service, at: entry.keyPosition) {
+            $0.add(entry, key: "container.runtime", path: path, place: "\(path).runtime")
+        }
+    }
+
+    private mutating func editLabels(of service: inout Value, at position: Position, _ edit: (inout Self) -> Void) {
         var deploy = service["deploy"] ?? Value(.map([]), at: position)
         labels = deploy["labels"] ?? Value(.map([]), at: position)
-        for entry in entries { add(entry, key: entry.key, path: "\(path).\(Self.key)") }
+        edit(&self)
         guard labels.entries?.isEmpty == false else { return }
         deploy["labels"] = labels
         service["deploy"] = deploy
     }
 
     /// `key` is the entry's dotted name below `x-swarmd`.
-    private mutating func add(_ entry: Value.Entry, key: String, path: String) {
-        let (value, place) = (entry.value, "\(path).\(key)")
+    private mutating func add(_ entry: Value.Entry, key: String, path: String, place: String? = nil) {
+        let (value, place) = (entry.value, place ?? "\(path).\(key)")
         guard let row = ServiceOptionTable.row(label: ServiceOptionTable.prefix + key) else {
             let isFeature = ServiceOptionTable.rows.contains { $0.key.hasPrefix(key + ".") }
             if let children = value.entries, isFeature || !children.isEmpty {

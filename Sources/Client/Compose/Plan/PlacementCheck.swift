@@ -22,7 +22,10 @@ package enum PlacementCheck {
     }
 
     private static func problems(of spec: ServiceSpec, on nodes: [Node]) -> [String] {
-        let requirements = requirements(of: spec.taskTemplate)
+        var requirements = requirements(of: spec.taskTemplate)
+        if let name = spec.options.containerRuntime {
+            requirements.append(Requirement(words: "has the runtime \(name)") { $0.description.hasRuntime(name) })
+        }
         let fitting = nodes.count { node in requirements.allSatisfy { $0.isMet(node) } }
         guard fitting > 0 else {
             var unmet = requirements.filter { !nodes.contains(where: $0.isMet) }.map(\.words)

@@ -124,7 +124,7 @@ enum ServiceShape {
         .newer("provider", .anything, meaningless: "a swarm runs containers only"),
         .newer("pull_policy", .string, meaningless: "an image is pulled by the digest resolved at deployment"),
         .newer("pull_refresh_after", .string, meaningless: "an image is pulled by its digest"),
-        .newer("runtime", .string, meaningless: "the node decides the runtime"),
+        .newer("runtime", .string),
         .newer("storage_opt", .anything, meaningless: "the node decides how images are stored"),
         .newer("use_api_socket", .boolean, meaningless: "mount the socket in volumes"),
         .newer("uts", .string, meaningless: "a task has a UTS namespace of its own"),

@@ -162,6 +162,7 @@ package struct ContainerCreation: Sendable {
         host.NanoCpus = try flags.text("cpus").map { try Size.nanoCPUs($0) }
         host.OomKillDisable = flags.isOn("oom-kill-disable") ? true : nil
         host.OomScoreAdj = try number("oom-score-adj")
+        host.Runtime = flags.text("runtime")
         host.ShmSize = try size("shm-size")
         host.Ulimits = try list("ulimit")?.map { ContainerBody.Limit(try UlimitOption.parse($0)) }
     }

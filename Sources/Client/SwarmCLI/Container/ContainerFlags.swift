@@ -106,6 +106,7 @@ package enum ContainerFlags {
         Flag("memory-swappiness", .int, "Tune container memory swappiness (0 to 100)", default: "-1"),
         Flag("oom-kill-disable", .bool, "Disable OOM Killer"),
         Flag("oom-score-adj", .int, "Tune host's OOM preferences (-1000 to 1000)"),
+        Flag("runtime", .string, "Runtime to use for this container"),
         Flag("shm-size", .bytes, "Size of /dev/shm"),
         Flag("ulimit", ServiceFlags.ulimits, "Ulimit options", default: "[]"),
     ]

@@ -85,6 +85,7 @@ package struct MoveTargets {
             var task = SwarmTask(id: "", spec: service.spec.taskTemplate, slot: member.tasks.first?.slot)
             task.endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
             task.status.state = .assigned
+            task.serviceLabels = service.spec.options.labels
             // Partners within the group arrive together.
             let affinities: [Requirement] = locations.requirements(of: service.spec.name).filter { requirement in
                 if case .with(let partner) = requirement { !names.contains(partner) } else { true }

@@ -79,6 +79,7 @@ package struct OptionGenerator: Sendable {
         "persist.file": .init("/state"),
         "container.privileged": .init("true"),
         "container.devices": .init("/dev/fuse"),
+        "container.runtime": .init("runc"),
         "container.shm-size": .init("128m"),
     ]
 

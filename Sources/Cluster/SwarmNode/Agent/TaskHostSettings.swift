@@ -8,6 +8,7 @@ extension HostSettings {
         self.init()
         let options = task.options
         apiGrant = try APIGrant(service: task.serviceName ?? "", options)
+        runtime = options.containerRuntime
         if options.containerPrivileged { isPrivileged = true }
         if options.containerShmSize != Self.sharedMemoryBytesDefault { sharedMemoryBytes = options.containerShmSize }
         devices = options.containerDevices.map {

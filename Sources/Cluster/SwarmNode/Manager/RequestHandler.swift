@@ -69,6 +69,7 @@ package struct RequestHandler {
         outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
         do throws(SwarmError) {
             outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
+            outcome.warn(try RuntimeCheck(store: store).check(outcome.actions))
         } catch {
             guard returning != nil else { throw error }
             outcome.warn([error.message])

@@ -95,6 +95,8 @@ extension ContainerdRuntimeService {
 
     private func isStillRunning(_ info: ExecInfo) -> Bool {
         if let exit = execs[info.id]?.exitedAt { return exit.duration(to: .now) > Self.outputDelayMax }
+        // The host cannot see a process in a sandbox.
+        if isSandboxed(info.containerID) { return true }
         return ContainerProcess(pid: info.pid ?? 0, containerID: info.containerID).isAlive
     }
 

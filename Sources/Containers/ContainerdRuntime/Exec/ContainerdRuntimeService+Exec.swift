@@ -209,7 +209,7 @@ extension ContainerdRuntimeService {
         if request.tty { process.env = merge(["TERM=xterm"], process.env) }
         process.env = merge(process.env, request.environment)
         if let user = request.user, !user.isEmpty {
-            let root = hostPID.map { "/proc/\($0)/root" } ?? ""
+            let root = hostPID.map { rootDirectory(of: record.id, pid: $0) } ?? ""
             process.user = try UserLookup(root: root).resolve(user, groups: record.spec.groups ?? [])
         }
         var capabilities = process.capabilities?.bounding ?? []

@@ -76,6 +76,7 @@ struct FilterReport {
             return amounts("\(asked) \(kind)", of: offer.genericCounts[kind]) { String($0) }
         case .plugin(let plugin):
             return "\(plugin.type.lowercased()) driver \(plugin.name) is \(isPassed ? "" : "not ")installed"
+        case .runtime(let name): return "the runtime \(name) is \(isPassed ? "" : "not ")configured"
         case .constraint(let text):
             guard let constraint = try? PlacementConstraint(text) else { return "the constraint \(text) is invalid" }
             return "needs \(text), \(constraint.actualValue(on: node))"

@@ -11,6 +11,7 @@ extension Requirement {
         case .memory: "memory"
         case .generic: "generic-resource"
         case .plugin: "plugin"
+        case .runtime: "runtime"
         case .constraint: "constraint"
         case .platform: "platform"
         case .hostPort: "host-port"
@@ -29,6 +30,7 @@ extension Requirement {
         case .memory: "not enough memory"
         case .generic(let kind, _): "not enough \(kind)"
         case .plugin(let plugin): "no \(plugin.type.lowercased()) driver \(plugin.name)"
+        case .runtime(let name): "no runtime \(name)"
         case .constraint(let text): "constraint \(text) not met"
         case .platform: "unsupported platform"
         case .hostPort(let port): "port \(port.text) in use"
@@ -48,6 +50,9 @@ extension Requirement {
         case .memory: return "Reserve less with \(update("--reserve-memory BYTES")), or add a node."
         case .generic(let kind, _): return "Add a node that offers \(kind), or stop a task that holds it."
         case .plugin(let plugin): return "Install the driver \(plugin.name) on a node, or use another driver."
+        case .runtime(let name):
+            return "Start a node with `swarmd --add-runtime \(name)=PATH`, or choose another runtime with "
+                + "\(update("--container-runtime NAME"))."
         case .constraint(let text):
             let removal = update("--constraint-rm \(Wording.quoted(text))")
             guard let constraint = try? PlacementConstraint(text), constraint.isEqual,

@@ -9,7 +9,8 @@ import SwarmModel
 /// Every setting of `swarmd`. Parsing, the variables' names, `--help` and the reference page come from this table.
 enum DaemonSettings {
     static let all: [DaemonSetting] =
-        node + api + registries + TraceSettingRows.rows + DaemonFeatures.all.flatMap { $0.settings } + commands
+        node + RuntimeSettingRows.rows + api + registries + TraceSettingRows.rows
+        + DaemonFeatures.all.flatMap { $0.settings } + commands
 
     private static let standard = DaemonConfiguration()
 

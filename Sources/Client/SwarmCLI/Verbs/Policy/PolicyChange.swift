@@ -8,7 +8,9 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         Flag("mode", .string, "Refuse violations of the level, or only warn (\"enforce\", \"warn\", \"inherit\")"),
         Flag("cpus", .cpus, "CPU quota of the stack (0 to remove it)"),
         Flag("memory", .bytes, "Memory quota of the stack (0 to remove it)"),
-        Flag("share", .list(), "Let the stack use an object from outside it (network|secret|config|volume:NAME)"),
+        Flag(
+            "share", .list(),
+            "Let the stack use an object from outside it (network|secret|config|volume|runtime:NAME)"),
         Flag("unshare", .list(), "Remove an entry of --share"),
         Flag("allow", .list(), "Exempt the stack from one rule of its level, such as host-port"),
         Flag("disallow", .list(), "Remove an entry of --allow"),

@@ -155,6 +155,7 @@ package enum SystemText {
         ]
         lines += swarm(info["Swarm"])
         lines += [
+            " Runtimes: \((info["Runtimes"]?.members ?? []).map(\.key).joined(separator: " "))",
             " Default Runtime: \(text("DefaultRuntime"))", " Init Binary: \(text("InitBinary"))",
             " Kernel Version: \(text("KernelVersion"))", " Operating System: \(text("OperatingSystem"))",
             " OSType: \(text("OSType"))", " Architecture: \(text("Architecture"))", " CPUs: \(text("NCPU"))",
