@@ -40,6 +40,7 @@ package struct HostSettings: Sendable, Equatable, Codable {
     package var isKeptWithoutMemory: Bool?
     /// Its weight beside others when disks are busy: 10 to 1000.
     package var blockWeight: Int64?
+    package var diskLimits: [DiskLimit]?
     /// Under which control group it is; nil is swarmd's own.
     package var controlGroupParent: String?
     /// `--mac-address` as asked for, to be shown.
@@ -47,7 +48,7 @@ package struct HostSettings: Sendable, Equatable, Codable {
     /// What it sees nothing of and what it cannot write; nil is ``GuardedPaths``, or nothing for a privileged one.
     package var maskedPaths: [String]?
     package var readonlyPaths: [String]?
-    /// `--annotation` as asked for, to be shown.
+    /// `--annotation`, for the runtime.
     package var annotations: [String: String]?
     /// `--cgroupns`: `private` has it see its own control group as the root of all; nil leaves it to this machine.
     package var controlGroupMode: String?
@@ -82,6 +83,22 @@ package struct DeviceMapping: Sendable, Equatable, Codable {
     package init(hostPath: String, containerPath: String, access: String) {
         (self.hostPath, self.containerPath, self.access) = (hostPath, containerPath, access)
     }
+}
+
+/// The most that a container may read from or write to one disk in a second.
+package struct DiskLimit: Sendable, Equatable, Codable {
+    package enum Kind: String, Sendable, Codable { case readBytes, writtenBytes, reads, writes }
+
+    package static let countMax = 1024
+
+    package var kind: Kind
+    package var path: String
+    package var rate: UInt64
+    /// The device's numbers, which the runtime looks up when it creates the container.
+    package var major: Int64 = 0
+    package var minor: Int64 = 0
+
+    package init(_ kind: Kind, path: String, rate: UInt64) { (self.kind, self.path, self.rate) = (kind, path, rate) }
 }
 
 /// Another container that one knows by a name of its own.

@@ -45,7 +45,7 @@ struct ContainerCreation {
         spec.hosts = try (host.ExtraHosts ?? []).map { text throws(SwarmError) in try Self.extraHost(text) }
         try applySecurity(host.SecurityOpt ?? [], &spec)
         spec.mounts = try mounts(host)
-        let mode = host.NetworkMode.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+        let mode = body.NetworkDisabled == true ? "none" : Self.given(host.NetworkMode) ?? "default"
         spec.hostname = body.Hostname.flatMap { $0.isEmpty ? nil : $0 }
         if mode == "host" || host.UTSMode == "host" { spec.hostname = spec.hostname ?? hostname }
         var request = ContainerRequest(

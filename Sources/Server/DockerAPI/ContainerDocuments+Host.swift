@@ -65,8 +65,8 @@ extension ContainerDocuments {
             ("CpuShares", .integer(host.cpuShares)), ("Memory", .integer(memory)),
             ("NanoCpus", .integer(limits?.nanoCPUs ?? 0)), ("CgroupParent", .string(parent)),
             ("BlkioWeight", .integer(weight)), ("BlkioWeightDevice", .null),
-            ("BlkioDeviceReadBps", .null), ("BlkioDeviceWriteBps", .null), ("BlkioDeviceReadIOps", .null),
-            ("BlkioDeviceWriteIOps", .null),
+            ("BlkioDeviceReadBps", rates(.readBytes)), ("BlkioDeviceWriteBps", rates(.writtenBytes)),
+            ("BlkioDeviceReadIOps", rates(.reads)), ("BlkioDeviceWriteIOps", rates(.writes)),
             ("CpuPeriod", .integer(period)), ("CpuQuota", .integer(quota)),
             ("CpuRealtimePeriod", 0), ("CpuRealtimeRuntime", 0), ("CpusetCpus", .string(host.processors)),
             ("CpusetMems", .string(host.memoryNodes)), ("Devices", devices),
@@ -93,6 +93,11 @@ extension ContainerDocuments {
                     "CgroupPermissions": .string(device.access),
                 ]
             })
+    }
+
+    private func rates(_ kind: DiskLimit.Kind) -> JSONValue {
+        let limits = (host.diskLimits ?? []).filter { $0.kind == kind }
+        return limits.isEmpty ? .null : .array(limits.map { ["Path": .string($0.path), "Rate": .integer($0.rate)] })
     }
 
     private var logConfiguration: JSONValue {

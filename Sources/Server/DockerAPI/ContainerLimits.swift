@@ -43,6 +43,16 @@ extension ContainerCreation {
         try refuse(
             weight != 0 && !(10...1000).contains(weight), "Range of blkio weight is from 10 to 1000")
         settings.blockWeight = weight == 0 ? nil : weight
+        let rates: [(DiskLimit.Kind, [ContainerBody.DiskRate]?)] = [
+            (.readBytes, host.BlkioDeviceReadBps), (.writtenBytes, host.BlkioDeviceWriteBps),
+            (.reads, host.BlkioDeviceReadIOps), (.writes, host.BlkioDeviceWriteIOps),
+        ]
+        // A rate of 0 is no limit.
+        let limits = rates.flatMap { kind, asked in
+            (asked ?? []).map { DiskLimit(kind, path: $0.Path ?? "", rate: $0.Rate ?? 0) }.filter { $0.rate > 0 }
+        }
+        try refuse(limits.count > DiskLimit.countMax, "a container has at most \(DiskLimit.countMax) limits on disks")
+        settings.diskLimits = limits.isEmpty ? nil : limits
         settings.controlGroupParent = host.CgroupParent.flatMap { $0.isEmpty ? nil : $0 }
         try refuse(
             !(host.StorageOpt ?? [:]).isEmpty,

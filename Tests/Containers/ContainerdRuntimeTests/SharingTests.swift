@@ -133,6 +133,21 @@ import Testing
         }
     }
 
+    @Test func `annotations and limits on disks reach runc`() throws {
+        var builder = SpecificationTests.builder(ContainerSpec(args: ["x"]))
+        var (host, limit) = (HostSettings(), DiskLimit(.writes, path: "/dev/sdb", rate: 50))
+        (limit.major, limit.minor) = (8, 16)
+        (host.annotations, host.diskLimits) = (["a": "b"], [limit])
+        builder.request.standalone = StandaloneContainer()
+        builder.request.standalone?.host = host
+        let specification = try builder.build()
+        let disks = specification.linux.resources.blockIO
+        #expect(specification.annotations == ["a": "b"])
+        #expect(disks?.throttleWriteIOPSDevice == [.init(major: 8, minor: 16, rate: 50)])
+        #expect(disks?.weight == nil && disks?.throttleReadBpsDevice == nil)
+        #expect(DiskLimit(.reads, path: "/dev/null", rate: 1).resolved == nil)
+    }
+
     @Test func `weight, processors and swap reach runc`() throws {
         var builder = SpecificationTests.builder(ContainerSpec(args: ["x"]))
         var host = HostSettings()

@@ -46,6 +46,12 @@ package struct ContainerBody: Sendable, Codable {
         }
     }
 
+    /// Bytes or operations per second on one disk.
+    package struct DiskRate: Sendable, Codable {
+        package var Path: String?
+        package var Rate: UInt64?
+    }
+
     /// What the container has of the machine. Also the body of `POST /containers/{id}/update`, where nil is no change.
     package struct Host: Sendable, Codable {
         package var Binds: [String]?
@@ -80,6 +86,10 @@ package struct ContainerBody: Sendable, Codable {
         package var MemorySwappiness: Int64?
         package var OomKillDisable: Bool?
         package var BlkioWeight: Int64?
+        package var BlkioDeviceReadBps: [DiskRate]?
+        package var BlkioDeviceWriteBps: [DiskRate]?
+        package var BlkioDeviceReadIOps: [DiskRate]?
+        package var BlkioDeviceWriteIOps: [DiskRate]?
         package var CgroupParent: String?
         package var StorageOpt: [String: String]?
         package var VolumesFrom: [String]?
@@ -162,6 +172,8 @@ package struct ContainerBody: Sendable, Codable {
     package var Healthcheck: HealthConfig?
     package var ExposedPorts: [String: EmptyObject]?
     package var Volumes: [String: EmptyObject]?
+    /// True is the network `none`, whatever else the body names.
+    package var NetworkDisabled: Bool?
     package var HostConfig: Host?
     package var NetworkingConfig: Networking?
 

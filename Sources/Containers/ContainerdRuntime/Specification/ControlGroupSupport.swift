@@ -9,6 +9,7 @@ extension ControlGroupSupport {
     private static let sparesProcesses = has("/memory", ["memory.oom_control"])
     private static let weighsBlocks =
         has("/blkio", ["blkio.weight", "blkio.bfq.weight"]) || has("", ["io.weight", "io.bfq.weight"])
+    private static let throttlesDisks = has("/blkio", ["blkio.throttle.read_bps_device"]) || has("", ["io.max"])
 
     /// Whether some control group has one of the files: the root group lacks some that those below it have.
     private static func has(_ hierarchy: String, _ names: [String]) -> Bool {
@@ -24,6 +25,9 @@ extension ControlGroupSupport {
         if !hasSwappiness { request.standalone?.host?.swappiness = nil }
         if !sparesProcesses { request.standalone?.host?.isKeptWithoutMemory = nil }
         if !weighsBlocks { request.standalone?.host?.blockWeight = nil }
+        if let limits = request.standalone?.host?.diskLimits {
+            request.standalone?.host?.diskLimits = throttlesDisks ? limits.compactMap(\.resolved) : nil
+        }
         return request
     }
 
@@ -66,6 +70,18 @@ extension ControlGroupSupport {
             warnings.append(
                 "OOM killer is disabled for the container, but no memory limit is set, this can result in the system "
                     + "running out of resources.")
+        }
+        if host.diskLimits != nil, !throttlesDisks {
+            warnings.append("The limits on disks have no effect: this kernel cannot throttle block I/O.")
+        } else if let limit = host.diskLimits?.first(where: { $0.resolved == nil }) {
+            warnings.append("The limit on \(JSONString.quoted(limit.path)) has no effect: it is not a whole disk.")
+        }
+        if host.swapBytes > 0, !countsSwap {
+            warnings.append("MemorySwap has no effect: this kernel does not count swap. Only memory is limited.")
+        }
+        let profile = request.spec.privileges?.appArmor?.profile ?? ""
+        if !["", "unconfined"].contains(profile), !AppArmorLoader.isAvailable {
+            warnings.append("The AppArmor profile has no effect: this node lacks AppArmor or apparmor_parser.")
         }
         return warnings
     }

@@ -4,6 +4,7 @@ struct OCISpecification: Codable, Sendable {
     var process: Process
     var root: Root
     var hostname: String?
+    var annotations: [String: String]?
     var mounts: [Mount]
     var linux: Linux
 
@@ -117,7 +118,13 @@ struct OCISpecification: Codable, Sendable {
         var mems: String?
     }
 
-    struct BlockIO: Codable, Sendable { var weight: UInt16 }
+    struct BlockIO: Codable, Sendable {
+        var weight: UInt16?
+        var throttleReadBpsDevice: [Throttle]?
+        var throttleWriteBpsDevice: [Throttle]?
+        var throttleReadIOPSDevice: [Throttle]?
+        var throttleWriteIOPSDevice: [Throttle]?
+    }
 
     struct Pids: Codable, Sendable { var limit: Int64 }
 

@@ -17,7 +17,7 @@ extension OCISpecification.Resources {
                 limit: limit, reservation: reservation, swap: limitsSwap && limit != nil ? request.swapBytes : nil,
                 swappiness: swappiness, disableOOMKiller: host.isKeptWithoutMemory)
         }
-        blockIO = host.blockWeight.map { .init(weight: UInt16(clamping: $0)) }
+        blockIO = OCISpecification.BlockIO(of: host)
         cpu = OCISpecification.CPU(of: request)
         // To runc, 0 says nothing: what has been limited is without limit again by -1.
         if let count = request.limits?.pids, count != 0 { pids = .init(limit: max(count, -1)) }

@@ -65,7 +65,7 @@ struct SpecificationBuilder {
         return OCISpecification(
             process: process, root: .init(readonly: spec.readOnly == true ? true : nil),
             // Who shares this machine's name cannot be given another.
-            hostname: host.utsMode == "host" ? nil : hostname,
+            hostname: host.utsMode == "host" ? nil : hostname, annotations: host.annotations,
             mounts: mounts(), linux: linux(filter))
     }
 
