@@ -122,7 +122,7 @@ package enum SwarmCommand {
         let token = command.usesDaemon ? try BearerToken(environment: environment) : nil
         let client = try EngineClient(
             host: try host(for: command, global, environment, console), token: token,
-            traceParent: environment["TRACEPARENT"])
+            traceParent: environment["TRACEPARENT"], warn: { console.complain("WARNING: \($0.printable)") })
         if token != nil, let warning = BearerToken.exposure(on: client.host) { console.complain(warning) }
         let invocation = Invocation(
             path: path, flags: parsed, arguments: parsed.arguments, client: client, console: console,

@@ -25,10 +25,15 @@ package final class EngineClient: Sendable {
     let address: DialAddress
     private let relay: SSHRelay?
     private let http: HTTPClient
+    /// Receives the warnings of those of Docker's routes whose responses have no field for them.
+    private let warn: @Sendable (String) -> Void
 
     /// - Throws: `.invalidArgument` when a file of the host's TLS cannot be used.
-    package init(host: EngineHost, token: BearerToken? = nil, traceParent: String? = nil) throws(SwarmError) {
-        (self.host, self.token) = (host, token)
+    package init(
+        host: EngineHost, token: BearerToken? = nil, traceParent: String? = nil,
+        warn: @escaping @Sendable (String) -> Void = { _ in }
+    ) throws(SwarmError) {
+        (self.host, self.token, self.warn) = (host, token, warn)
         // The daemon validates it. Only a value that could make the request fail is left out here.
         self.traceParent = traceParent.flatMap { text in
             text.utf8.count <= 512 && text.utf8.allSatisfy { (0x21...0x7e).contains($0) } ? text : nil
@@ -136,6 +141,7 @@ package final class EngineClient: Sendable {
             throw unreachable(error)
         }
         guard (200...299).contains(response.status.code) else { throw try await refusal(response) }
+        if !path.hasPrefix("/swarmd/"), let warning = response.headers.first(name: "x-swarmd-warning") { warn(warning) }
         return response
     }
 

@@ -6,28 +6,12 @@ import SwarmNode
 
 /// `POST /containers/{id}/update`'s body: those of a container's settings that can change.
 struct ContainerUpdate: Decodable {
-    /// What no container of this node is limited in.
-    private struct Foreign: Decodable {
-        var CpuRealtimePeriod: Int64?
-        var CpuRealtimeRuntime: Int64?
-    }
-
     private var host: ContainerBody.Host
-    private var foreign: Foreign
 
-    init(from decoder: any Decoder) throws {
-        host = try ContainerBody.Host(from: decoder)
-        foreign = try Foreign(from: decoder)
-    }
+    init(from decoder: any Decoder) throws { host = try ContainerBody.Host(from: decoder) }
 
     /// - Throws: Docker's words for what no container can have.
-    func limits() throws(SwarmError) -> LimitChange {
-        guard (foreign.CpuRealtimePeriod ?? 0) == 0, (foreign.CpuRealtimeRuntime ?? 0) == 0 else {
-            throw SwarmError(
-                .invalidArgument, "limits of real-time scheduling are not supported by this node: leave them out")
-        }
-        return try LimitChange(host)
-    }
+    func limits() throws(SwarmError) -> LimitChange { try LimitChange(host) }
 
     /// - Returns: nil when it is to stay.
     func restartRule() throws(SwarmError) -> RestartRule? {

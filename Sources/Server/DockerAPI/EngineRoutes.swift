@@ -21,9 +21,11 @@ package struct EngineRoutes: Sendable {
     let node: any ControlPlane
     private let eventLines = EventLines()
 
+    /// `log` receives the warnings about fields without effect that Docker's client would not print.
     package static func router(
         _ node: any ControlPlane, metrics: PrometheusRegistry = .shared,
-        authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin
+        authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin,
+        log: @escaping @Sendable (_ route: String, _ warning: String) -> Void = { _, _ in }
     ) -> Router {
         var router = Router(
             versions: minimumVersion...maximumVersion, authenticate: authenticate,
@@ -42,6 +44,7 @@ package struct EngineRoutes: Sendable {
         routes.addImages(&router)
         routes.addVolumes(&router)
         BuildKitRefusal.add(to: &router)
+        FieldReview.add(to: &router, log: log)
         return router
     }
 

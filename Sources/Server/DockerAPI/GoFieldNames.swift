@@ -45,12 +45,26 @@ enum GoFieldNames {
         Tmpfs TmpfsOptions TotalCompletions TrustRoot Tty Type UID URL UTSMode Ulimits UnlockKey
         UpdateConfig UpdateStatus UpdatedAt User VNI Value Version VirtualIPs VolumeDriver VolumeOptions Volumes
         VolumesFrom Window Worker WorkingDir
+
+        ArgsEscaped BlkioDeviceReadBps BlkioDeviceReadIOps BlkioDeviceWriteBps BlkioDeviceWriteIOps BlkioWeightDevice
+        Capabilities Cgroup CheckDuplicate ClusterVolumeSpec ContainerIDFile Count CpuCount CpuPercent
+        CpuRealtimePeriod CpuRealtimeRuntime DNSNames Detach DeviceIDs EndpointID GlobalIPv6Address GlobalIPv6PrefixLen
+        GwPriority IOMaximumBandwidth IOMaximumIOps IPAddress IPPrefixLen IPv4Address IPv6Address IPv6Gateway
+        KernelMemory KernelMemoryTCP NetworkDisabled OnBuild Path PluginSpec Rate Shell SwapBytes Umask UsernsMode
+        auth email identitytoken password registrytoken serveraddress username
         """.split(whereSeparator: \.isWhitespace).map(String.init))
 
     private static let byLowercase = Dictionary(declared.sorted().map { ($0.lowercased(), $0) }) { first, _ in first }
 
     /// The name that a field is declared with; unknown ones stay as they are. Keys of maps are not fields.
-    static func declaredName(of written: String) -> String {
-        declared.contains(written) ? written : byLowercase[written.lowercased()] ?? written
+    ///
+    /// Services and containers spell two names differently, so `parent`, the enclosing field, decides for those.
+    static func declaredName(of written: String, in parent: @autoclosure () -> String? = nil) -> String {
+        let name = declared.contains(written) ? written : byLowercase[written.lowercased()] ?? written
+        switch name {
+        case "TTY", "Tty": return parent() == "ContainerSpec" ? "TTY" : "Tty"
+        case "NanoCPUs", "NanoCpus": return ["Limits", "Reservations"].contains(parent()) ? "NanoCPUs" : "NanoCpus"
+        default: return name
+        }
     }
 }

@@ -26,9 +26,12 @@ extension Request {
         do {
             let decoder = JSONDecoder()
             decoder.keyDecodingStrategy = .custom { path in
-                AnyKey(stringValue: GoFieldNames.declaredName(of: path.last?.stringValue ?? ""))
+                let written = path.last?.stringValue ?? ""
+                return AnyKey(GoFieldNames.declaredName(of: written, in: path.dropLast().last?.stringValue))
             }
-            return try decoder.decode(Value.self, from: Data(bytes))
+            let value = try decoder.decode(Value.self, from: Data(bytes))
+            try FieldReview.check(body: bytes)
+            return value
         } catch let error as DecodingError {
             if case .dataCorrupted(let context) = error, context.codingPath.isEmpty,
                 let words = JSONFault.words(for: bytes)

@@ -159,6 +159,13 @@ done
 echo '{}' >"$CLUSTER_DIR/none.json"
 one run --rm --security-opt seccomp="$CLUSTER_DIR/none.json" --security-opt no-new-privileges:false busybox:latest mkdir /x
 one run --rm --security-opt label=type:svirt_apache_t busybox:latest true || fail "a label of SELinux is not ignored"
+# Fields without effect are named, and the client's own defaults are not.
+is "warnings about a plain container" "" "$(one run --rm busybox:latest true 2>&1)"
+one run --rm --cpu-rt-period 1000 busybox:latest true >/tmp/out.$$ 2>&1
+grep -qF "HostConfig.CpuRealtimePeriod has no effect" /tmp/out.$$ || fail "no warning: $(cat /tmp/out.$$)"
+cluster ctl 1 swarm update --max-snapshots 2 >/tmp/out.$$ 2>&1
+grep -qF "WARNING: Raft.KeepOldSnapshots has no effect" /tmp/out.$$ || fail "no warning: $(cat /tmp/out.$$)"
+cluster ctl 1 swarm update --max-snapshots 0 >/dev/null
 # A filter that was asked for holds for privileged containers, too.
 refused 'Operation not permitted' one run --rm --privileged --security-opt seccomp="$CLUSTER_DIR/filter.json" busybox:latest mkdir /x
 

@@ -1,5 +1,6 @@
 import DockerAPI
 import EngineHTTP
+import Logging
 import ServiceLifecycle
 import SwarmCore
 
@@ -42,7 +43,13 @@ struct APIServer: Service {
     @NodeLoop static func router(
         _ api: NodeAPI, authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin
     ) -> Router {
-        var router = EngineRoutes.router(api, authenticate: authenticate)
+        let logger = api.node.context.logger
+        var router = EngineRoutes.router(
+            api, authenticate: authenticate,
+            log: { route, text in
+                logger.warning(
+                    "a request has fields without effect", metadata: ["route": "\(route)", "fields": "\(text)"])
+            })
         FeatureRoute.add(to: &router, api)
         AccessRoutes(api).add(to: &router)
         for feature in api.node.features { feature.addRoutes(to: &router, api) }

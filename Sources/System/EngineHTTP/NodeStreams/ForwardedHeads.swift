@@ -54,6 +54,7 @@ struct ForwardedResponseHead: Codable, Sendable {
     /// A compromised worker must not set cookies, redirect, or serve a page under a manager's address.
     private static let passedHeaders = [
         "Content-Type", "Connection", "Upgrade", "Sec-WebSocket-Accept", "X-Docker-Container-Path-Stat",
+        "X-Swarmd-Warning",
     ]
     private static let passedTypes: Set<String> = [
         "application/json", "application/x-tar", "application/octet-stream", "application/vnd.docker.raw-stream",
