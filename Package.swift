@@ -79,6 +79,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
         Module("Ports", .pure, ["SwarmModel"]),
         Module("GoTemplate", .pure, ["SwarmCore"]),
+        Module("YAML", .pure, ["SwarmCore"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
     ],
@@ -164,7 +165,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CDashboard"], [logging]),
     ],
     .client: [
-        Module("Compose", .pure, ["BuildPlanning"]),
+        Module("Compose", .pure, ["BuildPlanning", "YAML"]),
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
         Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP]),
         Module("swarmctl", .executable, ["SwarmCLI"]),
@@ -195,7 +196,7 @@ for module in modules {
 }
 
 /// Every other module has a test target of its name. These have no logic of their own, or are tested through their users.
-let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient"]
+let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient", "YAML"]
 /// What a module's tests import beyond what the module does.
 let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]
 

@@ -1,13 +1,14 @@
+// A stack file is a tree of `Value`s, so whoever uses this module needs that one too.
+@_exported public import YAML
+
 /// Bounds on what a stack file may ask of the loader; each refusal names the bound.
 package enum StackLimits {
     /// Of one file.
-    package static let fileBytesMax = 4 << 20
+    package static let fileBytesMax = YAMLLimits.fileBytesMax
     /// Of all files together. A YAML file counts each time that it is included, a file of variables once.
     package static let totalBytesMax = 16 << 20
-    /// Of one file, not counting keys, after its aliases are put in; a "billion laughs" file ends here.
-    package static let valuesMax = 200_000
     /// Of collections within collections.
-    package static let depthMax = 100
+    package static let depthMax = YAMLLimits.depthMax
     /// Of different files that `-c`, `include`, `extends`, `env_file` and `label_file` name.
     package static let filesMax = 10_000
     /// Of the times that a file is included.

@@ -1,8 +1,8 @@
 import SwarmCore
 
 /// What an unquoted scalar stands for, by go-yaml's rules, which are YAML 1.2's with some of 1.1's numbers.
-enum PlainScalar {
-    static func resolve(_ text: String) -> Value.Content {
+package enum PlainScalar {
+    package static func resolve(_ text: String) -> Value.Content {
         switch text {
         case "", "~", "null", "Null", "NULL": return .null
         case "true", "True", "TRUE": return .bool(true)
@@ -21,7 +21,7 @@ enum PlainScalar {
     private static func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
 
     /// Decimal, `0x`, `0o`, `0b`, and octal by a leading zero; underscores between digits are passed over.
-    static func integer(_ text: String) -> Int128? {
+    package static func integer(_ text: String) -> Int128? {
         var digits = Array(text.utf8.filter { $0 != UInt8(ascii: "_") })
         let isNegative = digits.first == UInt8(ascii: "-")
         if isNegative || digits.first == UInt8(ascii: "+") { digits.removeFirst() }
@@ -48,7 +48,7 @@ enum PlainScalar {
     }
 
     /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`.
-    static func float(_ text: String) -> Double? {
+    package static func float(_ text: String) -> Double? {
         let bytes = Array(text.utf8.filter { $0 != UInt8(ascii: "_") })
         var index = 0
         func at(_ index: Int) -> UInt8 { index < bytes.count ? bytes[index] : 0 }

@@ -32,6 +32,10 @@ package struct Value: Sendable {
         package var key: String
         package var keyPosition: Position
         package var value: Value
+
+        package init(key: String, keyPosition: Position, value: Value) {
+            (self.key, self.keyPosition, self.value) = (key, keyPosition, value)
+        }
     }
 
     /// What the Compose Specification lets a later file say about an earlier file's value.
@@ -41,7 +45,7 @@ package struct Value: Sendable {
     package var position: Position
     package var directive: Directive?
     /// An unquoted number or boolean as it was written, if that differs from `text`: `1.10`, `007`, `True`.
-    var spelling: String?
+    package var spelling: String?
 
     package init(_ content: Content, at position: Position, directive: Directive? = nil) {
         (self.content, self.position, self.directive) = (content, position, directive)
@@ -149,9 +153,9 @@ extension Value {
 }
 
 /// Numbers in Go's shortest form.
-enum GoNumber {
+package enum GoNumber {
     /// As `strconv.FormatFloat(x, 'g', -1, 64)`: `1.5`, `1e+06`, `1.5e-07`.
-    static func format(_ number: Double) -> String {
+    package static func format(_ number: Double) -> String {
         if number.isNaN { return "NaN" }
         if number.isInfinite { return number < 0 ? "-Inf" : "+Inf" }
         let (digits, exponent) = decimal(number.magnitude)

@@ -1,9 +1,9 @@
 import SwarmCore
 
 /// Why a text is not YAML, or not YAML that a stack file may hold.
-struct YAMLProblem: Error {
-    var position: Position
-    var message: String
+package struct YAMLProblem: Error {
+    package var position: Position
+    package var message: String
 }
 
 /// Reads the first document of a YAML 1.2 text into a tree of values with their places.
@@ -11,7 +11,7 @@ struct YAMLProblem: Error {
 /// Written for this module rather than taken from a library: it bounds depth and alias expansion while it reads,
 /// keeps the place of keys, needs neither Foundation nor C, and follows the go-yaml library where YAML leaves a
 /// choice, because that is what Docker reads with. Keys are strings.
-struct YAMLReader {
+package struct YAMLReader {
     let file: String
     let bytes: [UInt8]
     var index = 0
@@ -19,23 +19,23 @@ struct YAMLReader {
     /// In scalars, from 0.
     var column = 0
     var depth = 0
-    var valueCount = 0
+    package var valueCount = 0
     /// How many flow collections are open.
     var flowDepth = 0
     /// Whether the innermost flow collection is a sequence.
     var isInFlowSequence = false
     var anchors: [String: (value: Value, size: Int)] = [:]
-    var duplicates: [YAMLProblem] = []
+    package var duplicates: [YAMLProblem] = []
     /// Whether a mapping may have several `<<` keys, as docker-compose 1 allows.
     let allowsRepeatedMerges: Bool
-    var warnings: [YAMLProblem] = []
+    package var warnings: [YAMLProblem] = []
 
     private init(file: String, bytes: [UInt8], allowsRepeatedMerges: Bool) {
         (self.file, self.bytes, self.allowsRepeatedMerges) = (file, bytes, allowsRepeatedMerges)
     }
 
     /// The first document, nil when there is none but comments; and keys that stand twice in one mapping.
-    static func read(
+    package static func read(
         _ bytes: [UInt8], file: String
     ) throws(YAMLProblem) -> (document: Value?, duplicates: [YAMLProblem]) {
         let (document, reader) = try parse(bytes, file: file, allowsRepeatedMerges: false)
@@ -43,13 +43,13 @@ struct YAMLReader {
     }
 
     /// The first document, and the reader with the duplicates and warnings that it collected.
-    static func parse(
+    package static func parse(
         _ bytes: [UInt8], file: String, allowsRepeatedMerges: Bool
     ) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
-        guard bytes.count <= StackLimits.fileBytesMax else {
+        guard bytes.count <= YAMLLimits.fileBytesMax else {
             throw YAMLProblem(
                 position: Position(file: file),
-                message: "the file has \(bytes.count) bytes; at most \(StackLimits.fileBytesMax) are read")
+                message: "the file has \(bytes.count) bytes; at most \(YAMLLimits.fileBytesMax) are read")
         }
         let source = UserText(bytes, name: file)
         let text: [UInt8] = Array(source.text.utf8)
@@ -221,9 +221,9 @@ struct YAMLReader {
 
     private mutating func count(_ count: Int, at position: Position) throws(YAMLProblem) {
         valueCount += count
-        guard valueCount <= StackLimits.valuesMax else {
+        guard valueCount <= YAMLLimits.valuesMax else {
             throw problem(
-                "the file holds more than \(StackLimits.valuesMax) values once its aliases are expanded", at: position
+                "the file holds more than \(YAMLLimits.valuesMax) values once its aliases are expanded", at: position
             )
         }
     }
@@ -234,8 +234,8 @@ struct YAMLReader {
     }
 
     private func checkDepth(_ depth: Int) throws(YAMLProblem) {
-        guard depth <= StackLimits.depthMax else {
-            throw problem("exceeded max depth: collections are nested more than \(StackLimits.depthMax) deep")
+        guard depth <= YAMLLimits.depthMax else {
+            throw problem("exceeded max depth: collections are nested more than \(YAMLLimits.depthMax) deep")
         }
     }
 
