@@ -106,13 +106,14 @@ let areas: KeyValuePairs<Area, [Module]> = [
     .containers: [
         Module("Execution", .pure, ["SwarmModel"]),
         Module("LogGathering", .pure, ["Ports"]),
+        Module("CDI", .pure, ["SwarmModel", "YAML"]),
         Module(
             "RegistryClient", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"],
             nio + [nioHTTP, nioSSL, httpClient, logging]),
         Module("ContainerdAPI", .adapter, [], grpc),
         Module(
             "ContainerdRuntime", .adapter,
-            ["Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib"],
+            ["Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib", "CDI"],
             grpc + nio + [
                 nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque,
                 // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.

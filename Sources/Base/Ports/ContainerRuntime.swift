@@ -20,7 +20,7 @@ package protocol TaskLogs: Sendable {
 ///
 /// What an agent does may be repeated: creating what exists, stopping what has stopped and removing what is gone
 /// succeed.
-package protocol ContainerRuntime: TaskLogs {
+package protocol ContainerRuntime: TaskLogs, DeviceSource {
     /// Makes the image present on this node; a digest-pinned image that is present costs one look-up.
     /// - Throws: `.notFound("No such image: x:latest")`, `.unauthenticated`, `.resourceExhausted`, `.unavailable`.
     func ensureImage(_ reference: String, registryAuth: String?) async throws(SwarmError)

@@ -24,6 +24,11 @@ package struct HostSettings: Sendable, Equatable, Codable {
     package var devices: [DeviceMapping] = []
     /// `--device-cgroup-rule` as asked for, such as `c 10:200 rwm`.
     package var deviceRules: [String] = []
+    /// The CDI devices that it asks for, and a standalone container's requests for them, to be shown.
+    package var deviceClaims: [DeviceClaim]?
+    package var deviceRequests: [DeviceRequest]?
+    /// The CDI devices that the scheduler gave to a task, which gets no others. Nil for a standalone container.
+    package var reservedDevices: [String]?
     package var links: [ContainerLink] = []
     /// `--volumes-from` as asked for, to be shown.
     package var volumesFrom: [String] = []

@@ -5,6 +5,12 @@ package struct GenericPool: Sendable, Equatable {
     private var counts: [String: Int64] = [:]
     /// In the order in which the node offers them.
     private var names: [String: [String]] = [:]
+    private var devices: [OfferedDevice] = []
+
+    package init(of node: NodeDescription) {
+        self.init(node.resources)
+        devices = node.devices ?? []
+    }
 
     package init(_ offer: Resources) {
         counts = offer.genericCounts
@@ -18,7 +24,9 @@ package struct GenericPool: Sendable, Equatable {
     /// Whether what a task was given is here: of a named kind these very names.
     package func holds(_ given: [GenericResource]) -> Bool {
         given.allSatisfy { resource in
-            if let named = resource.named { return names[named.kind]?.contains(named.value) == true }
+            if let named = resource.named {
+                return units(of: named).allSatisfy { names[named.kind]?.contains($0) == true }
+            }
             guard let discrete = resource.discrete else { return true }
             return names[discrete.kind] == nil && (counts[discrete.kind] ?? 0) >= discrete.value
         }
@@ -46,8 +54,9 @@ package struct GenericPool: Sendable, Equatable {
         for resource in given {
             if let discrete = resource.discrete { take(discrete.value, of: discrete.kind) }
             guard let named = resource.named else { continue }
-            take(1, of: named.kind)
-            names[named.kind]?.removeAll { $0 == named.value }
+            let units: [String] = units(of: named)
+            take(Int64(units.count), of: named.kind)
+            names[named.kind]?.removeAll(where: units.contains)
         }
     }
 
@@ -56,9 +65,34 @@ package struct GenericPool: Sendable, Equatable {
         for resource in given {
             if let discrete = resource.discrete { take(-discrete.value, of: discrete.kind) }
             guard let named = resource.named else { continue }
-            take(-1, of: named.kind)
-            names[named.kind]?.insert(named.value, at: 0)
+            let units: [String] = units(of: named)
+            take(-Int64(units.count), of: named.kind)
+            names[named.kind] = names[named.kind].map { units + $0.filter { !units.contains($0) } }
         }
+    }
+
+    /// Takes out CDI devices together with counted resources, which may be of the same kinds.
+    /// - Returns: nil, and takes nothing, unless all of it is there.
+    package mutating func claim(_ wanted: [DeviceClaim], and counted: [String: Int64]) -> [GenericResource]? {
+        let kinds: Set<String> = Set(devices.map(\.kind))
+        let others: [String: Int64] = counted.filter { !kinds.contains($0.key) }
+        var claims: [DeviceClaim] = wanted
+        for (kind, count) in counted where kinds.contains(kind) && count > 0 {
+            guard let claim = try? DeviceClaim("\(kind):\(count)") else { return nil }
+            claims.append(claim)
+        }
+        let free: [NamedGenericResource] = kinds.sorted().flatMap { kind in
+            (names[kind] ?? []).map { NamedGenericResource(kind: kind, value: $0) }
+        }
+        guard holds(others), let chosen = devices.choose(claims, from: free) else { return nil }
+        let given: [GenericResource] = chosen.map { GenericResource(named: $0) }
+        take(given)
+        return given + (claim(others) ?? [])
+    }
+
+    /// A device that a task holds may since have become an alias, or have been divided.
+    private func units(of named: NamedGenericResource) -> [String] {
+        devices.first { $0.name == named.value && $0.kind == named.kind }?.units ?? [named.value]
     }
 
     private mutating func take(_ count: Int64, of kind: String) {
@@ -73,13 +107,20 @@ extension SwarmTask {
             pool.take(held)
             return held
         }
-        return pool.claim(spec.reservedResources.genericCounts)
+        let (claims, counted): ([DeviceClaim], [String: Int64]) = (deviceClaims, spec.reservedResources.genericCounts)
+        return claims.isEmpty ? pool.claim(counted) : pool.claim(claims, and: counted)
     }
 
     /// `DOCKER_RESOURCE_<KIND>=…`: the names that the task was given, or how many it may use.
     package var genericEnvironment: [String] {
         var values: [String: [String]] = [:]
         for resource in genericResources ?? [] {
+            // A CDI device brings its own variables.
+            if let named = resource.named, devices?.contains(named.qualifiedName) == true,
+                spec.reservedResources.genericCounts[named.kind] == nil
+            {
+                continue
+            }
             if let named = resource.named { values[named.kind.uppercased(), default: []].append(named.value) }
             if let discrete = resource.discrete {
                 values[discrete.kind.uppercased(), default: []].append(String(discrete.value))

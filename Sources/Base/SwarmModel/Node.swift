@@ -98,6 +98,8 @@ package struct NodeDescription: Sendable, Hashable, Codable {
     package var tlsInfo: TLSInfo
     /// Ours, hidden from clients. A new description has this build's level; see ``featureLevel``.
     package var reportedFeatureLevel: FeatureLevel? = .newest
+    /// Ours, hidden from clients: every name of the CDI devices among the generic resources.
+    package var devices: [OfferedDevice]?
 
     package init(
         hostname: String? = nil, platform: Platform = Platform(), resources: Resources = Resources(),
@@ -112,7 +114,7 @@ package struct NodeDescription: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case hostname = "Hostname", platform = "Platform", resources = "Resources", engine = "Engine",
-            tlsInfo = "TLSInfo", reportedFeatureLevel = "FeatureLevel"
+            tlsInfo = "TLSInfo", reportedFeatureLevel = "FeatureLevel", devices = "Devices"
     }
 }
 

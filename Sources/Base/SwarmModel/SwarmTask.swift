@@ -180,6 +180,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var replacement: TaskReplacement?
     /// The container's paths whose storage other tasks of the service may write to at the same time.
     package var sharedPaths: [String]?
+    /// The CDI devices among its generic resources, as `vendor.com/class=name`.
+    package var devices: [String]?
     /// The copies of its tracked volumes that the task must find on its node.
     package var volumeClaims: [VolumeClaim]?
     package var volumeWait: VolumeWait?
@@ -230,7 +232,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
             move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
-            volumeWait = "VolumeWait"
+            volumeWait = "VolumeWait", devices = "Devices"
     }
 
     package var uniqueName: String? { nil }

@@ -71,6 +71,7 @@ package struct AdmissionCheck {
             if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
             found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: spec)
             found += RuntimeCheck(store: store).violations(of: spec, policy: policy, stack: stack)
+            found += DeviceCheck.violations(of: spec, in: store)
         }
         found += QuotaResource.allCases.filter { $0.quota(in: policy) != nil }.compactMap { $0.missingLimit(in: spec) }
         let isScaleDown = !found.isEmpty && old.map { Self.isScaleDown(from: $0, to: spec) } == true

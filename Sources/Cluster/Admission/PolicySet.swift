@@ -59,9 +59,9 @@ package struct EffectivePolicy: Sendable {
         case .always: return .enforce
         case .isolation: return isCallerLimited ? .enforce : level >= .baseline ? mode : nil
         case .level(let first):
-            let isLifted = own?.level == .privileged || own?.allowed?.contains(rule) == true
+            let isLifted = own?.level == .privileged || own?.allowed?.contains(where: rule.isCovered) == true
             if isCallerLimited, first == .baseline, !isLifted { return .enforce }
-            return level >= first && !allowed.contains(rule) ? mode : nil
+            return level >= first && !allowed.contains(where: rule.isCovered) ? mode : nil
         }
     }
 

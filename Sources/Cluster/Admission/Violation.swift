@@ -1,6 +1,7 @@
 /// One thing that admission checks. Messages and policies name a rule by its raw value.
 package enum AdmissionRule: String, Sendable, Codable, CaseIterable {
     case privileged, devices, capabilities, sysctls, ulimits, runtime, subnet, alias
+    case cdiDevices = "cdi-devices"
     case hostPath = "host-path"
     case volumeOptions = "volume-options"
     case networkVolume = "network-volume"

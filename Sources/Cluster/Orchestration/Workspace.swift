@@ -164,11 +164,14 @@ struct Workspace<Generator: RandomNumberGenerator> {
             // Of a node that has not yet described itself nothing is known.
             guard node.spec.availability == "active", var nanoCPUs = offer.nanoCPUs else { return }
             var memory = offer.memoryBytes ?? 0
-            var generic = GenericPool(offer)
+            var generic = GenericPool(of: node.description)
             var tasks: [SwarmTask] = []
             store.forEachTask(onNode: node.id) { task in
+                if task.isWaitingStandby, task.devices != nil, !generic.holds(task.genericResources ?? []) {
+                    unfit.insert(task.id)
+                }
                 guard task.isCurrent, !task.isStopped, task.status.state >= .assigned, !task.isStandby,
-                    task.spec.resources?.reservations != nil
+                    task.spec.resources?.reservations != nil || task.devices != nil
                 else { return }
                 tasks.append(task)
             }

@@ -99,6 +99,7 @@ struct AntiAffinityFilter: NodeFilter {
 /// They are properties and not a list, so that the compiler can inline them: they run for each node and service.
 struct FilterChain {
     private var resources = ResourceFilter()
+    private var devices = DeviceFilter()
     private var plugins = PluginFilter()
     private var constraints = ConstraintFilter()
     private var platforms = PlatformFilter()
@@ -115,7 +116,8 @@ struct FilterChain {
             case .availability, .slotNode: break
             case .nanoCPUs(let amount): resources.nanoCPUs = amount
             case .memory(let amount): resources.memory = amount
-            case .generic(let kind, let count): resources.generic[kind] = count
+            case .generic(let kind, let count): (resources.generic[kind], devices.counted[kind]) = (count, count)
+            case .devices(let claims): devices.claims = claims
             case .plugin(let plugin): plugins.plugins.append(plugin)
             case .constraint(let text): constraints.constraints.append(try? PlacementConstraint(text))
             case .platform(let wanted): platforms.platforms = wanted
@@ -135,6 +137,7 @@ struct FilterChain {
 
     func refusal(ifAvailable node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Refusal? {
         if !resources.accepts(node, ledger, tally) { return .resources }
+        if !devices.accepts(node, ledger, tally) { return .devices }
         if !plugins.accepts(node, ledger, tally) { return .plugin }
         if !constraints.accepts(node, ledger, tally) { return .constraints }
         if !platforms.accepts(node, ledger, tally) { return .platform }
@@ -148,6 +151,7 @@ struct FilterChain {
     /// For a node that has passed all filters earlier in this pass: runs only those that more tasks can make fail.
     func refusal(afterFilling node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Refusal? {
         if !resources.accepts(node, ledger, tally) { return .resources }
+        if !devices.accepts(node, ledger, tally) { return .devices }
         if !hostPorts.accepts(node, ledger, tally) { return .hostPort }
         if !replicas.accepts(node, ledger, tally) { return .maxReplicas }
         return antiAffinity.accepts(node, ledger, tally) ? nil : .avoid

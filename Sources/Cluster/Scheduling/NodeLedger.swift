@@ -27,7 +27,7 @@ struct NodeLedger {
         offeredNanoCPUs = nodes.map { $0.description.resources.nanoCPUs ?? 0 }
         offeredMemory = nodes.map { $0.description.resources.memoryBytes ?? 0 }
         (freeNanoCPUs, freeMemory) = (offeredNanoCPUs, offeredMemory)
-        freeGeneric = nodes.map { GenericPool($0.description.resources) }
+        freeGeneric = nodes.map { GenericPool(of: $0.description) }
         totals = nodes.map { _ in 0 }
         isAvailable = nodes.map {
             $0.status.state == "ready" && $0.spec.availability == "active" && !$0.description.isRuntimeUnresponsive
@@ -51,9 +51,9 @@ struct NodeLedger {
         if let reserved = task.spec.resources?.reservations {
             freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(reserved.nanoCPUs ?? 0)
             freeMemory[position] = freeMemory[position].saturatingSubtract(reserved.memoryBytes ?? 0)
-            if reserved.genericResources?.isEmpty == false {
-                given = task.takeGenericResources(from: &freeGeneric[position])
-            }
+        }
+        if task.spec.resources?.reservations?.genericResources?.isEmpty == false || !task.deviceClaims.isEmpty {
+            given = task.takeGenericResources(from: &freeGeneric[position])
         }
         if task.endpoint?.ports?.isEmpty == false || task.endpoint?.spec.ports?.isEmpty == false {
             hostPorts[position].formUnion(task.fixedHostPorts)
@@ -72,7 +72,7 @@ struct NodeLedger {
             ledger.freeNanoCPUs[position] = ledger.freeNanoCPUs[position].saturatingSubtract(-(reserved.nanoCPUs ?? 0))
             ledger.freeMemory[position] = ledger.freeMemory[position].saturatingSubtract(-(reserved.memoryBytes ?? 0))
             // A device that the node no longer offers is not handed on.
-            let offered = GenericPool(nodes[position].description.resources)
+            let offered = GenericPool(of: nodes[position].description)
             ledger.freeGeneric[position].release((task.genericResources ?? []).filter { offered.holds([$0]) })
             ledger.hostPorts[position].subtract(task.fixedHostPorts)
             ledger.totals[position] -= 1

@@ -64,7 +64,10 @@ package struct NodeSurvey {
         case .memory: return max(ledger.freeMemory[position], 0)
         case .generic(let kind, _):
             let offered = ledger.nodes[position].description.resources.genericCounts[kind] ?? 0
-            let held = holders(on: node).map { $0.spec.reservedResources.genericCounts[kind] ?? 0 }
+            let held = holders(on: node).map { task in
+                let given = Resources(genericResources: task.genericResources).genericCounts[kind]
+                return given ?? task.spec.reservedResources.genericCounts[kind] ?? 0
+            }
             return max(held.reduce(offered) { $0.saturatingSubtract($1) }, 0)
         default: return nil
         }

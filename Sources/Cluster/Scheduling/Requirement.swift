@@ -8,6 +8,7 @@ package enum Requirement: Sendable, Hashable {
     case nanoCPUs(Int64)
     case memory(Int64)
     case generic(kind: String, count: Int64)
+    case devices([DeviceClaim])
     case plugin(EnginePlugin)
     case runtime(String)
     case constraint(String)
@@ -26,7 +27,7 @@ package enum Requirement: Sendable, Hashable {
     /// Whether the node's other tasks decide it.
     package var dependsOnOtherTasks: Bool {
         switch self {
-        case .nanoCPUs, .memory, .generic, .hostPort, .maxReplicas, .with, .avoid, .alone: true
+        case .nanoCPUs, .memory, .generic, .devices, .hostPort, .maxReplicas, .with, .avoid, .alone: true
         case .availability, .plugin, .runtime, .constraint, .platform, .slotNode: false
         }
     }
@@ -38,6 +39,7 @@ package enum Requirement: Sendable, Hashable {
         if let amount = reserved.nanoCPUs, amount > 0 { found.append(.nanoCPUs(amount)) }
         if let amount = reserved.memoryBytes, amount > 0 { found.append(.memory(amount)) }
         found += reserved.genericCounts.sorted { $0.key < $1.key }.map { .generic(kind: $0.key, count: $0.value) }
+        if case let claims = task.deviceClaims, !claims.isEmpty { found.append(.devices(claims)) }
         let volumes = (spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig?.name)
             .map { $0.hasSuffix(":latest") ? String($0.dropLast(":latest".count)) : $0 }
         let plugins =
@@ -59,6 +61,7 @@ package enum Requirement: Sendable, Hashable {
 /// Why a node does not take a task. Docker's reasons come first, in the order in which Docker checks.
 enum Refusal: Int, Hashable, Comparable {
     case notAvailable, resources, plugin, constraints, platform, hostPort, maxReplicas, runtime, with, avoid
+    case devices
 
     static func < (left: Refusal, right: Refusal) -> Bool { left.rawValue < right.rawValue }
 
@@ -67,6 +70,7 @@ enum Refusal: Int, Hashable, Comparable {
         return switch self {
         case .notAvailable: "\(nodes) not available for new tasks"
         case .resources: "insufficient resources on \(nodes)"
+        case .devices: "devices missing or reserved on \(nodes)"
         case .plugin: "missing plugin on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .platform: "unsupported platform on \(nodes)"

@@ -85,6 +85,7 @@ package struct Scheduler {
                     task.genericResources = task.takeGenericResources(from: &pool)
                 }
                 task.genericResources = ledger.add(task, at: position)
+                task.noteDevices(on: ledger.nodes[position])
             case .waits(let reason, let wait):
                 guard task.status.err != reason || task.volumeWait != wait else { continue }
                 (task.status.err, task.volumeWait) = (reason, wait)

@@ -158,7 +158,7 @@ struct ServicePlacer {
                 return .waits(volumes.message("is moving to a node that is not available"), .temporary)
             }
             guard let refusal = refusal(of: task, at: position, filters, ledger) else { return .node(position) }
-            let lacksRoom = [.resources, .hostPort, .maxReplicas].contains(refusal)
+            let lacksRoom = [.resources, .devices, .hostPort, .maxReplicas].contains(refusal)
             let isFreeing = lacksRoom && Self.hasStoppingTask(on: node, store)
             let cause = "is moving to \(ledger.nodes[position].displayName), but: \(refusal.text(1))"
             return .waits(volumes.message(cause), isFreeing ? .temporary : .needsMove)
@@ -205,7 +205,7 @@ struct ServicePlacer {
             let isExcluded = filters.refusal(ifAvailable: position, ledger, tally) == .constraints
             guard node.spec.availability == "active", !node.hasLost(task), !isExcluded else { return nil }
             return waits("which is not available; drain that node to start without them")
-        case .resources, .hostPort, .maxReplicas:
+        case .resources, .devices, .hostPort, .maxReplicas:
             let isFreeing = ledger.standbyNodes.contains(position) || Self.hasStoppingTask(on: node.id, store)
             if isFreeing { return waits("where another task is about to stop") }
             let startsFirst = !task.isStandby && history.servingNode(of: task) == node.id

@@ -21,7 +21,7 @@ package struct NodeBooking: Sendable, Equatable {
         let ports: [PortConfig] = task.endpoint?.ports ?? task.endpoint?.spec.ports ?? []
         tasks = task.desiredState <= .complete ? 1 : 0
         if Self.summable.contains(cpus), Self.summable.contains(memory), reserved?.genericResources?.isEmpty != false,
-            !ports.contains(where: \.isHostMode)
+            task.genericResources == nil, !ports.contains(where: \.isHostMode)
         {
             (nanoCPUs, memoryBytes) = (cpus, memory)
         } else {

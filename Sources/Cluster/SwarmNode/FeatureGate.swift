@@ -9,10 +9,10 @@ extension ControlRequest {
     /// their first use, and from then on the swarm admits no node of a lower level.
     package func requiredFeatures(in store: ObjectStore) -> [Feature] {
         switch self {
-        case .createService(let spec, _): spec.requiredFeatures(replacing: nil)
+        case .createService(let spec, _): spec.requiredFeatures(replacing: nil, in: store)
         case .updateService(let id, _, let spec, let options):
             (options.rollback ? store.services[id]?.previousSpec : spec)?
-                .requiredFeatures(replacing: store.services[id]?.spec) ?? []
+                .requiredFeatures(replacing: store.services[id]?.spec, in: store) ?? []
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
         case .resource(let request): [request.feature]
@@ -42,6 +42,9 @@ extension ResourceRequest {
         if kind == StackPolicy.kind, policy?.allowed?.contains(.metricsQuery) == true {
             return Feature("the rule \(AdmissionRule.metricsQuery.rawValue)", level: .automation)
         }
+        if kind == StackPolicy.kind, policy?.allowed?.contains(.cdiDevices) == true {
+            return Feature("the rule \(AdmissionRule.cdiDevices.rawValue)", level: .devices)
+        }
         return Feature(subject, level: Self.securityKinds.contains(kind) ? .security : .extensions)
     }
 
@@ -54,6 +57,15 @@ extension ResourceRequest {
 }
 
 extension ServiceSpec {
+    /// Also those that depend on what the nodes offer.
+    fileprivate func requiredFeatures(replacing old: ServiceSpec?, in store: ObjectStore) -> [Feature] {
+        let kinds: [String] = taskTemplate.reservedResources.genericCounts.keys.sorted().filter { kind in
+            old?.taskTemplate.reservedResources.genericCounts[kind] == nil
+                && store.nodes.count { $0.description.offersDevices(ofKind: kind) } > 0
+        }
+        return requiredFeatures(replacing: old) + kinds.map { Feature("the CDI devices \($0)", level: .devices) }
+    }
+
     /// Labels that the stored service has already do not count, so it can be updated during an upgrade.
     package func requiredFeatures(replacing old: ServiceSpec?) -> [Feature] {
         (labels ?? [:]).filter { old?.labels?[$0.key] != $0.value }.keys.sorted().compactMap { key in

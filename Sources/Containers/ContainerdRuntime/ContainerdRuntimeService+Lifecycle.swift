@@ -36,6 +36,7 @@ extension ContainerdRuntimeService {
     private func make(_ request: ContainerRequest) async throws(SwarmError) {
         let runtime: NodeRuntimes.Runtime = try runtime(for: request)
         let image = try await images.use(request.image)
+        let edits = try await deviceEdits(for: request.host)
         let directory = directory(of: request.id)
         let healthcheck = HealthConfig.merged(
             task: request.spec.healthcheck, image: image.configuration.healthcheck)
@@ -58,7 +59,7 @@ extension ContainerdRuntimeService {
             } catch { throw RequestCheck.startFailure(error.message, underlying: error) }
             try mounts.writeMarkerFiles()
             let resolved = try await taskMounts(planned, of: request, lower: mounts.lowerDirectories)
-            let specification = try SpecificationBuilder(
+            var specification = try SpecificationBuilder(
                 request: ControlGroupSupport.supported(request), image: image.configuration, user: user,
                 cgroupParent: configuration.cgroupParent,
                 directory: directory, usesCgroupV2: Self.usesCgroupV2,
@@ -77,6 +78,8 @@ extension ContainerdRuntimeService {
                 stopSignal: request.spec.stopSignal ?? image.configuration.stopSignal ?? "SIGTERM",
                 createdAt: Timestamp(nanoseconds: ImageService.wallClock()), spec: request.spec)
             record.anonymousVolumes = anonymous
+            if edits != nil, request.standalone != nil { record.deviceBaseline = specification.baseline }
+            if let edits { try specification.apply(edits) }
             record.process = specification.process
             record.imageDirectory = image.configuration.workingDir
             record.imagePorts = (image.configuration.exposedPorts ?? [:]).keys.sorted()

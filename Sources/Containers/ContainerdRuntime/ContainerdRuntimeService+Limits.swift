@@ -52,7 +52,21 @@ extension ContainerdRuntimeService {
 
     /// In containerd's record, from which every start makes the process, and in ours.
     private func keepLimits(of request: ContainerRequest) async throws(SwarmError) {
-        let id = request.id
+        try await changeSpecification(of: request.id) {
+            $0.linux.resources = OCISpecification.Resources(
+                of: request, devices: $0.linux.resources.devices, limitsSwap: ControlGroupSupport.countsSwap)
+        }
+        try changeRecord(of: request.id) { $0.takeLimits(of: request) }
+    }
+
+    /// Changes containerd's record, and returns its new content.
+    @discardableResult
+    func changeSpecification(
+        of id: String, _ change: (inout OCISpecification) throws(SwarmError) -> Void
+    ) async throws(SwarmError) -> OCISpecification {
+        // Two changes at once would lose one of them.
+        while !changingSpecifications.insert(id).inserted { try await Self.awaitTurn() }
+        defer { changingSpecifications.remove(id) }
         let found = try await containerd("Containers.Get") {
             try await client.containers.get(.with { $0.id = id }, options: ContainerdClient.quick).container
         }
@@ -60,8 +74,7 @@ extension ContainerdRuntimeService {
         guard var specification = decoded else {
             throw SwarmError(.internal, "failed to read containerd's record of container \(id)")
         }
-        specification.linux.resources = OCISpecification.Resources(
-            of: request, devices: specification.linux.resources.devices, limitsSwap: ControlGroupSupport.countsSwap)
+        try change(&specification)
         let bytes = try ImageService.encode(specification)
         try await containerd("Containers.Update") {
             _ = try await client.containers.update(
@@ -72,7 +85,7 @@ extension ContainerdRuntimeService {
                     $0.updateMask.paths = ["spec"]
                 }, options: ContainerdClient.quick)
         }
-        try changeRecord(of: id) { $0.takeLimits(of: request) }
+        return specification
     }
 
     /// In the control groups of the process, if there is one.

@@ -24,6 +24,7 @@ package actor ContainerdRuntimeService {
     let volumeTurns = Turnstile(limit: 1)
     let pluginVolumes: PluginVolumes
     let localVolumes: LocalVolumes
+    let deviceRegistry: DeviceRegistry
     let recordFiles: ContainerRecordFiles
     let sharedNamespaces: SharedNamespaces
     let runc: RuncState
@@ -35,6 +36,7 @@ package actor ContainerdRuntimeService {
     /// Stopped containers whose records cannot be read. They are not listed, and their files are kept.
     private(set) var unreadable: Set<String> = []
     var isReleasing = false
+    var changingSpecifications: Set<String> = []
     /// A removal left something in containerd.
     var hasLeftovers = false
     /// Until then a running container may have no record here yet, and would be swept away as an orphan.
@@ -59,6 +61,7 @@ package actor ContainerdRuntimeService {
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
         pluginVolumes = PluginVolumes(directory: configuration.dataDirectory + "/plugin-volumes", logger: logger)
         localVolumes = LocalVolumes(directory: configuration.dataDirectory + "/volumes", logger: logger)
+        deviceRegistry = DeviceRegistry(directories: configuration.cdiDirectories, logger: logger)
         recordFiles = ContainerRecordFiles(configuration: configuration, logger: logger)
         sharedNamespaces = SharedNamespaces(directory: configuration.runDirectory + "/shared")
         let supervisor: ContainerdSupervisor? =

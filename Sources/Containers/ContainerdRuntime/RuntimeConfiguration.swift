@@ -11,6 +11,8 @@ package struct RuntimeConfiguration: Sendable {
     package var cgroupParent: String
     package var registries = RegistrySettings()
     package var runtimes = NodeRuntimes()
+    /// Where CDI files are. A later directory overrides an earlier one.
+    package var cdiDirectories: [String] = []
     /// Nil leaves binds of Docker's paths as they are.
     package var dockerPaths: DockerPaths?
     /// Nil refuses the binds of tasks that have `api.role`.

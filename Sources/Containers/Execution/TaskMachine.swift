@@ -105,7 +105,7 @@ package struct TaskMachine: Sendable, Equatable {
         }
         awaitsVolumes = task.volumeWait == .arriving
         isQuarantined = task.quarantine != nil
-        isStorageFree = task.writableStorage.isEmpty
+        isStorageFree = task.writableStorage.isEmpty && task.devices == nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }

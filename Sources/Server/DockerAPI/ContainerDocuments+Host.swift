@@ -70,7 +70,7 @@ extension ContainerDocuments {
             ("CpuPeriod", .integer(period)), ("CpuQuota", .integer(quota)),
             ("CpuRealtimePeriod", 0), ("CpuRealtimeRuntime", 0), ("CpusetCpus", .string(host.processors)),
             ("CpusetMems", .string(host.memoryNodes)), ("Devices", devices),
-            ("DeviceCgroupRules", Self.list(host.deviceRules)), ("DeviceRequests", .null),
+            ("DeviceCgroupRules", Self.list(host.deviceRules)), ("DeviceRequests", host.shownDeviceRequests),
             ("MemoryReservation", .integer(info.request?.reservations?.memoryBytes ?? 0)),
             ("MemorySwap", .integer(swap)), ("MemorySwappiness", swappiness), ("OomKillDisable", .bool(isKept)),
             ("PidsLimit", pidsLimit),

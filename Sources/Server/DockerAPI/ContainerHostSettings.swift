@@ -43,9 +43,7 @@ extension ContainerCreation {
             throw SwarmError(.invalidArgument, "invalid cgroup namespace mode: \(host.CgroupnsMode ?? "")")
         }
         settings.consoleSize = host.ConsoleSize.flatMap { $0.count == 2 && $0.allSatisfy { $0 > 0 } ? $0 : nil }
-        guard host.DeviceRequests?.isEmpty ?? true else {
-            throw SwarmError(.invalidArgument, "could not select device driver \"\" with capabilities: [[gpu]]")
-        }
+        try settings.addDeviceRequests(host.DeviceRequests ?? [])
         return settings
     }
 

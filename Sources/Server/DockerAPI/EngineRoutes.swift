@@ -122,6 +122,7 @@ package struct EngineRoutes: Sendable {
         let facts = node.facts
         let containers = (try? await LocalVisibility(principal, node).containers()) ?? []
         let images = (try? await LocalVisibility(principal, node).images().count) ?? 0
+        let cdi: DeviceInventory = node.runtime.deviceInventory
         let volumeDrivers = ["local"] + (await node.volumes.volumePlugins())
         func count(_ state: ContainerState) -> JSONValue {
             .integer(Int64(containers.filter { $0.state == state }.count))
@@ -156,7 +157,8 @@ package struct EngineRoutes: Sendable {
             "ExperimentalBuild": false,
             "ServerVersion": .string(Self.dockerVersion),
             "Runtimes": runtimes, "DefaultRuntime": .string(facts.runtimes.defaultName),
-            "GenericResources": facts.genericResources.isEmpty ? .null : .value(facts.genericResources),
+            "GenericResources": cdi.shownResources(beside: facts.genericResources),
+            "CDISpecDirs": .strings(cdi.directories), "DiscoveredDevices": cdi.shownDevices,
             "InitBinary": "tini", "SecurityOptions": .strings(security),
             "Warnings": await warnings(), "LiveRestoreEnabled": true, "Isolation": "",
             "Swarm": await swarmInfo(for: principal), "SwarmdVersion": .string(facts.version),

@@ -38,6 +38,7 @@ enum HostAccess {
         if !info.isRuntimeAllowed { return "has the runtime \(info.runtime) instead of the node's default" }
         if info.mounts.contains(where: { $0.type == "bind" }) { return "mounts a path of the node" }
         if !host.devices.isEmpty || !host.deviceRules.isEmpty { return "has devices of the node" }
+        if host.deviceClaims != nil { return "has CDI devices of the node" }
         let modes = [host.pidMode, host.ipcMode, host.utsMode, request.standalone?.networkMode ?? ""]
         if request.network == .host || modes.contains(where: { $0 == "host" || $0.hasPrefix("container:") }) {
             return "shares a namespace with the node or with another container"

@@ -72,6 +72,7 @@ package enum Daemon {
         (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
         runtime.pump = pump
         runtime.runtimes = configuration.runtimes
+        runtime.cdiDirectories = configuration.devices.directories
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {

@@ -94,7 +94,7 @@ enum KeyTable {
         services.a.deploy.resources.reservations.generic_resources.0.discrete_resource_spec | {kind: gpu, value: 1} | 1
         services.a.deploy.resources.reservations.generic_resources.0.discrete_resource_spec.kind | gpu | [1]
         services.a.deploy.resources.reservations.generic_resources.0.discrete_resource_spec.value | 1 | many
-        !services.a.deploy.resources.reservations.devices | [{capabilities: [gpu]}] | strict
+        services.a.deploy.resources.reservations.devices | [{capabilities: [gpu]}] | strict
         services.a.deploy.restart_policy | {condition: any} | 1
         services.a.deploy.restart_policy.condition | any | [1]
         services.a.deploy.restart_policy.delay | 5s | soon
@@ -213,7 +213,7 @@ enum KeyTable {
         !services.a.cgroupns_mode | host | [1]
         !services.a.cgroup_parent | p | [1]
         !services.a.container_name | c | [1]
-        !services.a.devices | [/dev/x] | 1
+        services.a.devices | [vendor.com/class=name] | 1
         !services.a.domainname | d | [1]
         !services.a.expose | ["80"] | 1
         !services.a.external_links | [e] | 1
@@ -243,7 +243,7 @@ enum KeyTable {
         !services.a.cpu_rt_runtime | 1 | strict
         !services.a.develop | {watch: []} | strict
         !services.a.device_cgroup_rules | [c 1:3 mr] | strict
-        !services.a.gpus | all | strict
+        services.a.gpus | all | strict
         !services.a.mem_swappiness | 5 | strict
         !services.a.models | [m] | strict
         !services.a.oom_kill_disable | true | maybe

@@ -176,8 +176,8 @@ import Testing
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }
         #expect(
             others.sorted() == [
-                "api.role", "api.stacks", "container.devices", "container.privileged", "container.runtime",
-                "container.shm-size", "external.addresses",
+                "api.role", "api.stacks", "container.cdi-devices", "container.devices", "container.privileged",
+                "container.runtime", "container.shm-size", "external.addresses",
             ])
     }
 }

@@ -74,9 +74,42 @@ offer --node-generic-resource gpu=B --node-generic-resource ssd=3
 eventually 30 "the one that holds A to go" says 'assigned node no longer meets constraints'
 eventually 30 "1 claim to stay" runs claims 1
 is "who stays" "B/1" "$(given)"
-offer --node-generic-resource gpu=B --node-generic-resource gpu=C --node-generic-resource ssd=3
+offer --node-generic-resource gpu=B --node-generic-resource gpu=C --node-generic-resource ssd=3 --cdi-spec-dir "$CLUSTER_DIR/cdi"
 eventually 30 "2 claims again" runs claims 2
 is "what tasks have in the end" "B/1 C/1" "$(given)"
+
+# An invented CDI device with an alias, whose file appears while the daemon runs.
+mkdir -p "$CLUSTER_DIR/cdi"
+describe_gpu() {
+  cat >"$CLUSTER_DIR/cdi/gpu.yaml" <<EOF
+cdiVersion: 0.7.0
+kind: example.com/gpu
+containerEdits:
+  env: [DRIVER=$1]
+  additionalGids: [4242]
+  mounts: [{hostPath: $CLUSTER_DIR/cdi, containerPath: /opt/driver, options: [ro, bind]}]
+  hooks: [{hookName: createRuntime, path: /bin/sh, args: [sh, -c, ": >$CLUSTER_DIR/cdi/hook-$1"]}]
+devices:
+- {name: "0", containerEdits: {deviceNodes: [{path: /dev/invented, hostPath: /dev/zero}]}}
+- {name: GPU-a, containerEdits: {deviceNodes: [{path: /dev/invented, hostPath: /dev/zero}]}}
+EOF
+}
+describe_gpu 1
+echo '{' >"$CLUSTER_DIR/cdi/bad.json"
+# shellcheck disable=SC2016
+use_gpu='test -c /dev/invented && test -f /opt/driver/hook-$DRIVER && id -G | grep -qw 4242 && echo driver $DRIVER'
+is "a container's GPU" "driver 1" "$(cluster docker 4 run --name gpu --network none --gpus all busybox:latest sh -c "$use_gpu")"
+describe_gpu 2
+is "its GPU at the next start" "driver 2" "$(cluster docker 4 start -a gpu)"
+cluster docker 4 rm gpu >/dev/null
+{ cluster ctl 4 create --gpus 2 busybox:latest true 2>&1 || true; } | finds -F 'this node has 1 of example.com/gpu' || fail "two GPUs of one"
+{ cluster ctl 4 doctor || true; } | finds -F bad.json || fail "the doctor's word on a bad CDI file"
+rm "$CLUSTER_DIR/cdi/bad.json"
+ctl service create -d --no-resolve-image --stop-grace-period 0s --name gpu --gpus 1 --replicas 2 busybox:latest sleep 1000 >/dev/null
+eventually 30 "the task with the GPU" runs gpu 1
+is "a task's GPU" "driver 2" "$(cluster docker 4 exec "$(cluster docker 4 ps -q --filter name=gpu)" sh -c "$use_gpu")"
+docker service ps --no-trunc --format '{{.Error}}' gpu | finds -F 'devices missing or reserved' || fail "the other task's reason"
+docker service rm gpu >/dev/null
 
 # Service options, set through both clients, take effect on a worker.
 inside() { cluster docker 4 exec "$(cluster docker 4 ps -q --filter name=options)" sh -c "$1" 2>/dev/null; }

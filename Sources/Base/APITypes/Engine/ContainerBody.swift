@@ -106,7 +106,7 @@ package struct ContainerBody: Sendable, Codable {
         package var CpusetMems: String?
         package var MemorySwap: Int64?
         package var DeviceCgroupRules: [String]?
-        package var DeviceRequests: [EmptyObject]?
+        package var DeviceRequests: [DeviceRequest]?
         package var Links: [String]?
         package var MaskedPaths: [String]?
         package var ReadonlyPaths: [String]?

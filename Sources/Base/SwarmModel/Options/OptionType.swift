@@ -95,6 +95,9 @@ extension OptionType where Value == [DeviceOption] {
                 form: .list),
             format: { $0.map { "\($0.hostPath):\($0.containerPath):\($0.access)" }.joined(separator: ",") },
             convert: { text in
+                if text.split(separator: ",").contains(where: { DeviceClaim.isQualifiedName(String($0)) }) {
+                    throw SwarmError(.invalidArgument, "the name of a CDI device belongs in container.cdi-devices")
+                }
                 let devices = try text.split(separator: ",").map { try DeviceOption(String($0).trimmingSpaces) }
                 if let relative = devices.first(where: { !$0.hostPath.hasPrefix("/") }) {
                     throw SwarmError(.invalidArgument, "\(relative.hostPath) is not an absolute path")

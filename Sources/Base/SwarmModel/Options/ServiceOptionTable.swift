@@ -288,6 +288,10 @@ package struct ServiceOptionTable: Sendable {
         "container.runtime", .optional(.runtimeName), default: nil, since: .devices, scope: .version,
         replacesTasks: true, help: "Run the containers with this runtime, on the nodes that have it")
 
+    package let containerCDIDevices = ServiceOption(
+        "container.cdi-devices", .deviceClaims, default: [], since: .devices, scope: .version, replacesTasks: true,
+        help: "Reserve CDI devices for each task, such as gpu:2, gpu=all or vendor.com/class=name")
+
     package let containerShmSize = ServiceOption(
         "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,
         help: "Size of /dev/shm")

@@ -22,7 +22,7 @@ package enum PlacementCheck {
     }
 
     private static func problems(of spec: ServiceSpec, on nodes: [Node]) -> [String] {
-        var requirements = requirements(of: spec.taskTemplate)
+        var requirements = requirements(of: spec.taskTemplate) + spec.options.containerCDIDevices.map(device)
         if let name = spec.options.containerRuntime {
             requirements.append(Requirement(words: "has the runtime \(name)") { $0.description.hasRuntime(name) })
         }
@@ -87,6 +87,14 @@ package enum PlacementCheck {
                 })
         }
         return result
+    }
+
+    /// Clients do not see a device's aliases, so a name counts as one device of its kind.
+    private static func device(_ claim: DeviceClaim) -> Requirement {
+        Requirement(words: "has the CDI devices \(claim)") { node in
+            let offered = (node.description.resources.genericResources ?? []).compactMap(\.named?.kind)
+            return offered.count { DeviceClaim.isKind($0) && claim.matches(kind: $0) } >= claim.count
+        }
     }
 
     private static func plugin(_ type: String, _ name: String) -> Requirement {

@@ -53,7 +53,7 @@ enum ServiceShape {
             key: "container_name", shape: .string,
             docker: .deprecated("Setting the container name is not supported."),
             meaningless: "each task's container has a name of its own; reach the service by its name"),
-        .ignored("devices", .list(.device, isUnique: true), "use x-swarmd: {container: {devices: [...]}}"),
+        Row(key: "devices", shape: .list(.device, isUnique: true), docker: .ignored),
         .ignored("domainname", .string, "put the domain into hostname"),
         Row(
             key: "expose", shape: .expose,
@@ -114,7 +114,7 @@ enum ServiceShape {
         .newer("cpu_rt_runtime", .anything, meaningless: resources),
         .newer("develop", .anything, meaningless: "it is for development on one machine"),
         .newer("device_cgroup_rules", .anything, meaningless: "use x-swarmd: {container: {devices: [...]}}"),
-        .newer("gpus", .anything, meaningless: "use deploy.resources.reservations.generic_resources"),
+        .newer("gpus", .anything),
         .newer("mem_swappiness", .anything, meaningless: "the node decides its swapping"),
         .newer("models", .anything, meaningless: "a swarm has no model runner"),
         .newer("oom_kill_disable", .boolean, meaningless: "the node decides; see oom_score_adj"),
@@ -185,7 +185,7 @@ enum DeployShape {
     private static let reservations = ObjectShape([
         .key("cpus", .cpus), .key("memory", .size),
         .key("generic_resources", .list(.object(genericResource), isUnique: false), since: 2),
-        .newer("devices", .anything, meaningless: "use generic_resources"),
+        .newer("devices", .anything),
     ])
 
     private static let genericResource = ObjectShape([

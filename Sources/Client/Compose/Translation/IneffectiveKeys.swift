@@ -60,6 +60,10 @@ struct IneffectiveKeys {
         if service["platform"]?.string?.split(separator: "/").count == 3 {
             add(service.keyPosition("platform"), "\(path).platform", "the variant is ignored when a node is chosen")
         }
+        if service["devices"]?.list?.contains(where: { $0.cdiName == nil }) == true {
+            let remedy = "use x-swarmd: {container: {devices: [...]}}"
+            add(service.keyPosition("devices"), "\(path).devices", "a path has no meaning in a swarm: \(remedy)")
+        }
         if let health = service["healthcheck"] { healthcheck(health, "\(path).healthcheck") }
         if let rollback = service["deploy"]?["rollback_config"], rollback["failure_action"]?.string == "rollback" {
             note(rollback, "\(path).deploy.rollback_config", "failure_action", "a rollback that fails is paused")

@@ -10,6 +10,7 @@ extension Translation {
         var spec = ServiceSpec(name: scoped(key), labels: labels(deploy?["labels"]))
         spec.labels?[StackSpecs.imageLabel] = image
         spec.mode = mode(key, value)
+        if !isDocker { reserveDevices(entry, in: &spec) }
         // The engine stores this default, and a plan must find no difference.
         if spec.isExternal, spec.mode.replicated == ReplicatedMode() { spec.mode.replicated?.replicas = 0 }
         spec.updateConfig = update(key, deploy?["update_config"], "update_config")

@@ -141,9 +141,15 @@ package struct ContainerCreation: Sendable {
         }
         host.SecurityOpt = options.isEmpty ? nil : options
         host.DeviceCgroupRules = list("device-cgroup-rule")
+        var requests: [DeviceRequest] = try flags.list("gpus").map(GPUOption.parse)
+        let names: [String] = flags.list("device").filter(DeviceClaim.isQualifiedName)
+        if !names.isEmpty { requests.append(DeviceRequest(driver: "cdi", deviceIDs: names)) }
+        host.DeviceRequests = requests.isEmpty ? nil : requests
         guard flags.isSet("device") else { return }
         var devices: [ContainerBody.Device] = []
-        for text in flags.list("device") { devices.append(try ContainerOption.device(text)) }
+        for text in flags.list("device") where !names.contains(text) {
+            devices.append(try ContainerOption.device(text))
+        }
         host.Devices = devices
     }
 

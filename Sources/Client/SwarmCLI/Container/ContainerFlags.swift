@@ -127,6 +127,7 @@ package enum ContainerFlags {
         Flag(
             "device-cgroup-rule", .list(check: ContainerOption.deviceRule),
             "Add a rule to the cgroup allowed devices list"),
+        Flag("gpus", .list(check: GPUOption.check), "GPU devices to add to the container ('all' to pass all GPUs)"),
         Flag("ipc", .string, "IPC mode to use"),
         Flag("log-driver", .string, "Logging driver for the container"),
         Flag("log-opt", .list(), "Log driver options"),

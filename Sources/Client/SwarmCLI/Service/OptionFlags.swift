@@ -26,7 +26,7 @@ enum OptionFlags {
         _ flags: ParsedFlags, to labels: [String: String]?, labelFlag: String
     ) throws(SwarmError) -> [String: String]? {
         let given = ServiceOptionTable.rows.filter { flags.isSet($0.flag) }
-        guard !given.isEmpty else { return labels }
+        guard !given.isEmpty else { return try GPUOption.apply(flags, to: labels) }
         let direct = ServiceCreation.pairs(flags.list(labelFlag))
         var labels = labels ?? [:]
         for row in given {
@@ -40,7 +40,7 @@ enum OptionFlags {
             }
             labels[row.label] = value.isEmpty ? nil : value
         }
-        return labels
+        return try GPUOption.apply(flags, to: labels)
     }
 
     private static func conflict(_ row: OptionRow, _ value: String, _ other: String) -> SwarmError {

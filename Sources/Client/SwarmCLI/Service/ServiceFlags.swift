@@ -111,6 +111,7 @@ package enum ServiceFlags {
             detach, quiet,
             Flag("endpoint-mode", .string, "Endpoint mode (vip or dnsrr)", default: shown("\"vip\""))
                 .offering(.words(["vip", "dnsrr"])),
+            Flag("gpus", .list(check: GPUOption.check), "GPUs to reserve for each task: all, a count or device=ID"),
             Flag("log-driver", .string, "Logging driver for service"),
             Flag("log-opt", .list(), "Logging driver options"),
             Flag(

@@ -35,6 +35,7 @@ extension Workspace {
             guard let new = slot.tasks.first(where: \.isReplacing) ?? adoptReplacement(in: slot, of: service),
                 let replacement = new.replacement
             else { continue }
+            if handOverDevices(to: new, in: slot, among: all.values) { continue }
             let rule = ReplacementRule(
                 replacement: replacement, new: new, old: slot.live.first { $0.id == replacement.predecessor },
                 service: service, nodes: store.nodes, now: now,

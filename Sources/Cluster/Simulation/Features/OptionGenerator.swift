@@ -80,6 +80,8 @@ package struct OptionGenerator: Sendable {
         "container.privileged": .init("true"),
         "container.devices": .init("/dev/fuse"),
         "container.runtime": .init("runc"),
+        // Its nodes have no devices.
+        "container.cdi-devices": .init("gpu:0"),
         "container.shm-size": .init("128m"),
     ]
 

@@ -5,7 +5,7 @@ import SwarmCore
 import SwarmModel
 
 /// The last defence against two writers: a task does not start while a container of its node that is being stopped, or
-/// is no longer assigned, writes to the same storage.
+/// is no longer assigned, writes to the same storage or has the same reserved device.
 struct StorageGate: Sendable {
     private struct Writer: Sendable {
         var containerID: String
@@ -16,8 +16,18 @@ struct StorageGate: Sendable {
         var sharedPaths: [String] = []
         /// Whether the task is meant to run beside the previous task of its slot.
         var overlapsInSlot: Bool = false
+        var devices: [String] = []
 
-        func conflict(with other: Writer) -> WritableStorage? {
+        /// What the task waits for while the other one is stopping.
+        func wait(for other: Writer) -> String? {
+            let container: String = "container \(other.containerID.prefix(12))"
+            if let device = devices.first(where: other.devices.contains) {
+                return "device \(device): \(container) has it, and is stopping"
+            }
+            return conflict(with: other).map { "\($0): \(container) writes to it, and is stopping" }
+        }
+
+        private func conflict(with other: Writer) -> WritableStorage? {
             let isSameService: Bool = service == other.service
             let mayShare: Bool = isSameService && (slot != other.slot || overlapsInSlot)
             return storage.first { own in
@@ -39,13 +49,14 @@ struct StorageGate: Sendable {
         if !machine.isStopping { stopping[id] = nil }
         if !machine.awaitsStorage { (starting[id], blockers[id]) = (nil, nil) }
         guard machine.isStopping || machine.awaitsStorage, stopping[id] == nil, starting[id] == nil,
-            !task.writableStorage.isEmpty, let spec = task.spec.containerSpec
+            !task.writableStorage.isEmpty || task.devices != nil, let spec = task.spec.containerSpec
         else { return }
         let expanded: ContainerSpec = (try? TaskTemplate(task, hostname: hostname).expand(spec)) ?? spec
         let writer = Writer(
             containerID: machine.containerID, storage: WritableStorage.all(in: expanded, options: task.options),
             service: task.serviceID, slot: task.slot, sharedPaths: task.sharedPaths ?? [],
-            overlapsInSlot: task.isCanary == true || task.replacement?.order == .startFirst)
+            overlapsInSlot: task.isCanary == true || task.replacement?.order == .startFirst,
+            devices: task.devices ?? [])
         if machine.isStopping { stopping[id] = writer } else { starting[id] = writer }
     }
 
@@ -53,7 +64,9 @@ struct StorageGate: Sendable {
     mutating func addLeftover(_ info: ContainerInfo, of task: ObjectID) {
         guard info.state == .running || info.state == .paused else { return }
         let storage: [WritableStorage] = info.request?.spec.mounts?.compactMap(WritableStorage.init) ?? []
-        if !storage.isEmpty { stopping[task] = Writer(containerID: info.id, storage: storage) }
+        let devices: [String] = info.request?.taskHost?.reservedDevices ?? []
+        guard !storage.isEmpty || !devices.isEmpty else { return }
+        stopping[task] = Writer(containerID: info.id, storage: storage, devices: devices)
     }
 
     /// A leftover has no machine that would show its end.
@@ -66,15 +79,15 @@ struct StorageGate: Sendable {
     mutating func decide() -> [(task: ObjectID, wait: String?)] {
         starting.sorted { $0.key < $1.key }.compactMap { id, writer in
             let remaining: [ObjectID] = (blockers[id] ?? stopping.keys.sorted()).filter {
-                stopping[$0].flatMap(writer.conflict) != nil
+                stopping[$0].flatMap(writer.wait) != nil
             }
-            guard let other = remaining.first.flatMap({ stopping[$0] }), let storage = writer.conflict(with: other)
+            guard let other = remaining.first.flatMap({ stopping[$0] }), let wait = writer.wait(for: other)
             else {
                 (starting[id], blockers[id]) = (nil, nil)
                 return (id, nil)
             }
             guard blockers.updateValue(remaining, forKey: id)?.first != remaining.first else { return nil }
-            return (id, "\(storage): container \(other.containerID.prefix(12)) writes to it, and is stopping")
+            return (id, wait)
         }
     }
 }

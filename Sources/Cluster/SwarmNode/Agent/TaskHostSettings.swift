@@ -14,6 +14,9 @@ extension HostSettings {
         devices = options.containerDevices.map {
             DeviceMapping(hostPath: $0.hostPath, containerPath: $0.containerPath, access: $0.access)
         }
+        if task.devices != nil || !task.deviceClaims.isEmpty {
+            (deviceClaims, reservedDevices) = (task.deviceClaims, task.devices ?? [])
+        }
         if self == HostSettings() { return nil }
     }
 }

@@ -63,6 +63,13 @@ struct GatheredDevices: Sendable {
             .invalidArgument, "error gathering device information while adding custom device \"\(path)\": \(reason)")
     }
 
+    /// The device at a path of this machine; nil if there is none.
+    static func node(at path: String) -> OCISpecification.Device? {
+        var about = stat()
+        guard unsafe stat(path, &about) == 0, [S_IFCHR, S_IFBLK].contains(about.st_mode & S_IFMT) else { return nil }
+        return node(path, about)
+    }
+
     /// The number's parts as makedev(3) puts them together.
     private static func node(_ path: String, _ about: stat) -> OCISpecification.Device {
         let number = UInt64(about.st_rdev)

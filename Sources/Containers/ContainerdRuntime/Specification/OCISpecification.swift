@@ -7,6 +7,8 @@ struct OCISpecification: Codable, Sendable {
     var annotations: [String: String]?
     var mounts: [Mount]
     var linux: Linux
+    /// By the moment at which they run.
+    var hooks: [String: [Hook]]?
 
     struct Root: Codable, Sendable {
         var path = "rootfs"

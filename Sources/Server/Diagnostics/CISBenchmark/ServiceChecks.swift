@@ -144,7 +144,8 @@ struct ServiceChecks {
         let devices = check(
             "5.18", ok: "no service has a device of its node",
             .manual("with devices of their node", remedy: "keep only the devices and permissions that they need") {
-                !$0.spec.options.containerDevices.isEmpty || $0.isPrivileged
+                !$0.spec.options.containerDevices.isEmpty || !$0.spec.options.containerCDIDevices.isEmpty
+                    || $0.isPrivileged
             })
         let propagation = check(
             "5.20", ok: "no mount has shared propagation",

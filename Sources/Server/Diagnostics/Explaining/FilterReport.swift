@@ -74,6 +74,7 @@ struct FilterReport {
             return amounts("\(Wording.bytes(asked)) of memory", of: offer.memoryBytes, Wording.bytes)
         case .generic(let kind, let asked):
             return amounts("\(asked) \(kind)", of: offer.genericCounts[kind]) { String($0) }
+        case .devices(let claims): return deviceDetail(claims, on: node, isPassed: isPassed)
         case .plugin(let plugin):
             return "\(plugin.type.lowercased()) driver \(plugin.name) is \(isPassed ? "" : "not ")installed"
         case .runtime(let name): return "the runtime \(name) is \(isPassed ? "" : "not ")configured"
@@ -96,6 +97,13 @@ struct FilterReport {
         case .alone: return "has \(Wording.count(fit.serviceTasks, "task")) of the service, which avoids itself"
         case .slotNode(let id): return "the slot's volumes are on \(context.nodeName(id))"
         }
+    }
+
+    private func deviceDetail(_ claims: [DeviceClaim], on node: Node, isPassed: Bool) -> String {
+        let offered: [OfferedDevice] = node.description.devices ?? []
+        let isThere: Bool = offered.choose(claims, from: offered.units) != nil
+        let state: String = isPassed ? "are free" : isThere ? "other tasks have reserved" : "the node does not have"
+        return "needs the devices \(claims.text), which \(state)"
     }
 
     private func holder(of port: PortConfig, on node: Node) -> SwarmTask? {

@@ -154,7 +154,8 @@ struct NodeExplanation {
             "\(Wording.bytes(reserved(\.memoryBytes))) of \(Wording.bytes(offer.memoryBytes ?? 0)) of memory",
         ]
         for (kind, count) in offer.genericCounts.sorted(by: { $0.key < $1.key }) {
-            totals.append("\(reserved { $0.genericCounts[kind] }) of \(count) \(kind)")
+            let devices = Set(holders.flatMap { $0.devices ?? [] }).count { $0.hasPrefix(kind + "=") }
+            totals.append("\(devices > 0 ? Int64(devices) : reserved { $0.genericCounts[kind] }) of \(count) \(kind)")
         }
         func size(_ task: SwarmTask) -> (Int64, Int64) {
             (task.spec.reservedResources.memoryBytes ?? 0, task.spec.reservedResources.nanoCPUs ?? 0)
@@ -175,6 +176,7 @@ struct NodeExplanation {
             case .nanoCPUs(let amount): "\(Wording.cpus(amount)) CPU"
             case .memory(let amount): "\(Wording.bytes(amount)) of memory"
             case .generic(let kind, let count): "\(count) \(kind)"
+            case .devices(let claims): task.devices?.joined(separator: ", ") ?? claims.text
             case .hostPort(let port): "port \(port.text)"
             default: nil
             }

@@ -10,6 +10,7 @@ extension Requirement {
         case .nanoCPUs: "cpu"
         case .memory: "memory"
         case .generic: "generic-resource"
+        case .devices: "devices"
         case .plugin: "plugin"
         case .runtime: "runtime"
         case .constraint: "constraint"
@@ -29,6 +30,7 @@ extension Requirement {
         case .nanoCPUs: "not enough CPU"
         case .memory: "not enough memory"
         case .generic(let kind, _): "not enough \(kind)"
+        case .devices(let claims): "devices \(claims.text) missing or reserved"
         case .plugin(let plugin): "no \(plugin.type.lowercased()) driver \(plugin.name)"
         case .runtime(let name): "no runtime \(name)"
         case .constraint(let text): "constraint \(text) not met"
@@ -49,6 +51,7 @@ extension Requirement {
         case .nanoCPUs: return "Reserve less with \(update("--reserve-cpu CPUS")), or add a node."
         case .memory: return "Reserve less with \(update("--reserve-memory BYTES")), or add a node."
         case .generic(let kind, _): return "Add a node that offers \(kind), or stop a task that holds it."
+        case .devices: return "Stop a task that holds the devices, or check a node's CDI files with `swarmctl doctor`."
         case .plugin(let plugin): return "Install the driver \(plugin.name) on a node, or use another driver."
         case .runtime(let name):
             return "Start a node with `swarmd --add-runtime \(name)=PATH`, or choose another runtime with "

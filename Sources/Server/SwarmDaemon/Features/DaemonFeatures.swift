@@ -20,6 +20,7 @@ enum DaemonFeatures {
         ClusterPeering.self,
         BackupFeature.self,
         VolumeBackupFeature.self,
+        DeviceFeature.self,
         DoctorFeature.self,
         ExplainRoute.self,
         // Its map shows what the network policies refuse.

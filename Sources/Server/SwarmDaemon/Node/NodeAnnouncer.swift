@@ -1,6 +1,7 @@
 import ClusterSecurity
 import Dispatching
 import LibCrypto
+import Ports
 import Scheduling
 import SwarmCore
 import SwarmModel
@@ -17,6 +18,7 @@ final class NodeAnnouncer {
         var serials: [[UInt8]]
         var volumePlugins: [String]
         var isRuntimeResponsive: Bool
+        var devices: [OfferedDevice]
     }
 
     private let context: NodeContext
@@ -37,11 +39,12 @@ final class NodeAnnouncer {
         let content = Content(
             address: session.record.advertiseAddress,
             serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
-            isRuntimeResponsive: isRuntimeResponsive)
+            isRuntimeResponsive: isRuntimeResponsive, devices: context.runtime.deviceInventory.devices)
         guard content != announced else { return }
         isAnnouncing = true
         var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
         if !isRuntimeResponsive { description.markRuntimeUnresponsive() }
+        description.offer(content.devices)
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
@@ -52,11 +55,12 @@ final class NodeAnnouncer {
         }
     }
 
-    /// Keeps the scheduler informed of the volume plugins and of containerd's state, until the task is cancelled.
+    /// Keeps the scheduler informed of volume plugins, devices and containerd's state, until the task is cancelled.
     func followRuntime() async {
         repeat {
             volumePlugins = await context.runtime.volumePlugins()
             isRuntimeResponsive = await context.runtime.isResponsive()
+            await context.runtime.refreshDevices()
             announce()
         } while await context.clock.sleep(for: Self.runtimeInterval)
     }

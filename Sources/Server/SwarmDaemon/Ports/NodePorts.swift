@@ -139,7 +139,7 @@ protocol ContainerNetwork: Sendable {
 }
 
 /// The part of `ContainerRuntime` that changes a container's life cycle. The API uses the rest directly.
-protocol NodeRuntime: TaskLogs {
+protocol NodeRuntime: TaskLogs, DeviceSource {
     func ensureImage(_ reference: String, registryAuth: String?) async throws(SwarmError)
     func create(_ request: ContainerRequest) async throws(SwarmError)
     func start(_ containerID: String) async throws(SwarmError) -> Int
