@@ -1,0 +1,57 @@
+# Programs of Debian 13 for tests on Debian 12. They are unpacked into the cache, and the system's packages stay as
+# they are. The packages come from the machine's own Debian mirror, and apt verifies their signatures.
+
+# debian_unpack SUITE FOLDER PACKAGE...: unpacks the packages and all that they depend on into FOLDER.
+debian_unpack() (
+  set -o pipefail
+  suite=$1 folder=$2; shift 2
+  # shellcheck disable=SC2016  # apt's own placeholder
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+  [ -n "$mirror" ] || { echo "apt knows no Debian mirror. Run 'apt-get update'." >&2; exit 1; }
+  state=$(mktemp -d) || exit
+  trap 'rm -rf "$state"' EXIT
+  mkdir -p "$folder" "$state"/{lists/partial,archives/partial,none}
+  touch "$state/status"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $suite main" >"$state/sources.list"
+  # The machine's settings, such as its proxy, without the hooks that act on the system's own state.
+  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
+  apt=(apt-get -qq -c "$state/apt.conf" -o "Dir::State=$state" -o "Dir::State::status=$state/status"
+    -o "Dir::Cache=$state" -o "Dir::Etc::SourceList=$state/sources.list" -o "Dir::Etc::SourceParts=$state/none"
+    -o "Dir::Etc::PreferencesParts=$state/none" -o APT::Default-Release= -o Acquire::Languages=none
+    -o Acquire::Retries=3 -o "APT::Sandbox::User=$(id -un)")
+  "${apt[@]}" update --error-on=any || exit
+  "${apt[@]}" install --download-only --no-install-recommends "$@" || exit
+  for package in "$state"/archives/*.deb; do dpkg-deb --extract "$package" "$folder" || exit; done
+)
+
+# debian_relink FOLDER PROGRAM: makes PROGRAM use the loader and libraries in FOLDER, which must have patchelf.
+# A wrapper that calls the loader would not do for a program that runs /proc/self/exe again.
+debian_relink() {
+  local loaders=("$1"/usr/lib/*-linux-gnu/ld-linux*.so.*)
+  local libraries=${loaders[0]%/*}
+  local patchelf=("${loaders[0]}" --library-path "$libraries" "$1/usr/bin/patchelf")
+  # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies.
+  # In one call, or in the other order, patchelf 0.18 makes a Go program crash at its start.
+  "${patchelf[@]}" --force-rpath --set-rpath "$libraries" "$2" &&
+    "${patchelf[@]}" --set-interpreter "${loaders[0]}" "$2"
+}
+
+# debian13_buildah: prints a directory that holds only Debian 13's buildah, which is fetched on first use.
+debian13_buildah() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-buildah
+  mkdir -p "${prefix%/*}"
+  (
+    flock 9 || exit
+    [ ! -x "$prefix/bin/buildah" ] || exit 0
+    rm -rf "$prefix"
+    buildah=$prefix/root/usr/bin/buildah helpers=$prefix/root/usr/lib/podman
+    debian_unpack trixie "$prefix/root" buildah netavark patchelf || exit
+    for program in "$buildah" "$helpers/netavark"; do
+      debian_relink "$prefix/root" "$program" && "$program" --version >/dev/null || exit
+    done
+    # This buildah does not start without netavark, which it does not look for on PATH.
+    printf '#!/bin/sh\nCONTAINERS_HELPER_BINARY_DIR=%q exec %q "$@"\n' "$helpers" "$buildah" >"$prefix/buildah" &&
+      install -D "$prefix/buildah" "$prefix/bin/buildah"
+  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's buildah" >&2; return 1; }
+  echo "$prefix/bin"
+}
