@@ -233,7 +233,8 @@ let systemLibraries: [String: (pkgConfig: String, packages: [String])] = [
 ]
 /// Folders of targets that hold no sources.
 let excluded: [String: [String]] = [
-    "CDashboard": ["Page"], "ClusterTests": ["Corpus", "Scenarios"], "ComposeTests": ["Corpus", "Deployed"],
+    "CDashboard": ["Page"], "ClusterTests": ["Corpus", "Dockerfiles", "Scenarios"],
+    "ComposeTests": ["Corpus", "Deployed"],
 ]
 
 let coreOnly = Context.environment["CORE_ONLY"] == "1"

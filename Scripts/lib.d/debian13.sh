@@ -5,9 +5,13 @@
 debian_unpack() (
   set -o pipefail
   suite=$1 folder=$2; shift 2
+  # apt knows the labels only after an update.
   # shellcheck disable=SC2016  # apt's own placeholder
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
-  [ -n "$mirror" ] || { echo "apt knows no Debian mirror. Run 'apt-get update'." >&2; exit 1; }
+  mirror=$({
+    apt-get indextargets --format '$(REPO_URI)' 'Label: Debian'
+    apt-get indextargets --format '$(REPO_URI)' --no-release-info 'Release: bookworm' 'Component: main'
+  } | sed -n 1p)
+  [ -n "$mirror" ] || { echo "apt's sources name no Debian mirror" >&2; exit 1; }
   state=$(mktemp -d) || exit
   trap 'rm -rf "$state"' EXIT
   mkdir -p "$folder" "$state"/{lists/partial,archives/partial,none}
