@@ -4,6 +4,7 @@
     oracle: A B         the engines that gave the expected result, or `source` if it follows from BuildKit's source
     quick: yes          the case is in the short subset
     may-refuse: WHY     a refusal at any line is right too
+    skip: ENGINE WHY    this Docker cannot run the case
     flags: ...          flags of the build
     flags-again: ...    flags of the second build, if they differ
     --- Dockerfile      any other name than those below is a file of the context

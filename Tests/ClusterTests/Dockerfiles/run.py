@@ -78,6 +78,8 @@ class Engine:
             subprocess.run(["bash", "-ec", case.text("change")], cwd=context, check=True)
             is_built, output = self.build(self.expand(case.headers.get("flags-again", flags), unique))
         if not is_built:
+            # A crash of the engine is no refusal.
+            self.request("GET", "/_ping")
             # Docker quotes the Dockerfile below a line of this form, after warnings that name other lines.
             lines = re.findall(r"^Dockerfile:(\d+)$", output, re.M)[-1:] or LINE.findall(last_lines(output, 3))
             return (f"refused at line {lines[0]}\n" if lines else "refused\n"), output
@@ -91,11 +93,17 @@ def last_lines(text: str, count: int) -> str:
     return "".join(text.splitlines(keepends=True)[-count:])
 
 
-def agrees(expected: str, actual: str, is_docker: bool) -> bool:
-    """Any line will do where BuildKit names none, and Docker 20.10 names few."""
-    if expected == "refused\n" or (is_docker and actual == "refused\n"):
-        return expected.startswith("refused") and actual.startswith("refused")
-    return expected == actual
+def agrees(case: Case, actual: str, output: str, engine: Engine) -> bool:
+    expected, is_refused = case.text("expected"), actual.startswith("refused")
+    if engine.name == "docker-20.10" and engine.options.docker:
+        # It names few lines, refuses what it does not know yet, and leaves mount points in the image.
+        if is_refused:
+            return expected.startswith("refused") and not re.search("Unknown flag|unknown instruction", output)
+        if "--mount" in case.text("Dockerfile"):
+            lines = actual.splitlines(keepends=True)
+            actual = "".join(line for line in lines if not line.endswith(" d 755 0:0\n") or f"\n{line}" in expected)
+    may_refuse = expected == "refused\n" or ("may-refuse" in case.headers and not engine.options.docker)
+    return expected == actual or (is_refused and may_refuse)
 
 
 def parse_options() -> argparse.Namespace:
@@ -142,8 +150,7 @@ def check(engine: Engine, case: Case, options: argparse.Namespace) -> bool:
         return False
     if options.verbose:
         print(f"=== {case.name} ({time.monotonic() - start:.1f} s)\n{output}--- result\n{actual}")
-    is_same = agrees(expected, actual, bool(options.docker))
-    is_same |= "may-refuse" in case.headers and actual.startswith("refused") and not options.docker
+    is_same = agrees(case, actual, output, engine)
     others = [name for name in case.oracles if name != engine.name]
     if options.record:
         case.save([engine.name] + (others if expected == actual and others != ["source"] else []), actual)
@@ -167,6 +174,7 @@ def main() -> int:
     sys.stdout.reconfigure(line_buffering=True)
     with tempfile.TemporaryDirectory(prefix="dockerfiles-") as folder:
         engine = Engine(options, pathlib.Path(folder))
+        cases = [case for case in cases if not (options.docker and engine.name in case.headers.get("skip", ""))]
         failed = [case.name for case in cases if not check(engine, case, options)]
     print(f"{len(cases) - len(failed)} of {len(cases)} Dockerfiles are right ({time.monotonic() - start:.0f} s)")
     if failed:

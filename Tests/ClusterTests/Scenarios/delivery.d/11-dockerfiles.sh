@@ -1,5 +1,5 @@
 # Dockerfiles give the images that BuildKit gives: all cases with Debian 12's buildah, and some with Debian 13's.
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154  # common.sh sets root
 # shellcheck source=Scripts/lib.d/debian13.sh
 source "$root/Scripts/lib.d/debian13.sh"
 # corpus NODE ARGS...: builds the cases, and leaves no cache.
