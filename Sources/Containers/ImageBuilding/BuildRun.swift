@@ -40,13 +40,25 @@ struct BuildRun {
         let environment = BuildEnvironment(
             job: job, node: node, workspace: workspace, context: context.tree, network: network,
             proxies: settings.proxies)
-        var builder = StageBuilder(environment, bases: bases, fixedTime: plan.fixedTime)
-        let result = try await builder.run(steps.stages)
-        try StepCache(store: store).keep(builder.used.union(bases.values.map(BuildahStore.id)), for: key)
-        var document = steps.stages[steps.stages.count - 1].configuration
-        document.record(result.changes, diffIDs: result.layers.diffIDs)
-        document.markBuilt(adding: options.labels)
-        return try await export(document, id: result.layers.id ?? "", bases: Array(bases.values))
+        var present = bases.values.sorted { $0.configuration.lexicographicallyPrecedes($1.configuration) }
+        if let last = store.result(key), let image = try? await images.image(last) { present.append(image) }
+        return try await images.withLease { [bases, present] lease in
+        let (finished, announcer) = AsyncStream.makeStream(of: Layers.self, bufferingPolicy: .bufferingNewest(1))
+        var builder = StageBuilder(environment, bases: bases, fixedTime: plan.fixedTime, finished: announcer)
+            let first = LayerExport(workspace, images, lease: lease, folder: job.folder + "/image", present: present)
+            async let early = first.following(finished)
+            let result = try await builder.run(steps.stages)
+            var export = await early
+            try StepCache(store: store).keep(builder.used.union(bases.values.map(BuildahStore.id)), for: key)
+            var document = steps.stages[steps.stages.count - 1].configuration
+            document.record(result.changes, diffIDs: result.layers.diffIDs)
+            document.markBuilt(adding: options.labels)
+            let (id, manifest) = try await export.store(document.encoded, result.layers)
+            try await images.name(id, manifest: manifest, as: options.names, movesTags: options.movesTags)
+            let repository = options.names.first.flatMap { ImageReference($0)?.repository }
+            try store.setResult(key, repository.map { "\($0)@\(manifest.digest)" } ?? id)
+            return BuiltImage(id: id, digest: manifest.digest)
+        }
     }
 
     private func fetchImages(of plan: BuildPlan, into bases: inout [String: BuildImageStore.Image]) async throws
@@ -99,19 +111,5 @@ struct BuildRun {
         source.ownScripts = try Set(["assemble", "run"].filter { try context.locate(".s2i/bin/" + $0) != nil })
         source.environmentFile = try context.text(".s2i/environment", maximumBytes: 64 << 10) ?? ""
         return try source.dockerfile(arguments: options.arguments)
-    }
-
-    /// Copies only the layers that neither a base image nor the previous build has put into containerd.
-    private func export(_ document: ImageDocument, id: String, bases: [BuildImageStore.Image]) async throws -> BuiltImage {
-        var sources = bases.sorted { $0.configuration.lexicographicallyPrecedes($1.configuration) }
-        if let last = store.result(key), let image = try? await images.image(last) { sources.append(image) }
-        let known = Dictionary(sources.flatMap { zip($0.diffIDs, $0.layers) }) { first, _ in first }
-        let layers = try await store.layers(of: id, diffIDs: document.diffIDs, known: known, through: job.folder + "/image")
-        let image = try await images.add(
-            configuration: document.encoded, diffIDs: document.diffIDs, layers: layers, names: options.names,
-            movesTags: options.movesTags)
-        let repository = options.names.first.flatMap { ImageReference($0)?.repository }
-        try store.setResult(key, repository.map { "\($0)@\(image.digest)" } ?? image.id)
-        return BuiltImage(id: image.id, digest: image.digest)
     }
 }

@@ -4,12 +4,15 @@
     oracle: A B         the engines that gave the expected result, or `source` if it follows from BuildKit's source
     quick: yes          the case is in the short subset
     may-refuse: WHY     a refusal at any line is right too
+    differs: WHY        swarmd builds another image than Docker on purpose, and prints a warning that says so
+    lenient: WHY        swarmd builds it although Docker refuses it
     skip: ENGINE WHY    this Docker cannot run the case
     flags: ...          flags of the build
     flags-again: ...    flags of the second build, if they differ
     --- Dockerfile      any other name than those below is a file of the context
     --- setup           a shell script that runs in the context, after its files are written
     --- change          a script that runs after the build. A second build follows, with the layer cache.
+    --- instead         where swarmd differs: the lines to remove from (-) and add to (+) the expected ones
     --- expected        the description of the image, or `refused at line N`
 
 In files and flags, @SERVER@ is the URL of a server for the context's sibling ../www, and @UNIQUE@ differs in each run.
@@ -18,7 +21,7 @@ import dataclasses
 import pathlib
 import re
 
-SCRIPTS = ("setup", "change", "expected")
+SCRIPTS = ("setup", "change", "instead", "expected")
 
 
 @dataclasses.dataclass

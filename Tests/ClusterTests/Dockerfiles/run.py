@@ -102,6 +102,11 @@ def agrees(case: Case, actual: str, output: str, engine: Engine) -> bool:
         if "--mount" in case.text("Dockerfile"):
             lines = actual.splitlines(keepends=True)
             actual = "".join(line for line in lines if not line.endswith(" d 755 0:0\n") or f"\n{line}" in expected)
+    if "lenient" in case.headers and not engine.options.docker:
+        return not is_refused
+    if "differs" in case.headers and not engine.options.docker:
+        changes = [line for line in difflib.ndiff(expected.splitlines(), actual.splitlines()) if line[0] in "+-"]
+        return sorted(changes) == sorted(case.text("instead").splitlines()) and "Warning: " in output
     may_refuse = expected == "refused\n" or ("may-refuse" in case.headers and not engine.options.docker)
     return expected == actual or (is_refused and may_refuse)
 

@@ -13,7 +13,7 @@ package struct CopyStep: Sendable, Encodable {
 
     /// `from` is left out, since only the content of the files counts.
     private enum CodingKeys: CodingKey {
-        case items, destination, isIntoFolder, owner, mode, excluded, checksum, unpacks, keepsGitFolder
+        case items, destination, isIntoFolder, owner, mode, excluded, checksum, unpacks, keepsGitFolder, isLinked
     }
 
     private static let checksumLengths: [Substring: Int] = ["sha256": 64, "sha384": 96, "sha512": 128]
@@ -33,6 +33,8 @@ package struct CopyStep: Sendable, Encodable {
     /// Nil for `ADD`'s default, which unpacks local archives and not downloads.
     package let unpacks: Bool?
     package let keepsGitFolder: Bool
+    /// `--link`: the files go into an empty layer, which then covers what the stage has.
+    package let isLinked: Bool
 
     init(_ instruction: Instruction, in stage: StageReader) throws(SwarmError) {
         func expanded(_ flag: String) throws(SwarmError) -> String {
@@ -52,8 +54,8 @@ package struct CopyStep: Sendable, Encodable {
         mode = try expanded("chmod").isEmpty ? nil : FileMode(expanded("chmod"))
         unpacks = instruction.keyword == "ADD" ? try isOn("unpack") : false
         keepsGitFolder = try isOn("keep-git-dir") ?? false
-        // `--link` only changes how BuildKit caches the layer.
-        _ = try isOn("link")
+        // BuildKit ignores the flag beside `--chmod`.
+        isLinked = try isOn("link") == true && instruction.flag("chmod") == nil
         for word in words where !instruction.heredocs.contains(where: { $0.marker == word }) {
             let item = try Self.item(stage.expansion.expand(word), keepsParents: isOn("parents") ?? false)
             if case .files = item {} else if instruction.keyword == "COPY" { throw .invalid("for an address, use ADD") }

@@ -8,14 +8,19 @@ package struct RunStep: Sendable, Encodable {
 
     package enum Network: String, Sendable, Encodable { case `default`, none, host }
 
+    package struct Script: Sendable, Encodable {
+        package var name: String
+        package var content: String
+    }
+
     package private(set) var command: [String]
     package let variables: [String: String]
     package let user: String
     package let directory: String
     package let mounts: [RunMount]
     package let network: Network
-    /// The content of the file that `command` names.
-    package private(set) var script: String?
+    /// The file that `command` names.
+    package private(set) var script: Script?
 
     init(_ instruction: Instruction, in stage: StageReader) throws(SwarmError) {
         guard instruction.flag("security") ?? "sandbox" == "sandbox", instruction.flags["device"] == nil else {
@@ -28,9 +33,11 @@ package struct RunStep: Sendable, Encodable {
         (variables, user, directory) = (stage.expansion.variables, stage.image.user, stage.absolute("."))
         mounts = try (instruction.flags["mount"] ?? []).map { text throws(SwarmError) in try RunMount(text, in: stage) }
         if let only = instruction.heredocs.first, only.marker.fields == instruction.arguments.fields {
-            if only.content.utf8.starts(with: "#!".utf8) {
-                let isPlain = !only.name.utf8.contains(UInt8(ascii: "/")) && !only.name.hasPrefix(".")
-                (command, script) = ([Self.scriptFolder + "/" + (isPlain ? only.name : "script")], only.content)
+            if only.lines.first?.utf8.starts(with: "#!".utf8) == true {
+                let name = only.name.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" } ? only.name : "script"
+                (command, script) = (
+                    stage.image.shell + [Self.scriptFolder + "/" + name], Script(name: name, content: only.content)
+                )
             } else {
                 command = stage.image.shell + [only.content]
             }

@@ -34,9 +34,11 @@ struct TarSource: AsyncSequence, Sendable {
     ///   - name: what the file or folder is called in the archive; empty for what a folder has, without itself.
     ///   - keepsOwners: whether files keep their numbers; else they belong to root.
     init(
-        _ path: String, named name: String, keepsOwners: Bool, choose: (String) -> Choice = { _ in .take }
+        _ path: String, named name: String, keepsOwners: Bool, keepsHardLinks: Bool = false,
+        choose: (String) -> Choice = { _ in .take }
     ) throws(SwarmError) {
         var (found, pending) = ([Item](), [(path: path, name: name)])
+        var firstNames: [[UInt64]: String] = [:]
         while let next = pending.popLast() {
             let choice = next.name.isEmpty ? .take : choose(next.name)
             guard choice != .leave else { continue }
@@ -44,7 +46,15 @@ struct TarSource: AsyncSequence, Sendable {
             guard unsafe lstat(next.path, &about) == 0 else {
                 throw SwarmError(.notFound, "lstat \(next.path): \(LocalFile.reason(errno))")
             }
-            if choice == .take, let entry = try Self.entry(next.path, next.name, about, keepsOwners) {
+            if choice == .take, var entry = try Self.entry(next.path, next.name, about, keepsOwners) {
+                if keepsHardLinks, entry.kind == .file, about.st_nlink > 1 {
+                    let inode = [UInt64(about.st_dev), UInt64(about.st_ino)]
+                    if let first = firstNames[inode] {
+                        (entry.kind, entry.target, entry.sizeBytes) = (.hardLink, first, 0)
+                    } else {
+                        firstNames[inode] = next.name
+                    }
+                }
                 found.append(Item(path: next.path, entry: entry))
             }
             guard about.st_mode & S_IFMT == S_IFDIR else { continue }

@@ -113,7 +113,7 @@ struct BuildClient {
 
     private func archive() throws -> TarSource {
         let rules = try ignoreRules()
-        let source = try TarSource(context + "/.", named: "", keepsOwners: false) { name in
+        let source = try TarSource(context + "/.", named: "", keepsOwners: false, keepsHardLinks: true) { name in
             !rules.excludes(name) ? .take : rules.mayInclude(below: name) ? .lookInside : .leave
         }
         guard source.sizeBytes <= BuildOptions.maximumContextBytes else { throw BuildOptions.contextTooLarge }

@@ -13,7 +13,7 @@ package struct BuildImageStore: Sendable {
 
     /// A layer of a built image. `pieces` is nil if containerd has it already.
     package struct Layer: Sendable {
-        var descriptor: BlobDescriptor
+        package let descriptor: BlobDescriptor
         var pieces: AsyncThrowingStream<[UInt8], any Error>?
 
         package init(_ descriptor: BlobDescriptor, pieces: AsyncThrowingStream<[UInt8], any Error>?) {
@@ -44,39 +44,51 @@ package struct BuildImageStore: Sendable {
         try await content.stream(blob.digest, to: deliver)
     }
 
-    /// Stores and unpacks an image, and then names it `REPOSITORY@DIGEST` for each name. Without names, its ID is its
-    /// name. With `movesTags`, it gets the names' tags too.
-    package func add(
-        configuration: [UInt8], diffIDs: [String], layers: [Layer], names: [String], movesTags: Bool
-    ) async throws(SwarmError) -> (id: String, digest: String) {
+    /// What is stored with the lease stays until `body` ends, even without a name.
+    package func withLease<Value: Sendable>(_ body: @Sendable (String) async throws -> Value) async throws -> Value {
+        try await service.withLease { @Sendable lease throws(SwarmError) in
+            do { return try await body(lease) } catch {
+                throw error as? SwarmError ?? SwarmError(.unknown, "the build ended early", cause: "\(error)")
+            }
+        }
+    }
+
+    /// Stores and unpacks an image without naming it.
+    @discardableResult
+    package func store(
+        configuration: [UInt8], diffIDs: [String], layers: [Layer], lease: String
+    ) async throws(SwarmError) -> (id: String, manifest: BlobDescriptor) {
         // An image that cannot be read could be neither listed nor removed.
         let _: ImageFile = try ImageService.decode(configuration, "configuration")
-        return try await service.withLease { @Sendable [service] lease throws(SwarmError) in
-            let writer = ContentWriter(client: service.client, lease: lease)
-            let descriptors = layers.map(\.descriptor)
-            // First, because its labels keep the layers that are here already.
-            let (id, target) = try await service.storeManifest(configuration, diffIDs, descriptors, writer)
-            for layer in layers {
-                _ = try await writer.write(total: layer.descriptor.size, expected: layer.descriptor.digest, labels: [:])
-                {
-                    guard let pieces = layer.pieces else {
-                        throw SwarmError(
-                            .unavailable, "an image was removed during the build that needs it: build again")
-                    }
-                    for try await piece in pieces { try await $0.write(piece) }
+        let writer = ContentWriter(client: service.client, lease: lease)
+        let descriptors = layers.map(\.descriptor)
+        // First, because its labels keep the layers that are here already.
+        let (id, target) = try await service.storeManifest(configuration, diffIDs, descriptors, writer)
+        for layer in layers {
+            _ = try await writer.write(total: layer.descriptor.size, expected: layer.descriptor.digest, labels: [:]) {
+                guard let pieces = layer.pieces else {
+                    throw SwarmError(.unavailable, "an image was removed during the build that needs it: build again")
                 }
+                for try await piece in pieces { try await $0.write(piece) }
             }
-            try await service.unpack(descriptors, diffIDs: diffIDs, lease: lease)
-            let references = names.compactMap { ImageReference($0) }
-            let pinned = references.map { "\($0.repository)@\(target.digest)" }
-            try await service.putRecords(pinned.isEmpty ? [id] : pinned, target)
-            for name in movesTags ? names : [] {
-                let tag = try ImageService.canonicalName(name)
-                try await service.keepImage(losing: tag, to: id)
-                try await service.putRecords([tag], target)
-            }
-            _ = await service.usage.use(id)
-            return (id, target.digest)
         }
+        try await service.unpack(descriptors, diffIDs: diffIDs, lease: lease)
+        return (id, target)
+    }
+
+    /// Names a stored image `REPOSITORY@DIGEST` for each name. Without names, its ID is its name. With `movesTags`, it
+    /// gets the names' tags too.
+    package func name(
+        _ id: String, manifest target: BlobDescriptor, as names: [String], movesTags: Bool
+    ) async throws(SwarmError) {
+        let references = names.compactMap { ImageReference($0) }
+        let pinned = references.map { "\($0.repository)@\(target.digest)" }
+        try await service.putRecords(pinned.isEmpty ? [id] : pinned, target)
+        for name in movesTags ? names : [] {
+            let tag = try ImageService.canonicalName(name)
+            try await service.keepImage(losing: tag, to: id)
+            try await service.putRecords([tag], target)
+        }
+        _ = await service.usage.use(id)
     }
 }

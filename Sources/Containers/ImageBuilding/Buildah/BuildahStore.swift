@@ -9,6 +9,8 @@ import SwarmCore
 /// One of buildah's stores, which is one stack's layer cache. One build uses it at a time.
 struct BuildahStore: Sendable {
     let folder: String
+    /// The process in whose mount namespace the store's containers are mounted.
+    var mountsOf: Int32?
 
     /// Exists while the store may hold the working containers of a build that was killed.
     private var busyFile: String { folder + "/busy" }
@@ -20,7 +22,7 @@ struct BuildahStore: Sendable {
         let global = ["--root", folder + "/root", "--runroot", folder + "/run", "--cgroup-manager", "cgroupfs"]
         return Subprocess(
             arguments: ["buildah", "--storage-driver", "overlay"] + global + arguments,
-            environment: ["TMPDIR": temporary, "HOME": folder])
+            environment: ["TMPDIR": temporary, "HOME": folder], mountsOf: mountsOf)
     }
 
     func open() async throws {
@@ -66,13 +68,13 @@ struct BuildahStore: Sendable {
     }
 
     /// A base image's ID here.
-    static func id(of image: BuildImageStore.Image) -> String { SHA256.digest(of: bareConfiguration(image)).hex }
+    static func id(of image: BuildImageStore.Image) -> String { SHA256.digest(of: bareConfiguration(image.diffIDs)).hex }
 
     /// buildah gets only the layers of an image, so that its variables, user and volumes cannot affect a step.
-    private static func bareConfiguration(_ image: BuildImageStore.Image) -> [UInt8] {
+    static func bareConfiguration(_ diffIDs: [String]) -> [UInt8] {
         let file: JSONValue = [
-            "os": "linux", "config": [:], "history": .array(image.diffIDs.map { _ in [:] }),
-            "rootfs": ["type": "layers", "diff_ids": .array(image.diffIDs.map(JSONValue.string))],
+            "os": "linux", "config": [:], "history": .array(diffIDs.map { _ in [:] }),
+            "rootfs": ["type": "layers", "diff_ids": .array(diffIDs.map(JSONValue.string))],
         ]
         return Array(file.compact.utf8)
     }
@@ -81,7 +83,7 @@ struct BuildahStore: Sendable {
     func add(_ image: BuildImageStore.Image, from source: BuildImageStore, through layout: String) async throws
         -> String
     {
-        let configuration = Self.bareConfiguration(image)
+        let configuration = Self.bareConfiguration(image.diffIDs)
         let digest = SHA256.digest(of: configuration)
         guard !has(digest.hex) else { return digest.hex }
         try Files.makeFolder(layout)

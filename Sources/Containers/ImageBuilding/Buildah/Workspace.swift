@@ -34,6 +34,9 @@ actor Workspace {
         (self.store, self.job, self.images) = (store, job, images)
     }
 
+    /// The store for commands that may run beside this build's containers, and so must see their mounts.
+    var sharedStore: BuildahStore { BuildahStore(folder: store.folder, mountsOf: holder?.id) }
+
     /// A file system in memory that only this build sees, for all that could contain a secret.
     func memory() async throws -> FileTree {
         FileTree(root: job.folder + "/memory", prefix: "/proc/\(try await namespace())/root")
@@ -55,7 +58,7 @@ actor Workspace {
     func container(on layers: Layers, flags: [String] = []) async throws -> Container {
         var image = layers.id ?? "scratch"
         if layers.id == nil, !layers.diffIDs.isEmpty, let base = layers.base {
-            image = try await store.add(base, from: images, through: job.folder + "/base")
+            image = try await sharedStore.add(base, from: images, through: job.folder + "/base")
         }
         let name = newName()
         try await command(["from", "--quiet", "--pull=never", "--format=docker", "--name", name] + flags + [image])

@@ -10,11 +10,18 @@ struct CopyExecution {
         [0x1F, 0x8B, 0x08], [0x42, 0x5A, 0x68], [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], [0x28, 0xB5, 0x2F, 0xFD],
     ]
 
+    private struct Archive: Sendable {
+        var name: FileName
+        /// Leads to its file.
+        var link: String
+        var contents: FileTree
+    }
+
     let step: CopyStep
     let build: BuildEnvironment
     /// Nil for the context.
     let layers: Layers?
-    private var sources: [(files: FileSelection, unpacks: Bool)]?
+    private var sources: [(files: FileSelection, unpacks: Bool)] = []
     /// The commit or digest of each source. A checked-out `.git` differs each time, so its files cannot tell.
     private var versions: [String] = []
 
@@ -27,9 +34,7 @@ struct CopyExecution {
 
     /// Identifies the sources by their content.
     mutating func inputs() async throws -> [String] {
-        var found: [(files: FileSelection, unpacks: Bool)] = []
-        for item in step.items { found += try await gather(item) }
-        sources = found
+        for item in step.items { sources = try await sources + gather(item) }
         return versions
     }
 
@@ -38,16 +43,35 @@ struct CopyExecution {
         let placement = try await BlockingWork.onFiles { [step] in
             FilePlacement(
                 tree: container.tree, destination: step.destination, isIntoFolder: step.isIntoFolder,
-                owner: try container.tree.owner(step.owner), mode: step.mode)
+                owner: try container.tree.owner(step.owner), mode: step.mode, replacesKinds: step.isLinked)
         }
-        for (files, unpacks) in sources ?? [] {
-            if unpacks, try await unpack(files, into: container, placement) { continue }
-            try await BlockingWork.onFiles { try placement.copy(files) }
+        for (index, (files, unpacks)) in sources.enumerated() {
+            let archive = unpacks ? try await unpackAside(files) : nil
+            let isFolder = step.isIntoFolder || archive != nil || files.top.status.isDirectory
+            if index == 0, step.isLinked {
+                try await BlockingWork.onFiles { try placement.coverDestination(withFolder: isFolder) }
+            }
+            if let archive {
+                try await unpack(archive, into: container, placement)
+            } else {
+                try await warnAboutNewFolders(in: container.tree, includingDestination: isFolder)
+                try await BlockingWork.onFiles { try placement.copy(files) }
+            }
         }
     }
 
+    /// In Docker 28.5, unlike 20.10, `--chmod=644` also applies to new folders, which only root can then enter.
+    private func warnAboutNewFolders(in tree: FileTree, includingDestination: Bool) async throws {
+        guard let mode = step.mode, mode.applied(to: 0o755, isFolder: true) != 0o755,
+            case let path = Array(try tree.resolve(step.destination).dropLast(includingDestination ? 0 : 1)),
+            try tree.status(path) == nil
+        else { return }
+        try await build.node.report(
+            "Warning: the new folder \(FileTree.joined(path)) gets mode 755. Newer BuildKit applies --chmod to it\n")
+    }
+
     private mutating func gather(_ item: CopyStep.Item) async throws -> [(files: FileSelection, unpacks: Bool)] {
-        let found: [FileSelection]
+        var found: [FileSelection]
         var unpacks = false
         let folder = build.job.folder + "/" + (await build.workspace.newName())
         switch item {
@@ -62,6 +86,7 @@ struct CopyExecution {
                 }
                 return try FileSelection.matching(path, in: tree, .init(excluded: step.excluded, only: only))
             }
+            if Glob.hasWildcards(path) { found = try await withoutExcludedFiles(found) }
             unpacks = step.unpacks ?? true
         case .download(let url, let name):
             (found, unpacks) = ([try await download(url, as: name)], step.unpacks ?? false)
@@ -81,8 +106,19 @@ struct CopyExecution {
             let filter = FileSelection.Filter(excluded: step.excluded)
             return [(try await BlockingWork.onFiles { try FileSelection([], in: context.tree, filter) }, false)]
         }
-        versions += try await BlockingWork.onFiles { try found.map { try $0.digest() } }
+        versions += try await BlockingWork.onFiles { [found] in try found.map { try $0.digest() } }
         return found.map { ($0, unpacks) }
+    }
+
+    /// The Dockerfile reference says that `--exclude` applies to these, though BuildKit looks only inside folders.
+    private func withoutExcludedFiles(_ matches: [FileSelection]) async throws -> [FileSelection] {
+        let rules = IgnoreRules(patterns: step.excluded)
+        let kept = matches.filter { $0.top.status.isDirectory || !rules.excludes($0.top.name.description) }
+        if kept.count < matches.count {
+            try await build.node.report(
+                "Warning: --exclude drops files that the wildcard matches. BuildKit copies them\n")
+        }
+        return kept
     }
 
     private func download(_ url: String, as name: String) async throws -> FileSelection {
@@ -114,36 +150,40 @@ struct CopyExecution {
         SwarmError(.invalidArgument, "checksum mismatch: \(name) has \(found), and the Dockerfile expects \(expected)")
     }
 
-    /// Returns false if the file is no archive. Only buildah can tell, by unpacking it on the side.
-    private func unpack(_ file: FileSelection, into container: Workspace.Container, _ placement: FilePlacement)
-        async throws -> Bool
-    {
-        guard file.top.status.st_mode & S_IFMT == S_IFREG else { return false }
+    /// Nil if the file is no archive. Only buildah can tell, by unpacking it into an empty container.
+    private func unpackAside(_ file: FileSelection) async throws -> Archive? {
+        guard file.top.status.st_mode & S_IFMT == S_IFREG else { return nil }
         let path = try file.tree.location(file.path)
-        guard Self.mayBeArchive(try Files.read(file.tree.prefix + path, count: 512, at: 0)) else { return false }
+        guard Self.mayBeArchive(try Files.read(file.tree.prefix + path, count: 512, at: 0)) else { return nil }
         // buildah would read wildcards in the file's own name.
         let name = await build.workspace.newName()
-        try Files.link(build.job.folder + "/" + name, to: path)
-        func add(to container: Workspace.Container, at folder: String) async throws {
-            try await build.workspace.command(
-                ["add", "--quiet", "--", container.name, build.job.folder + "/" + name, folder + "/"], isIsolated: true
-            ).output(orFail: "cannot unpack \(file.top.name)")
-        }
         let side = try await build.workspace.container(on: Layers())
-        try await add(to: side, at: "")
-        guard try side.tree.status([FileName(name)]) == nil else { return false }
-        if placement.owner == nil, step.excluded.isEmpty {
+        let archive = Archive(name: file.top.name, link: build.job.folder + "/" + name, contents: side.tree)
+        try Files.link(archive.link, to: path)
+        try await add(archive, to: side, at: [])
+        return try side.tree.status([FileName(name)]) == nil ? archive : nil
+    }
+
+    /// As in BuildKit, `--chmod` does not apply.
+    private func unpack(_ archive: Archive, into container: Workspace.Container, _ placement: FilePlacement)
+        async throws
+    {
+        guard placement.owner != nil || !step.excluded.isEmpty || step.isLinked else {
             // Unlike a copy, this follows links to the folders that the archive does not list.
             let folder = try container.tree.resolve(step.destination)
             try container.tree.makeFolders(folder, owner: nil)
-            try await add(to: container, at: FileTree.joined(folder).description)
-        } else {
-            // As in BuildKit, `--chmod` does not apply.
-            let plain = FilePlacement(tree: container.tree, destination: step.destination, owner: placement.owner)
-            let filter = FileSelection.Filter(excluded: step.excluded)
-            try await BlockingWork.onFiles { try plain.copy(FileSelection([], in: side.tree, filter)) }
+            return try await add(archive, to: container, at: folder)
         }
-        return true
+        try await BlockingWork.onFiles { [step] in
+            var plain = placement
+            (plain.mode, plain.replacesKinds) = (nil, true)
+            try plain.copy(FileSelection([], in: archive.contents, .init(excluded: step.excluded)))
+        }
+    }
+
+    private func add(_ archive: Archive, to container: Workspace.Container, at folder: FileTree.Path) async throws {
+        let arguments = ["add", "--quiet", "--", container.name, archive.link, "\(FileTree.joined(folder))/"]
+        try await build.workspace.command(arguments, isIsolated: true).output(orFail: "cannot unpack \(archive.name)")
     }
 
     /// A tar header has its checksum in octal at offset 148.

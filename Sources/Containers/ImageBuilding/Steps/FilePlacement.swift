@@ -11,6 +11,25 @@ struct FilePlacement: Sendable {
     var isIntoFolder: Bool = false
     var owner: FileOwner?
     var mode: FileMode?
+    /// Whether a file may replace a folder, and the other way round.
+    var replacesKinds: Bool = false
+
+    /// For `--link`: makes the destination look as it would in an empty layer, where nothing is followed or kept.
+    func coverDestination(withFolder: Bool) throws {
+        var (names, folder) = (FileTree.names(FileName(destination)), try tree.open([]))
+        let file = withFolder ? nil : names.popLast()
+        for name in names {
+            if try folder.status(of: name)?.isDirectory == true {
+                folder = try folder.directory(name)
+            } else {
+                try folder.remove(name)
+                folder = try folder.makeDirectory(name)
+            }
+            try FileError.check(fchown(folder.descriptor, owner?.uid ?? 0, owner?.gid ?? 0), name)
+            try FileError.check(fchmod(folder.descriptor, 0o755), name)
+        }
+        if let file { try folder.remove(file) }
+    }
 
     /// A folder's contents are copied, and not the folder itself.
     func copy(_ source: FileSelection) throws {
@@ -26,7 +45,11 @@ struct FilePlacement: Sendable {
             _ entry: FileSelection.Entry, called name: FileName, from folder: OpenDirectory, to target: OpenDirectory,
             at path: FileTree.Path
         ) throws {
-            let existing = try target.status(of: entry.name)
+            var existing = try target.status(of: entry.name)
+            if replacesKinds, existing?.isDirectory != entry.status.isDirectory {
+                try target.remove(entry.name)
+                existing = nil
+            }
             if let existing, existing.isDirectory != entry.status.isDirectory {
                 let (new, old) = existing.isDirectory ? ("file", "folder") : ("folder", "file or link")
                 throw SwarmError(

@@ -44,9 +44,7 @@ struct FileSelection: Sendable {
                 try sorted(tree.open(folder).names()).filter { glob.matches($0.description[...]) }.map { folder + [$0] }
             }
         }
-        return try found.map { try FileSelection($0, in: tree, filter) }.filter {
-            $0.top.status.isDirectory || !filter.excluded.excludes($0.top.name.description)
-        }
+        return try found.map { try FileSelection($0, in: tree, filter) }
     }
 
     init(_ written: FileTree.Path, in tree: FileTree, _ filter: Filter = Filter()) throws {

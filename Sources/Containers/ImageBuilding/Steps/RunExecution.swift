@@ -23,10 +23,13 @@ struct RunExecution {
 
     /// For `buildah from`.
     static func containerFlags(_ build: BuildEnvironment) -> [String] {
-        var limit = rlimit()
-        unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-        let files = min(limit.rlim_max, 1 << 20)
-        var flags = ["--cgroup-parent=\(build.job.controlGroup)", "--ulimit=nofile=\(files):\(files)"]
+        var flags = ["--cgroup-parent=\(build.job.controlGroup)"]
+        // buildah's own limits may be higher than the daemon is allowed to set.
+        for (name, resource) in [("nofile", RLIMIT_NOFILE), ("nproc", __RLIMIT_NPROC)] {
+            var limit = rlimit()
+            unsafe getrlimit(__rlimit_resource_t(resource.rawValue), &limit)
+            flags.append("--ulimit=\(name)=\(min(limit.rlim_max, 1 << 20)):\(min(limit.rlim_max, 1 << 20))")
+        }
         if let bytes = build.options.memoryBytes { flags.append("--memory=\(bytes)") }
         if let bytes = build.options.sharedMemoryBytes { flags.append("--shm-size=\(bytes)") }
         return flags + (build.options.extraHosts + ["\(hostname(build)):127.0.0.1"]).map { "--add-host=\($0)" }
@@ -55,7 +58,7 @@ struct RunExecution {
             // buildah itself runs in the build's network namespace.
             "--network=\(step.network == .none ? "none" : "host")",
             // What Docker's build steps have, and buildah's lack.
-            "--cap-add=NET_RAW,MKNOD,AUDIT_WRITE",
+            "--cap-add=CAP_NET_RAW,CAP_MKNOD,CAP_AUDIT_WRITE",
         ]
         var buildah = try await build.workspace.command(
             ["run"] + flags + ["--", container.name] + step.command, isIsolated: true)

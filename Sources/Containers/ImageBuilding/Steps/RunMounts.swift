@@ -80,8 +80,7 @@ struct RunMounts {
             let folder = scratch.prefix + scratch.root + "/pipes"
             try Files.makeFolder(folder)
             unsafe chmod(folder, 0o755)
-            try Files.write(
-                script.utf8, to: folder + step.command[0].dropFirst(RunStep.scriptFolder.count), mode: 0o755)
+            try Files.write(script.content.utf8, to: folder + "/" + script.name, mode: 0o755)
             flags.append("--volume=\(scratch.root)/pipes:\(RunStep.scriptFolder):ro")
         }
         if step.mounts.contains(where: { $0.kind == .ssh }) {

@@ -32,17 +32,28 @@ struct StageBuilder {
     private let cache: StepCache
     private let bases: [String: BuildImageStore.Image]
     private let fixedTime: UInt32?
+    /// Gets the new layers of the target, except those of its last step.
+    private let finished: AsyncStream<Layers>.Continuation
+    private var madeCount: Int = 0
     private var stages: [Int: Result] = [:]
     /// The images in buildah's store that this build consists of.
     private(set) var used: Set<String> = []
 
-    init(_ build: BuildEnvironment, bases: [String: BuildImageStore.Image], fixedTime: UInt32?) {
-        (self.build, self.bases, self.fixedTime) = (build, bases, fixedTime)
+    init(
+        _ build: BuildEnvironment, bases: [String: BuildImageStore.Image], fixedTime: UInt32?,
+        finished: AsyncStream<Layers>.Continuation
+    ) {
+        (self.build, self.bases, self.fixedTime, self.finished) = (build, bases, fixedTime, finished)
         cache = StepCache(store: build.workspace.store)
     }
 
     /// Returns the last stage.
     mutating func run(_ all: [BuildSteps.Stage]) async throws -> Result {
+        defer { finished.finish() }
+        // The target and the stages that it is built on.
+        let lineage = all.reversed().reduce(into: [BuildPlan.Source]()) { found, stage in
+            if found.isEmpty || found.last == .stage(stage.index) { found += [.stage(stage.index), stage.base] }
+        }
         var result = Result()
         for (place, stage) in all.enumerated() {
             result = start(stage.base)
@@ -52,10 +63,13 @@ struct StageBuilder {
                     + "STEP \(number + 1)/\(stage.steps.count): \(step.text.prefix(500))"
                 try await build.node.report(title + "\n")
                 guard number > 0 else { continue }
+                let before = madeCount
                 do { try await add(step, to: &result, isLast: number == stage.steps.count - 1) } catch {
                     if error is CancellationError { throw error }
                     throw SwarmError(.unknown, "the build failed at \(title): \(error) (Dockerfile line \(step.line))")
                 }
+                let hasMore = place < all.count - 1 || stage.steps[(number + 1)...].contains { $0.action != nil }
+                if madeCount > before, hasMore, lineage.contains(.stage(stage.index)) { finished.yield(result.layers) }
             }
             stages[stage.index] = result
         }
@@ -130,6 +144,7 @@ struct StageBuilder {
         try await change(container)
         let id = try await build.workspace.commit(container, key: key, time: fixedTime)
         try cache.remember(id, for: key)
+        madeCount += 1
         try await take(id, into: &result)
         try await build.node.report("--> \(id.prefix(12))\n")
     }
