@@ -196,7 +196,7 @@ for module in modules {
     }
 }
 
-/// Every other module has a test target of its name. These have no logic of their own, or are tested through their users.
+/// Every other module has a test target of its name. These have no logic, or are tested through their users.
 let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient", "YAML"]
 /// What a module's tests import beyond what the module does.
 let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]

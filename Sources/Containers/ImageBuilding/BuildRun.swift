@@ -43,8 +43,8 @@ struct BuildRun {
         var present = bases.values.sorted { $0.configuration.lexicographicallyPrecedes($1.configuration) }
         if let last = store.result(key), let image = try? await images.image(last) { present.append(image) }
         return try await images.withLease { [bases, present] lease in
-        let (finished, announcer) = AsyncStream.makeStream(of: Layers.self, bufferingPolicy: .bufferingNewest(1))
-        var builder = StageBuilder(environment, bases: bases, fixedTime: plan.fixedTime, finished: announcer)
+            let (finished, announcer) = AsyncStream.makeStream(of: Layers.self, bufferingPolicy: .bufferingNewest(1))
+            var builder = StageBuilder(environment, bases: bases, fixedTime: plan.fixedTime, finished: announcer)
             let first = LayerExport(workspace, images, lease: lease, folder: job.folder + "/image", present: present)
             async let early = first.following(finished)
             let result = try await builder.run(steps.stages)

@@ -12,7 +12,8 @@ func steps(
     rights: BuildRights = BuildRights(usesHostNetwork: false, forbidsHostPaths: false)
 ) throws -> BuildSteps {
     try BuildSteps(
-        plan(text, arguments: arguments, target: target), images: ["a": ImageDocument(Array(base.utf8))], rights: rights)
+        plan(text, arguments: arguments, target: target), images: ["a": ImageDocument(Array(base.utf8))], rights: rights
+    )
 }
 
 /// The error's message, or "accepted".
@@ -36,7 +37,9 @@ struct DockerfileTests {
     @Test func `shifts and quoted text are no here-documents`() throws {
         let file = try Dockerfile("FROM a\nRUN echo $((1 << 2)) \"<<EOF\" '<<EOF'\nRUN cat <<<word\nUSER b")
         #expect(file.instructions.count == 4)
-        #expect(try Dockerfile("FROM a\nRUN cat << END\nUSER b\nEND").instructions.last?.heredocs.first?.lines == ["USER b"])
+        #expect(
+            try Dockerfile("FROM a\nRUN cat << END\nUSER b\nEND").instructions.last?.heredocs.first?.lines == ["USER b"]
+        )
     }
 
     @Test(arguments: [
@@ -124,7 +127,11 @@ struct DockerfileTests {
             var text = sample
             for _ in 0..<3 { text[text.indices.randomElement(using: &random)!] = sample.randomElement(using: &random)! }
             let message = refusal { try steps(String(text)) }
-            if message == "accepted" { accepted += 1 } else { #expect(message.contains("Dockerfile"), "\(String(text))") }
+            if message == "accepted" {
+                accepted += 1
+            } else {
+                #expect(message.contains("Dockerfile"), "\(String(text))")
+            }
         }
         #expect(accepted > 100)
     }

@@ -53,7 +53,9 @@ struct BuildahStore: Sendable {
         guard let layers = index.flatMap({ try? JSONDecoder().decode([Layer].self, from: Data($0)) }) else {
             return Files.size(of: folder).bytes
         }
-        return layers.reduce(Files.size(of: temporary).bytes + Files.size(of: cacheMounts).bytes) { $0 + ($1.size ?? 0) }
+        return layers.reduce(Files.size(of: temporary).bytes + Files.size(of: cacheMounts).bytes) {
+            $0 + ($1.size ?? 0)
+        }
     }
 
     var images: [String] { Files.names(in: imageFolder("")).filter { $0.count == 64 } }
@@ -68,7 +70,9 @@ struct BuildahStore: Sendable {
     }
 
     /// A base image's ID here.
-    static func id(of image: BuildImageStore.Image) -> String { SHA256.digest(of: bareConfiguration(image.diffIDs)).hex }
+    static func id(of image: BuildImageStore.Image) -> String {
+        SHA256.digest(of: bareConfiguration(image.diffIDs)).hex
+    }
 
     /// buildah gets only the layers of an image, so that its variables, user and volumes cannot affect a step.
     static func bareConfiguration(_ diffIDs: [String]) -> [UInt8] {
