@@ -123,7 +123,7 @@ struct DockerfileTests {
             CMD run 'it'
             """)
         var (random, accepted) = (SeededGenerator(seed: 1), 0)
-        for _ in 0..<2000 {
+        for _ in 0..<3000 {
             var text = sample
             for _ in 0..<3 { text[text.indices.randomElement(using: &random)!] = sample.randomElement(using: &random)! }
             let message = refusal { try steps(String(text)) }

@@ -31,6 +31,6 @@ import Testing
 
     @Test func `only a path under devices is warned of`() throws {
         let text = "services: {a: {image: x, devices: [/dev/fuse]}, b: {image: x, devices: [a.com/b=c]}}"
-        #expect(try load(text).warnings.map(\.path) == ["services.a.devices"])
+        #expect(try specs(text).warnings.map(\.path) == ["services.a.devices"])
     }
 }

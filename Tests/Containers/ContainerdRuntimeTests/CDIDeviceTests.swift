@@ -33,7 +33,8 @@ import Testing
         #expect(edited.process.user.additionalGids == [44] && edited.hooks?["createContainer"]?.count == 1)
         #expect(edited.linux.devices?.map { "\($0.path) \($0.major):\($0.minor)" } == ["/dev/invented 1:5"])
         #expect(edited.linux.resources.devices.last?.access == "r")
-        #expect(edited.mounts.suffix(3).map(\.destination) == ["/opt", "/opt/driver", "/opt/driver/cache"])
+        let order = edited.mounts.map(\.destination).filter { $0.hasPrefix("/opt") }
+        #expect(order == ["/opt", "/opt/driver", "/opt/driver/cache"])
         edited.restore(plain.baseline, environment: plain.process.env)
         #expect(edited.mounts == plain.mounts && edited.hooks == nil && edited.linux.devices == nil)
     }

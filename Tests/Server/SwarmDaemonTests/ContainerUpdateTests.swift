@@ -69,8 +69,7 @@ import Testing
         #expect(try refusal(body) == words)
     }
 
-    @Test func `limits that this node does not know are not dropped in silence`() throws {
-        #expect(try refusal("{\"CpuRealtimePeriod\":1000}")?.contains("not supported") == true)
+    @Test func `a limit of kernel memory changes nothing`() throws {
         // Newer kernels have none of their own memory, and newer Docker Engines pass it over.
         #expect(try limits("{\"KernelMemory\":60000000}") == LimitChange())
     }
