@@ -39,6 +39,18 @@ package struct BuildOptions: Sendable, Hashable {
             .invalidArgument, "a build cannot use the network \(name.debugDescription): use default, host or none")
     }
 
+    /// The lines that `extraHosts` add to a step's /etc/hosts.
+    package func hostLines() throws(SwarmError) -> [String] {
+        try extraHosts.map { text throws(SwarmError) in
+            let name = text.prefix { $0 != ":" && $0 != "=" }
+            let address = text.dropFirst(name.count + 1).filter { $0 != "[" && $0 != "]" }
+            guard !name.isEmpty, !name.contains(where: \.isWhitespace),
+                IPv4Address(String(address)) != nil || IPv6Address(String(address)) != nil
+            else { throw .invalid("cannot add the host \(text.debugDescription) to a build: write NAME:ADDRESS") }
+            return "\(address)\t\(name)"
+        }
+    }
+
     package static var contextTooLarge: SwarmError {
         SwarmError(
             .invalidArgument,

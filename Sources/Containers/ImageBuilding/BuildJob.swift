@@ -35,8 +35,8 @@ package final class BuildJob: Sendable {
         }
     }
 
-    /// Unpacks an uploaded context, which may be compressed with gzip.
-    package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws {
+    /// Unpacks an uploaded context, which may be compressed with gzip. Returns warnings.
+    package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
         try Files.makeFolder(contextFolder)
         unsafe chmod(contextFolder, 0o755)
         let extractor = ContextExtractor(root: contextFolder)
@@ -44,5 +44,7 @@ package final class BuildJob: Sendable {
             try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
         }
         try await BlockingWork.run { () throws(SwarmError) in try extractor.finish() }
+        guard let name = extractor.renamed else { return [] }
+        return ["names that are not UTF-8 are changed, and may replace each other: rename \(name.debugDescription)"]
     }
 }

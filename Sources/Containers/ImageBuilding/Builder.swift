@@ -116,37 +116,31 @@ package actor Builder {
         return try result.get()
     }
 
-    /// Empties the caches that no build uses, and returns how many bytes they had.
-    package func prune() async -> Int64 {
-        var freed: Int64 = 0
-        for cache in await usage() where await remove(cache.name) { freed += cache.bytes }
-        return freed
+    /// Removes those of the caches that no build uses, and returns them.
+    package func remove(_ chosen: [BuildCache]) async -> [BuildCache] {
+        var removed: [BuildCache] = []
+        for cache in chosen where await remove(cache.name) { removed.append(cache) }
+        return removed
     }
 
-    /// Drops old builds first, and then whole caches, beginning with the one that was used least recently.
+    /// Drops old builds first, and then whole caches.
     private func trim() async {
         guard !isTrimming else { return }
         isTrimming = true
         defer { isTrimming = false }
-        for dropsWhole in [false, true] {
-            let all = await usage()
-            var excess = all.reduce(-settings.cacheBytes) { $0 + $1.bytes }
-            guard excess > 0 else { return }
-            for cache in all where excess > 0 {
-                if dropsWhole {
-                    if await remove(cache.name) { excess -= cache.bytes }
-                } else {
-                    // If this fails, the second round removes the cache.
-                    await withIdleStore(cache.name) { try? await StepCache(store: $0).removeOldBuilds() }
-                }
-            }
-        }
+        let all = await usage()
+        guard all.reduce(0, { $0 + $1.bytes }) > settings.cacheBytes else { return }
+        // If this fails, the cache goes as a whole.
+        for cache in all { await withIdleStore(cache.name) { try? await StepCache(store: $0).removeOldBuilds() } }
+        _ = await remove(BuildCache.surplus(of: usage(), above: settings.cacheBytes))
     }
 
-    private func usage() async -> [(name: String, bytes: Int64)] {
-        let found = try? await BlockingWork.run { [caches] in
-            Files.names(in: caches).map { (name: $0, store: BuildahStore(folder: caches + "/" + $0)) }
-                .sorted { $0.store.lastUse < $1.store.lastUse }.map { (name: $0.name, bytes: $0.store.sizeBytes) }
+    package func usage() async -> [BuildCache] {
+        let found = try? await BlockingWork.run { [caches, users] in
+            Files.names(in: caches).map { name in
+                let store = BuildahStore(folder: caches + "/" + name)
+                return BuildCache(name: name, bytes: store.sizeBytes, lastUse: store.lastUse, isInUse: users[name] != nil)
+            }
         }
         return found ?? []
     }

@@ -32,7 +32,7 @@ enum Files {
         }
     }
 
-    /// Follows no link. What cannot be removed now is removed when the daemon next starts, or the cache is trimmed.
+    /// Follows no link. What cannot be removed now goes with a later daemon's first build, or with its cache.
     static func remove(_ path: String) { try? FileManager.default.removeItem(atPath: path) }
 
     static func move(_ path: String, to destination: String) { unsafe rename(path, destination) }

@@ -33,15 +33,15 @@ package enum ClientTime {
 }
 
 /// What prunes ask of all that they might remove, and `docker images` of what it lists: `until`, `label`, `label!`.
-struct AgeAndLabels: Sendable {
-    static let known: Set<String> = ["until", "label", "label!"]
+package struct AgeAndLabels: Sendable {
+    package static let known: Set<String> = ["until", "label", "label!"]
 
     private let until: Timestamp?
     private let labels: [String]
     private let spared: [String]
 
     /// - Throws: for an `until` that is no time: taken for no limit, it would remove everything.
-    init(_ filters: [String: [String]], now: Timestamp) throws(SwarmError) {
+    package init(_ filters: [String: [String]], now: Timestamp) throws(SwarmError) {
         (labels, spared) = (filters["label"] ?? [], filters["label!"] ?? [])
         let moments = filters["until"] ?? []
         guard moments.count <= 1 else {
@@ -54,7 +54,7 @@ struct AgeAndLabels: Sendable {
     }
 
     /// Whether something is meant. As in Docker, `label!` spares only what has all that it names.
-    func match(_ labels: [String: String]?, createdAt: Timestamp) -> Bool {
+    package func match(_ labels: [String: String]?, createdAt: Timestamp) -> Bool {
         Lookup.matches(labels, self.labels) && (spared.isEmpty || !Lookup.matches(labels, spared))
             && (until.map { createdAt <= $0 } ?? true)
     }

@@ -1,4 +1,4 @@
-import EngineHTTP
+package import EngineHTTP
 import FoundationEssentials
 import NIOCore
 import NIOHTTP1
@@ -71,7 +71,7 @@ extension Request {
     }
 
     /// `filters={"name":{"web":true}}` or `{"name":["web"]}`; unknown keys are refused.
-    func filters(_ known: Set<String>) throws -> [String: [String]] {
+    package func filters(_ known: Set<String>) throws -> [String: [String]] {
         guard let text = value("filters"), !text.isEmpty else { return [:] }
         guard let parsed = try? JSONDecoder().decode([String: FilterValues].self, from: Data(text.utf8))
         else {

@@ -44,7 +44,9 @@ struct TarSource: AsyncSequence, Sendable {
             guard choice != .leave else { continue }
             var about = stat()
             guard unsafe lstat(next.path, &about) == 0 else {
-                throw SwarmError(.notFound, "lstat \(next.path): \(LocalFile.reason(errno))")
+                let isMangled = next.name.unicodeScalars.contains("\u{FFFD}")
+                let reason = isMangled ? "its name is not UTF-8: rename it" : LocalFile.reason(errno)
+                throw SwarmError(.notFound, "lstat \(next.path): \(reason)")
             }
             if choice == .take, var entry = try Self.entry(next.path, next.name, about, keepsOwners) {
                 if keepsHardLinks, entry.kind == .file, about.st_nlink > 1 {

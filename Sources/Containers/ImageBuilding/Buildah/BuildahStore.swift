@@ -41,7 +41,7 @@ struct BuildahStore: Sendable {
     func close() { Files.remove(busyFile) }
 
     /// When a build last began or ended.
-    var lastUse: Int { Files.status(folder).map { Int($0.st_mtim.tv_sec) } ?? 0 }
+    var lastUse: Timestamp { Timestamp(nanoseconds: Int64(Files.status(folder)?.st_mtim.tv_sec ?? 0) * 1_000_000_000) }
 
     /// Of the layers, as buildah has recorded them, and of the cache mounts. Blocks.
     var sizeBytes: Int64 {

@@ -13,6 +13,7 @@ final class ContextExtractor: Sendable {
         var folders: [TarEntry] = []
         var receivedBytes: Int64 = 0
         var entries = 0
+        var renamed: String?
     }
 
     private let root: String
@@ -24,6 +25,9 @@ final class ContextExtractor: Sendable {
     }
 
     deinit { if let file = state.withLock({ $0.open?.file }) { close(file) } }
+
+    /// An entry whose name was not UTF-8, and so has changed.
+    var renamed: String? { state.withLock { $0.renamed } }
 
     func receive(_ bytes: [UInt8]) throws(SwarmError) {
         try state.withLock { state throws(SwarmError) in
@@ -58,6 +62,7 @@ final class ContextExtractor: Sendable {
             throw BuildOptions.contextTooLarge
         }
         guard !entry.name.isEmpty else { return }
+        if entry.name.unicodeScalars.contains("\u{FFFD}") { state.renamed = entry.name }
         try makeParents(of: entry.name)
         let (path, mode) = (root + "/" + entry.name, mode_t(entry.mode & 0o7777))
         // A folder is never replaced, so what was checked stays true.

@@ -32,11 +32,18 @@ struct RunExecution {
         }
         if let bytes = build.options.memoryBytes { flags.append("--memory=\(bytes)") }
         if let bytes = build.options.sharedMemoryBytes { flags.append("--shm-size=\(bytes)") }
-        return flags + (build.options.extraHosts + ["\(hostname(build)):127.0.0.1"]).map { "--add-host=\($0)" }
+        return flags
     }
 
-    private static func hostname(_ build: BuildEnvironment) -> String {
-        build.options.arguments["BUILDKIT_SANDBOX_HOSTNAME"] ?? "buildkitsandbox"
+    private var hostname: String { build.options.arguments["BUILDKIT_SANDBOX_HOSTNAME"] ?? "buildkitsandbox" }
+
+    /// Only a build on the node's network sees the node's names.
+    private func hosts() throws(SwarmError) -> [UInt8] {
+        let lines =
+            try ["127.0.0.1\tlocalhost \(hostname)", "::1\tlocalhost ip6-localhost ip6-loopback"]
+            + build.options.hostLines()
+        let own: [UInt8] = build.network == nil ? Files.contents("/etc/hosts") ?? [] : []
+        return Array(lines.map { $0 + "\n" }.joined().utf8) + own
     }
 
     func run(in container: Workspace.Container) async throws {
@@ -47,13 +54,18 @@ struct RunExecution {
         var flags = try await mounts.flags(scratch: scratch)
         try Files.write(Self.runtime.utf8, to: scratch.prefix + scratch.root + "/runtime", mode: 0o700)
         try Files.write(try edits().utf8, to: scratch.prefix + scratch.root + "/edits")
-        let targets = step.mounts.map(\.target) + Self.unwantedMounts + ["/etc/hosts", "/etc/resolv.conf"]
+        try Files.write(try hosts(), to: scratch.prefix + scratch.root + "/own-hosts", mode: 0o644)
+        flags.append("--no-hosts")
+        if !step.mounts.contains(where: { $0.target == "/etc/hosts" }) {
+            flags.append("--volume=\(scratch.root)/own-hosts:/etc/hosts")
+        }
+        let targets = step.mounts.map(\.target) + ["/etc/hosts", "/etc/resolv.conf"]
         let stubs = try await BlockingWork.onFiles { [step] in
             try container.tree.makeFolders(container.tree.resolve(step.directory), owner: nil)
             return try MountStubs(targets, in: container.tree)
         }
         flags += [
-            "--terminal=false", "--runtime=\(scratch.root)/runtime", "--hostname=\(Self.hostname(build))",
+            "--terminal=false", "--runtime=\(scratch.root)/runtime", "--hostname=\(hostname)",
             "--workingdir=\(step.directory)", "--user=\(step.user.isEmpty ? "0" : step.user)",
             // buildah itself runs in the build's network namespace.
             "--network=\(step.network == .none ? "none" : "host")",

@@ -145,5 +145,10 @@ eventually 20 "the audit log has the refused build" audited refused host-network
 
 ctl stack rm --wait site >/dev/null
 ctl token rm site-ci site-viewer >/dev/null
+is "the caches in system df" 2 "$(ctl system df --format '{{.Type}} {{.TotalCount}}' | sed -n 's/^Build Cache //p')"
+for flags in '--filter until=24h' '--keep-storage 10GB'; do
+  # shellcheck disable=SC2086  # a flag and its value
+  DOCKER_BUILDKIT=0 docker builder prune -f $flags | finds ' 0B$' || fail "builder prune $flags removed something"
+done
 ctl builder prune | finds -E 'reclaimed space: [1-9]' || fail "builder prune freed nothing"
 is "the caches after pruning" "" "$(ls "$CLUSTER_DIR/n1/data/builds/cache")"

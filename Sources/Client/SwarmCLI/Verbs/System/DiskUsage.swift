@@ -132,6 +132,8 @@ package enum DiskUsage {
             volumes.reduce(0) { $0 + size($1["UsageData"] ?? .null) }
         }
         func written(_ containers: [JSONValue]) -> Int64 { containers.reduce(0) { $0 + size($1, "SizeRw") } }
+        let caches = usage["BuildCache"]?.elements ?? []
+        let idleCaches = caches.filter { $0["InUse"]?.isTrue != true }
         listing.rows = [
             row("Images", images.count, usedImages.count, layers, free: layers - used),
             row(
@@ -140,7 +142,9 @@ package enum DiskUsage {
             row(
                 "Local Volumes", volumes.count, usedVolumes.count, volumeBytes(volumes),
                 free: volumeBytes(volumes) - volumeBytes(usedVolumes)),
-            row("Build Cache", 0, 0, 0, free: 0, showsShare: false),
+            row(
+                "Build Cache", caches.count, caches.count - idleCaches.count, caches.reduce(0) { $0 + size($1) },
+                free: idleCaches.reduce(0) { $0 + size($1) }, showsShare: false),
         ]
         return listing
     }
@@ -166,6 +170,10 @@ private struct DetailedUsage: Decodable {
         var Name: String
         var UsageData: Usage?
     }
+    struct Cache: Decodable {
+        var Size: Int64
+    }
+    var BuildCache: [Cache]?
     var Images: [ImageSummary]?
     var Containers: [ContainerSummary]?
     var Volumes: [Volume]?
@@ -202,7 +210,8 @@ private struct DetailedUsage: Decodable {
                 format: table([
                     "ID", "Image", "Command", "LocalVolumes", "Size", "RunningFor", "Status", "Names",
                 ])),
-            "Local Volumes space usage:\n", try volumes.render(format: nil), "Build cache usage: 0B\n",
+            "Local Volumes space usage:\n", try volumes.render(format: nil),
+            "Build cache usage: \(Size.human((BuildCache ?? []).reduce(0) { $0 + $1.Size }))\n",
             "CACHE ID   CACHE TYPE   SIZE      CREATED   LAST USED   USAGE     SHARED\n",
         ]
         return parts.joined(separator: "\n")

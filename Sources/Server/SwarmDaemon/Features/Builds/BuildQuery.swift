@@ -62,6 +62,7 @@ struct BuildQuery {
         (options.usesCache, options.pulls) = (!isOn("nocache"), isOn("pull"))
         options.network = try BuildOptions.network(named: value("networkmode") ?? "")
         options.extraHosts = values("extrahosts")
+        _ = try options.hostLines()
         (options.memoryBytes, options.sharedMemoryBytes) = (try size("memory"), try size("shmsize"))
         return options
     }

@@ -10,18 +10,15 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// Docker's classic `POST /build`, the same with secrets, and the pruning of its cache.
+/// Docker's classic `POST /build`, the same with secrets.
 enum BuildRoutes {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let builder = Builder(api.node.context.configuration.buildSettings(architecture: api.facts.architecture))
-        for path in ["/build", SecretPreamble.route] {
-            router.on(.POST, path, access: .build, stacks: .filtered) {
-                try await build($0, hasSecrets: path == SecretPreamble.route, builder, api)
-            }
+        router.on(.POST, "/build", access: .build, stacks: .filtered) { try await build($0, hasSecrets: false, builder, api) }
+        router.on(.POST, "/swarmd/build", access: .build, stacks: .filtered) {
+            try await build($0, hasSecrets: true, builder, api)
         }
-        router.on(.POST, "/build/prune", access: .operator) { _ in
-            .json(.ok, "{\"CachesDeleted\":null,\"SpaceReclaimed\":\(await builder.prune())}")
-        }
+        BuildCacheRoutes.add(to: &router, builder, api)
     }
 
     private static func build(
@@ -48,11 +45,11 @@ enum BuildRoutes {
             throw SwarmError(.invalidArgument, "cannot build: a builder image cannot use secrets. Write a Dockerfile")
         }
         let job = try await builder.accept(options)
-        if options.remote == nil { try await job.receive(body.context) }
+        let warnings = try await query.warnings + (options.remote == nil ? job.receive(body.context) : [])
         let requirements = try store?.imageRequirements(stack: options.stack)
         let logins = RegistryLoginTable(header: request.head.headers.first(name: "x-registry-config"))
         RequestNotes.current?.change { $0.reportsInBody = true }
-        let (isQuiet, warnings) = (query.isOn("q"), query.warnings)
+        let isQuiet = query.isOn("q")
         return Response(
             .ok, headers: Response.jsonHeaders,
             body: .stream { writer in
@@ -60,7 +57,7 @@ enum BuildRoutes {
                     api: api, permit: permit, stack: job.options.stack, requirements: requirements, logins: logins,
                     writer: isQuiet ? nil : writer)
                 do {
-                    for warning in warnings { try await node.report("[Warning] \(warning)\n") }
+                    for warning in warnings { try await node.report("Warning: \(warning)\n") }
                     let image = try await builder.run(job, images: BuildImageStore(runtime), on: node)
                     try await announce(image, job.options, isQuiet: isQuiet, to: writer, api)
                 } catch let error as SwarmError {
