@@ -48,7 +48,7 @@ struct BuildRun {
             let first = LayerExport(workspace, images, lease: lease, folder: job.folder + "/image", present: present)
             async let early = first.following(finished)
             let result = try await builder.run(steps.stages)
-            var export = await early
+            var export = try await early
             try StepCache(store: store).keep(builder.used.union(bases.values.map(BuildahStore.id)), for: key)
             var document = steps.stages[steps.stages.count - 1].configuration
             document.record(result.changes, diffIDs: result.layers.diffIDs)

@@ -21,11 +21,11 @@ struct LayerExport: Sendable {
         known = Dictionary(present.flatMap { zip($0.diffIDs, $0.layers) }) { first, _ in first }
     }
 
-    /// Exports layers while later steps run. What fails here is tried again with the whole image.
-    func following(_ finished: AsyncStream<Layers>) async -> LayerExport {
+    /// Exports layers while later steps run.
+    func following(_ finished: AsyncStream<Layers>) async throws -> LayerExport {
         var export = self
         for await layers in finished {
-            _ = try? await export.store(BuildahStore.bareConfiguration(layers.diffIDs), layers)
+            _ = try await export.store(BuildahStore.bareConfiguration(layers.diffIDs), layers)
         }
         return export
     }

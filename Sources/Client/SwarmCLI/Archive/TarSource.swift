@@ -94,7 +94,16 @@ struct TarSource: AsyncSequence, Sendable {
         fileprivate var open: (descriptor: CInt, path: String, rest: Int64, padding: Int)?
         fileprivate var hasEnded = false
 
+        /// Small files go together, since each piece costs the receiver a change of threads.
         mutating func next() async throws -> ByteBuffer? {
+            guard var buffer = try await piece() else { return nil }
+            while buffer.readableBytes < TarSource.chunkBytes, let more = try await piece() {
+                buffer.writeImmutableBuffer(more)
+            }
+            return buffer
+        }
+
+        private mutating func piece() async throws -> ByteBuffer? {
             if !leadingBytes.isEmpty { return ByteBuffer(bytes: exchange(&leadingBytes, with: [])) }
             if let file = open { return try await part(of: file) }
             guard let item = rest.popFirst() else {

@@ -77,7 +77,7 @@ struct BuildahStore: Sendable {
     /// buildah gets only the layers of an image, so that its variables, user and volumes cannot affect a step.
     static func bareConfiguration(_ diffIDs: [String]) -> [UInt8] {
         let file: JSONValue = [
-            "os": "linux", "config": [:], "history": .array(diffIDs.map { _ in [:] }),
+            "architecture": "", "os": "linux", "config": [:], "history": .array(diffIDs.map { _ in [:] }),
             "rootfs": ["type": "layers", "diff_ids": .array(diffIDs.map(JSONValue.string))],
         ]
         return Array(file.compact.utf8)
