@@ -2,22 +2,6 @@ import BuildPlanning
 import ContainerdRuntime
 import SwarmCore
 
-/// What the steps of one build share.
-struct BuildEnvironment: Sendable {
-    let job: BuildJob
-    let node: any BuildNode
-    let workspace: Workspace
-    let context: FileTree
-    /// Of `RUN` steps. Nil for the node's network.
-    let network: BuildNetwork?
-    /// The node's, for git and downloads.
-    let proxies: [String: String]
-
-    var options: BuildOptions { job.options }
-    /// As in BuildKit, `ADD` fetches from the node, unless a policy forbids that.
-    var fetchingNetwork: BuildNetwork? { node.forbidsHostNetwork ? network : nil }
-}
-
 /// Builds the stages in order. Each step that changes files is one layer, from the cache if possible.
 struct StageBuilder {
     struct Result: Sendable {
