@@ -14,7 +14,9 @@ import SwarmNode
 enum BuildRoutes {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let builder = Builder(api.node.context.configuration.buildSettings(architecture: api.facts.architecture))
-        router.on(.POST, "/build", access: .build, stacks: .filtered) { try await build($0, hasSecrets: false, builder, api) }
+        router.on(.POST, "/build", access: .build, stacks: .filtered) {
+            try await build($0, hasSecrets: false, builder, api)
+        }
         router.on(.POST, "/swarmd/build", access: .build, stacks: .filtered) {
             try await build($0, hasSecrets: true, builder, api)
         }
