@@ -23,7 +23,7 @@ struct ContainerRecord: Codable, Sendable {
     var anonymousVolumes: [String] = []
     /// The process as runc was given it; what further processes in the container start from.
     var process: OCISpecification.Process?
-    /// Set if a standalone container has CDI devices, which each start applies anew.
+    /// Set if a standalone container has CDI devices, which each start applies again.
     var deviceBaseline: OCISpecification.Baseline?
     /// The task's health check with what it inherits from the image; nil when there is none.
     var healthcheck: HealthConfig?

@@ -139,7 +139,8 @@ package actor Builder {
         let found = try? await BlockingWork.run { [caches, users] in
             Files.names(in: caches).map { name in
                 let store = BuildahStore(folder: caches + "/" + name)
-                return BuildCache(name: name, bytes: store.sizeBytes, lastUse: store.lastUse, isInUse: users[name] != nil)
+                return BuildCache(
+                    name: name, bytes: store.sizeBytes, lastUse: store.lastUse, isInUse: users[name] != nil)
             }
         }
         return found ?? []

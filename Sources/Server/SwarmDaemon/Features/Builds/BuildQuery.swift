@@ -26,7 +26,7 @@ struct BuildQuery {
     /// docker-py writes `False`.
     func isOn(_ name: String) -> Bool { !["0", "no", "false", "none"].contains(value(name)?.lowercased() ?? "0") }
 
-    /// One line for each parameter that asks for something in vain.
+    /// One line for each parameter that is set and has no effect.
     var warnings: [String] {
         let ignored = Self.ineffective.flatMap { names, neutral, reason in
             names.filter { !values($0).allSatisfy(neutral.contains) }.map { "\($0) has no effect: \(reason)" }
