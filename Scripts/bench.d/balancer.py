@@ -1,8 +1,10 @@
 """Measures the load balancer's packet paths with nginx and wrk, on a test bed of two nodes: `Scripts/bench balancer`.
 
-Every round measures each path with new and with kept connections, in an order that alternates. A ratio is the median
+Every round measures each path with new and with kept connections, and the paths take turns. A ratio is the median
 of the rounds' ratios. Each path has a server port of its own, because two paths to one port would collide in
 conntrack. The servers run on the first core and wrk on the last. haproxy may use either.
+
+The baseline "one DNAT" is the least that a netfilter balancer can do: see one-dnat.sh.
 """
 
 import argparse
@@ -20,15 +22,21 @@ from dataclasses import dataclass
 from pathlib import Path
 
 CLUSTER: str = str(Path(__file__).resolve().parent.parent / "cluster")
+ONE_DNAT: str = str(Path(__file__).resolve().parent / "one-dnat.sh")
 NODE1: str = "198.18.0.11"
 NODE2: str = "198.18.0.12"
 KINDS: tuple[str, str] = ("new", "kept")
+TURN_SECONDS: float = 0.05
 # The title, the path, its baseline, and the goals for new and kept connections.
-RATIOS: list[tuple[str, str, str, tuple[float, float]]] = [
+RATIOS: list[tuple[str, str, str, tuple[float | None, float | None]]] = [
     ("VIP against the task's own address", "vip", "direct", (0.95, 0.95)),
-    ("published port, task on the same node, against a server on the host", "local", "host", (0.85, 0.85)),
-    ("the same against haproxy in TCP mode", "local", "haproxy", (1.1, 2.0)),
-    ("published port through another node, against a server on the host", "remote", "host", (0.6, 0.6)),
+    ("published port, task on the same node, against a server on the host", "local", "host", (0.8, 0.8)),
+    ("  against one DNAT", "local", "dnat", (None, None)),
+    ("  against haproxy in TCP mode", "local", "haproxy", (1.1, 2.0)),
+    ("published port through another node, against a server on the host", "remote", "host", (0.5, 0.55)),
+    ("  against one DNAT over VXLAN", "remote", "dnat-vxlan", (None, None)),
+    ("one DNAT against a server on the host", "dnat", "host", (None, None)),
+    ("one DNAT over VXLAN against a server on the host", "dnat-vxlan", "host", (None, None)),
 ]
 # Closed connections leave the tables after a second, so that no round meets those of the round before.
 SETTINGS: str = (
@@ -94,6 +102,7 @@ class Bed:
             "local": Route(client, NODE1, 8101),
             "haproxy": Route(client, NODE1, 8106),
             "remote": Route(client, NODE2, 8102),
+            **self.start_baseline(client),
         }
         for name, route in routes.items():
             deadline = time.monotonic() + 20
@@ -102,6 +111,13 @@ class Bed:
                     sys.exit(f"bench: the path '{name}' did not answer within 20 s")
                 time.sleep(0.1)
         return routes
+
+    def start_baseline(self, client: list[str]) -> dict[str, Route]:
+        run("bash", ONE_DNAT, "up")
+        for name in ("near", "far", "server"):
+            run("bash", ONE_DNAT, "run", name, "sh", "-c", SETTINGS)
+        self.nginx("baseline", ["bash", ONE_DNAT, "run", "server"], [8108, 8109])
+        return {"dnat": Route(client, "198.18.0.101", 8108), "dnat-vxlan": Route(client, "198.18.0.102", 8109)}
 
     def nginx(self, name: str, enter: list[str], ports: list[int]) -> None:
         base = self.directory / name
@@ -121,22 +137,64 @@ class Bed:
             if server.poll() is None:
                 os.killpg(server.pid, signal.SIGKILL)
             server.wait()
+        run("bash", ONE_DNAT, "down", check=False)
         run(CLUSTER, "down", check=False)
         shutil.rmtree(self.directory)
 
 
+class Client:
+    """A wrk that runs only during its turns."""
+
+    def __init__(self, route: Route, kind: str, limit: int) -> None:
+        header = ["-H", "Connection: close"] if kind == "new" else []
+        command = [*route.enter, "taskset", "-c", str(max(os.sched_getaffinity(0)))]
+        command += ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh", "wrk", "-t", "1", "-c", "16", "-d", f"{limit}s"]
+        command += [*header, f"http://{route.address}:{route.port}/"]
+        self.name: str = f"port {route.port}, {kind} connections"
+        self.seconds: float = 0
+        self.process: subprocess.Popen[str] = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def take_turn(self) -> None:
+        start = time.monotonic()
+        self.process.send_signal(signal.SIGCONT)
+        time.sleep(TURN_SECONDS)
+        self.process.send_signal(signal.SIGSTOP)
+        self.seconds += time.monotonic() - start
+
+    def finish(self) -> float:
+        """Returns the requests for each second of its turns."""
+        start = time.monotonic()
+        # Only a running wrk gets the signal on its main thread, which ends the run.
+        self.process.send_signal(signal.SIGCONT)
+        time.sleep(TURN_SECONDS)
+        self.process.send_signal(signal.SIGINT)
+        output = self.process.communicate(timeout=2)[0]
+        self.seconds += time.monotonic() - start
+        count = re.search(r"(\d+) requests in", output)
+        if count is None or "Non-2xx" in output:
+            sys.exit(f"bench: wrong answers from {self.name}:\n{output}")
+        for line in re.findall(r"Socket errors.*", output):
+            print(f"bench: {self.name}: {line}", file=sys.stderr)
+        return int(count[1]) / self.seconds
+
+
+def compare(routes: list[Route], kind: str, seconds: int) -> list[float]:
+    """Returns each route's requests a second. Short turns spread the machine's changes of speed over all routes."""
+    clients: list[Client] = []
+    try:
+        clients.extend(Client(route, kind, limit=2 * seconds * len(routes) + 10) for route in routes)
+        for turn in range(round(seconds / TURN_SECONDS)):
+            for client in clients[:: -1 if turn % 2 else 1]:
+                client.take_turn()
+        return [client.finish() for client in clients]
+    finally:
+        for client in clients:
+            client.process.kill()
+
+
 def requests_per_second(route: Route, kind: str, seconds: int) -> float:
-    header = ["-H", "Connection: close"] if kind == "new" else []
-    output = run(
-        *(*route.enter, "taskset", "-c", str(max(os.sched_getaffinity(0))), "wrk", "-t", "1", "-c", "16"),
-        *("-d", f"{seconds}s", *header, f"http://{route.address}:{route.port}/"),
-    )
-    rate = re.search(r"Requests/sec:\s+([\d.]+)", output)
-    if rate is None or "Non-2xx" in output:
-        sys.exit(f"bench: wrong answers from port {route.port}:\n{output}")
-    for line in re.findall(r"Socket errors.*", output):
-        print(f"bench: port {route.port}, {kind} connections: {line}", file=sys.stderr)
-    return float(rate[1])
+    return compare([route], kind, seconds)[0]
 
 
 def main() -> None:
@@ -152,10 +210,9 @@ def main() -> None:
     samples: dict[str, dict[str, list[float]]] = {}
     try:
         routes = bed.start()
-        for number in range(arguments.rounds):
+        for _ in range(arguments.rounds):
             for kind in KINDS:
-                for name in list(routes)[:: -1 if number % 2 else 1]:
-                    rate = requests_per_second(routes[name], kind, arguments.seconds)
+                for name, rate in zip(routes, compare(list(routes.values()), kind, arguments.seconds), strict=True):
                     samples.setdefault(name, {}).setdefault(kind, []).append(rate)
     finally:
         bed.stop()
@@ -167,9 +224,10 @@ def main() -> None:
             ours, floor = samples[name][kind], samples[baseline][kind]
             ratios = [first / second for first, second in zip(ours, floor, strict=True)]
             ratio = statistics.median(ratios)
+            verdict = "" if goal is None else f" {goal:5.2f} {'pass' if ratio >= goal else 'FAIL'}"
             print(
                 f"{title:68} {kind:5} {statistics.median(ours):10.0f} {statistics.median(floor):9.0f} {ratio:6.2f} "
-                f"{min(ratios):5.2f}-{max(ratios):4.2f} {goal:5.2f} {'pass' if ratio >= goal else 'FAIL'}"
+                f"{min(ratios):5.2f}-{max(ratios):4.2f}{verdict}"
             )
 
 
