@@ -11,7 +11,7 @@ package struct KeyedList<Element: Identifiable & Equatable> where Element.ID: Co
         package let new: Element?
     }
 
-    private static var blockSizeMax: Int { 64 }
+    private static var blockSizeMax: Int { 16 }
     /// No block is empty.
     private var blocks: [[Element]] = []
     /// For each block, the position after its last element.
@@ -34,6 +34,11 @@ package struct KeyedList<Element: Identifiable & Equatable> where Element.ID: Co
             precondition(newValue == nil || newValue?.id == id, "an element must be stored under its own identifier")
             if let newValue { put(newValue) } else { remove(id: id) }
         }
+    }
+
+    /// The number of elements with a lower identifier.
+    package func position(of id: Element.ID) -> Int {
+        place(of: id).map { ends[$0.block] - blocks[$0.block].count + $0.offset } ?? endIndex
     }
 
     /// Inserts the element, or replaces the one that has its identifier. An equal element leaves the storage shared.

@@ -36,7 +36,7 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable, Identifiable {
     package var networks: [ObjectID] = []
     package var ports: [PortConfig] = []
     /// The tasks that have a node and have not ended, on all nodes: who is on the same networks is told the same.
-    package var endpoints: [TaskEndpoint] = []
+    package var endpoints = KeyedList<TaskEndpoint>()
     /// The service's `com.swarmd.*` options, for balancers and DNS; nil if it has none.
     package var optionLabels: [String: String]?
     /// The share of new connections that goes to the canary endpoints; nil without a canary.
@@ -54,7 +54,8 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable, Identifiable {
 }
 
 /// One task that may send traffic, and take some when it serves.
-package struct TaskEndpoint: Sendable, Equatable, Codable {
+package struct TaskEndpoint: Sendable, Equatable, Codable, Identifiable {
+    package var id: ObjectID { taskID }
     package var taskID: ObjectID
     /// Where it runs: whoever holds that node for dead sends it nothing.
     package var nodeID: ObjectID

@@ -26,6 +26,8 @@ struct EndpointDirectory: Sendable {
         var parts: [[ObjectID]: View] = [:]
         /// The parts before the last change, so that their unchanged tasks are not hashed again.
         var formerParts: [[ObjectID]: View] = [:]
+        /// The endpoints that `formerParts` were made from.
+        var formerEndpoints = KeyedList<TaskEndpoint>()
     }
     private var entries: [ObjectID: Entry] = [:]
     /// By network: the services that have a name or an address there.
@@ -49,7 +51,7 @@ struct EndpointDirectory: Sendable {
         guard let stored = store.services[id] else {
             // A removed service has the labels of the tasks that it has left.
             entries[id] = ServiceEndpoints(removedService: id, in: store).map {
-                Entry(whole: View($0, after: entry.whole), networks: $0.allNetworks, formerParts: entry.parts)
+                Entry(whole: View($0, after: entry.whole), networks: $0.allNetworks)
             }
             return
         }
@@ -60,17 +62,17 @@ struct EndpointDirectory: Sendable {
                 TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: stored)
             }
             if let endpoint {
-                service.endpoints.place(endpoint, by: \.taskID)
+                service.endpoints.put(endpoint)
                 if !endpoint.addresses.keys.allSatisfy(entry.networks.contains) { keepsNetworks = false }
             } else {
                 keepsNetworks = false
-                service.endpoints.removeAll { $0.taskID == taskID }
+                service.endpoints.remove(id: taskID)
             }
         }
         service.updateCanaryShare(stored.canary)
         entries[id] = Entry(
             whole: View(service, after: entry.whole), networks: keepsNetworks ? entry.networks : service.allNetworks,
-            formerParts: entry.parts)
+            formerParts: entry.parts, formerEndpoints: entry.whole.service.endpoints)
     }
 
     mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {
@@ -91,7 +93,9 @@ struct EndpointDirectory: Sendable {
         if entry.networks.allSatisfy(isOwn) { return entry.whole }
         let shared = entry.networks.filter(isOwn)
         if let known = entry.parts[shared] { return known }
-        let part = View(entry.whole.service.restricted(to: shared), after: entry.formerParts[shared])
+        let former = entry.formerParts[shared]
+        let base = former.map { (whole: entry.formerEndpoints, part: $0.service.endpoints) }
+        let part = View(entry.whole.service.restricted(to: shared, after: base), after: former)
         entries[id]?.parts[shared] = part
         return part
     }
@@ -146,8 +150,7 @@ extension ServiceEndpoints {
         self.init(id: task.id, name: task.displayName, isRoundRobin: true)
         networks = [attachment.network.id]
         aliases = [attachment.network.id: attachment.aliases ?? []]
-        endpoints = [TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })]
-            .compactMap(\.self)
+        endpoints[id: task.id] = TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
     }
 
     /// The tasks of a removed service. They have no names and no balancer, but their open connections need the tunnels.
@@ -159,8 +162,8 @@ extension ServiceEndpoints {
         let labels = tasks.last { !$0.status.state.isTerminal }?.serviceLabels
         stack = labels?[StackLabel.namespace]
         optionLabels = labels?[AllowRule.label].map { [AllowRule.label: $0] }
-        endpoints = tasks.compactMap { task in
-            TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
+        for task in tasks {
+            endpoints[id: task.id] = TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }
     }
 
@@ -179,10 +182,11 @@ extension ServiceEndpoints {
         ports = service.endpoint.ports ?? []
         optionLabels = service.spec.options.labels
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
-        endpoints = store.tasks(ofService: service.id).compactMap { task in
-            TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: service)
+        for task in store.tasks(ofService: service.id) {
+            let node = task.nodeID.flatMap { store.nodes[$0] }
+            endpoints[id: task.id] = TaskEndpoint(seenFromAfar: task, on: node)?.marked(task, of: service)
         }
-        for endpoint in TaskEndpoint.external(of: service, in: store) { endpoints.place(endpoint, by: \.taskID) }
+        for endpoint in TaskEndpoint.external(of: service, in: store) { endpoints.put(endpoint) }
         updateCanaryShare(service.canary)
     }
 }
@@ -195,19 +199,25 @@ extension ServiceEndpoints {
         return found.sorted()
     }
 
-    /// Without anything on other networks.
-    fileprivate func restricted(to own: [ObjectID]) -> ServiceEndpoints {
+    /// Without anything on other networks. `former` is an earlier result, with the endpoints that it was made from.
+    fileprivate func restricted(
+        to own: [ObjectID], after former: (whole: KeyedList<TaskEndpoint>, part: KeyedList<TaskEndpoint>)?
+    ) -> ServiceEndpoints {
         var service = self
         service.networks = networks.filter(own.contains)
         service.aliases = aliases.filter { own.contains($0.key) }
         service.virtualIPs = virtualIPs.filter { own.contains($0.key) }
         let hasNames = !service.networks.isEmpty
-        service.endpoints = endpoints.compactMap { endpoint in
-            var endpoint = endpoint
+        service.endpoints = former?.part ?? []
+        for change in endpoints.changes(since: former?.whole ?? []) {
+            guard var endpoint = change.new else {
+                service.endpoints.remove(id: change.id)
+                continue
+            }
             endpoint.addresses = endpoint.addresses.filter { own.contains($0.key) }
             // These are for names; published ports need addresses alone.
             if !hasNames { (endpoint.containerID, endpoint.hostname, endpoint.nameClaim) = ("", "", nil) }
-            return endpoint.addresses.isEmpty ? nil : endpoint
+            service.endpoints[id: change.id] = endpoint.addresses.isEmpty ? nil : endpoint
         }
         return service
     }

@@ -7,23 +7,19 @@ import SwarmCore
 struct EndpointFingerprint: Sendable {
     let service: ServiceEndpoints
     let value: UInt64
-    /// One for each task.
-    private let digests: [UInt64]
+    /// The sum of the tasks' digests.
+    private let taskSum: UInt64
 
-    /// Tasks that are unchanged since `former` are not encoded again: a service may have thousands.
+    /// Tasks that are unchanged since `former` are not read: a service may have thousands.
     init(_ service: ServiceEndpoints, after former: EndpointFingerprint? = nil) {
-        let known = former?.service.endpoints ?? []
-        let knownDigests = former?.digests ?? []
-        var next = 0
-        // Both lists are in the order of their tasks' identifiers.
-        digests = service.endpoints.map { endpoint in
-            while next < known.count, known[next].taskID < endpoint.taskID { next += 1 }
-            return next < known.count && known[next] == endpoint ? knownDigests[next] : Self.digest(of: endpoint)
+        var sum: UInt64 = former?.taskSum ?? 0
+        for change in service.endpoints.changes(since: former?.service.endpoints ?? []) {
+            if let old = change.old { sum &-= Self.digest(of: old) }
+            if let new = change.new { sum &+= Self.digest(of: new) }
         }
         var rest = service
         rest.endpoints = []
-        value = digests.reduce(Self.digest(of: rest), &+)
-        self.service = service
+        (self.service, taskSum, value) = (service, sum, sum &+ Self.digest(of: rest))
     }
 
     private static func digest(of value: some Encodable) -> UInt64 {

@@ -151,6 +151,7 @@ extension ObjectStore {
     /// Most changes of a task leave its service, node and networks as they are.
     private mutating func relink(task old: TaskLinks?, _ new: TaskLinks?) {
         guard let id = new?.id ?? old?.id else { return }
+        wantedTasks.replace(old?.wanted, with: new?.wanted)
         if old?.serviceID != new?.serviceID {
             if let service = old?.serviceID { tasksByService.remove(id, under: service) }
             if let service = new?.serviceID { tasksByService.insert(id, under: service) }
@@ -243,9 +244,10 @@ private struct TaskLinks {
     var state: TaskState
     var desiredState: TaskState
     var booking: NodeBooking?
+    var wanted: WantedTaskCounts.Key?
 
     init(_ task: SwarmTask) {
-        booking = NodeBooking(task)
+        (booking, wanted) = (NodeBooking(task), WantedTaskCounts.Key(task))
         (id, serviceID, nodeID) = (task.id, task.serviceID, task.nodeID)
         (attachments, state, desiredState) = (task.networksAttachments, task.status.state, task.desiredState)
     }

@@ -321,12 +321,8 @@ extension StoreChange {
         }
         guard !isAwaited else { return false }
         // With start-first, the task's predecessor stops now, even if the update has been paused.
-        store.forEachTask(ofService: service) { other in
-            if other.desiredState <= .running { room -= 1 }
-            guard other.slot == new.slot, other.id != new.id, other.desiredState <= .complete else { return }
-            if new.slot != nil || other.nodeID == new.nodeID { isAwaited = true }
-        }
+        guard store.wantedTasks.isAloneInSlot(new) else { return false }
         // A drain or a scale-down may keep another task for as long as it is the only one that serves.
-        return !isAwaited && room >= 0
+        return store.wantedTasks.count(ofService: service) <= room
     }
 }

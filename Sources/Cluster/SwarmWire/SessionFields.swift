@@ -269,13 +269,14 @@ extension WireReader {
         service.aliases = Dictionary(aliases) { _, last in last }
         service.networks = try texts()
         service.ports = try list { reader throws(SwarmError) in try reader.object(PortConfig.self) }
-        service.endpoints = try list(each: 8) { reader throws(SwarmError) in
+        let endpoints = try list(each: 8) { reader throws(SwarmError) in
             TaskEndpoint(
                 taskID: try reader.text(), nodeID: try reader.text(), taskName: try reader.text(),
                 containerID: try reader.text(), hostname: try reader.text(), addresses: try reader.addresses(),
                 isServing: try reader.flag(),
                 nodeAddress: try reader.optional { reader throws(SwarmError) in try reader.address() })
         }
+        service.endpoints = KeyedList(endpoints)
         return service
     }
 

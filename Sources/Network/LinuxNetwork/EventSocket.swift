@@ -72,6 +72,9 @@ final class EventSocket: Sendable {
         let descriptor: Int32 = socket(AF_NETLINK, type, subject == .links ? NETLINK_ROUTE : NETLINK_NETFILTER)
         guard descriptor >= 0 else { throw systemError("open a socket for network events") }
         self.descriptor = descriptor
+        // An overflow costs a comparison of the whole network, and a dozen starts would fill the default buffer.
+        var room: Int32 = 2 << 20
+        _ = unsafe setsockopt(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, &room, socklen_t(MemoryLayout<Int32>.size))
         let links: [rtnetlink_groups] = [
             RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_IFADDR,
             RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_NETCONF, RTNLGRP_TC,

@@ -14,11 +14,10 @@ struct BalancerElements {
     var slots: [Element] = []
     var objects: RuleObjects = RuleObjects()
 
-    /// Nil has nothing.
-    init(_ entry: BalancerTable.Entry?, ipv6 mapping: IPv6Mapping?) {
+    /// Nil has nothing. The slots that `other` has too are left out, which does not affect the changes between the two.
+    init(_ entry: BalancerTable.Entry?, ipv6 mapping: IPv6Mapping?, comparedWith other: BalancerTable.Entry? = nil) {
         guard let entry, !entry.allBackends.isEmpty else { return }
-        // Endpoints outside the swarm have no IPv6 address.
-        let ipv6: IPv6Mapping? = mapping.flatMap { entry.allBackends.allSatisfy($0.ipv4.contains) ? $0 : nil }
+        let ipv6: IPv6Mapping? = Self.usable(mapping, by: entry)
         var families: [(suffix: String, text: (IPv4Address) -> String)] = [("4", { $0.description })]
         if let ipv6 { families.append(("6", { ipv6.address(for: $0).description })) }
         guard entry.policy.isPlain else {
@@ -27,12 +26,22 @@ struct BalancerElements {
             entrances = families.map { Element(map: "policies" + $0, key: $1(entry.id), value: "goto \(name)") }
             return
         }
+        var known: [IPv4Address] = []
+        if let other, other.number == entry.number, other.policy.isPlain, Self.usable(mapping, by: other) == ipv6 {
+            known = other.slots
+        }
+        let indices: [Int] = entry.slots.indices.filter { $0 >= known.count || known[$0] != entry.slots[$0] }
         for (suffix, text) in families {
             entrances.append(Element(map: "svc" + suffix, key: text(entry.id), value: String(entry.mark)))
-            slots += entry.slots.enumerated().map {
-                Element(map: "be" + suffix, key: "\(entry.number) . \($0)", value: text($1))
+            slots += indices.map {
+                Element(map: "be" + suffix, key: "\(entry.number) . \($0)", value: text(entry.slots[$0]))
             }
         }
+    }
+
+    /// Endpoints outside the swarm have no IPv6 address.
+    private static func usable(_ mapping: IPv6Mapping?, by entry: BalancerTable.Entry) -> IPv6Mapping? {
+        mapping.flatMap { entry.allBackends.allSatisfy($0.ipv4.contains) ? $0 : nil }
     }
 
     /// The commands from `old` to this. Slots that only go are deleted in the second list: a packet may have read the

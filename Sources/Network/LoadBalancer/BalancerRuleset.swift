@@ -117,15 +117,20 @@ extension BalancerTable {
             first.append("add element \(name) classes { \(key.mark) : goto \(key.chain) }")
         }
         for change in entries.changes(since: old.entries) {
-            let commands = BalancerElements(change.new, ipv6: ipv6)
-                .changes(from: BalancerElements(change.old, ipv6: ipv6), in: name)
+            let commands = BalancerElements(change.new, ipv6: ipv6, comparedWith: change.old)
+                .changes(from: BalancerElements(change.old, ipv6: ipv6, comparedWith: change.new), in: name)
             first += commands.updates
             second += commands.deletions
         }
-        for element in members.subtracting(old.members).sorted().flatMap(selfElements) {
+        for key in old.classes.subtracting(classes).sorted() {
+            first += ["delete element \(name) classes { \(key.mark) }", "flush chain \(name) \(key.chain)"]
+            second.append("delete chain \(name) \(key.chain)")
+        }
+        let moved = members == old.members ? [] : members.symmetricDifference(old.members).sorted()
+        for element in moved.filter(members.contains).flatMap(selfElements) {
             first.append("add element \(name) \(element.set) { \(element.key) }")
         }
-        for element in old.members.subtracting(members).sorted().flatMap(selfElements) {
+        for element in moved.filter(old.members.contains).flatMap(selfElements) {
             first.append("delete element \(name) \(element.set) { \(element.key) }")
         }
         for element in doors.subtracting(old.doors).sorted().flatMap(Self.doorElements) {

@@ -36,8 +36,12 @@ package struct BalancerTable: Sendable, Equatable {
     /// Ingress only: what tells the doors of all nodes apart, their data-path addresses.
     package var doors: Set<IPv4Address> = []
     package private(set) var entries = KeyedList<Entry>()
-    /// The round-robin chains that entries have needed so far. They stay.
+    /// The round-robin chains that entries need, or needed recently.
     private(set) var classes: Set<ClassKey> = []
+    /// libnftables reads all chains for each change, and a growing service leaves one behind at each size.
+    private static let spareClasses = 16
+    /// With more classes than this, the next change drops the unused ones.
+    private var classLimit = BalancerTable.spareClasses
     private var services = KeyedList<VirtualService>()
     /// Services whose address another one has.
     private var shadowed: Set<String> = []
@@ -54,6 +58,11 @@ package struct BalancerTable: Sendable, Equatable {
     package mutating func setServices(_ wanted: KeyedList<VirtualService>) {
         let changes = wanted.changes(since: services)
         services = wanted
+        // Before the changes, because a packet may still carry the mark that they replace.
+        if !changes.isEmpty, classes.count > classLimit {
+            classes.formIntersection(entries.lazy.map(ClassKey.init))
+            classLimit = classes.count + Self.spareClasses
+        }
         var freed: [UInt32] = []
         for change in changes {
             guard let address = change.old?.virtualIP, address != change.new?.virtualIP,
@@ -64,12 +73,13 @@ package struct BalancerTable: Sendable, Equatable {
         }
         let waiting = shadowed.sorted().compactMap { wanted[id: $0] }
         shadowed = []
-        for service in changes.compactMap(\.new) + waiting { put(service) }
+        for change in changes { if let service = change.new { put(service, replacing: change.old) } }
+        for service in waiting { put(service, replacing: nil) }
         // Not given out in the same step, in which the old service's elements still exist.
         if !freed.isEmpty { freeNumbers = (freeNumbers + freed).sorted(by: >) }
     }
 
-    private mutating func put(_ service: VirtualService) {
+    private mutating func put(_ service: VirtualService, replacing old: VirtualService?) {
         var entry =
             entries[id: service.virtualIP]
             ?? Entry(id: service.virtualIP, serviceID: service.id, number: takeNumber(), slots: [])
@@ -77,10 +87,26 @@ package struct BalancerTable: Sendable, Equatable {
             shadowed.insert(service.id)
             return
         }
-        let backends = Array(Set(service.backends).sorted().prefix(Self.slotsMax))
-        (entry.slots, entry.policy) = (Self.rearrange(entry.slots, for: backends), service.policy)
+        if let old, old.backends.count == entry.slots.count, service.backends.count <= Self.slotsMax,
+            let added = Self.additions(to: old.backends, in: service.backends)
+        {
+            entry.slots += added
+        } else {
+            entry.slots = Self.rearrange(entry.slots, for: Array(Set(service.backends).sorted().prefix(Self.slotsMax)))
+        }
+        entry.policy = service.policy
         if !entry.slots.isEmpty, entry.policy.isPlain { classes.insert(ClassKey(entry)) }
         entries.put(entry)
+    }
+
+    /// Nil unless `new` is strictly ascending and has all of `old`. Starts take this way, which hashes nothing.
+    private static func additions(to old: [IPv4Address], in new: [IPv4Address]) -> [IPv4Address]? {
+        var (added, kept): ([IPv4Address], Int) = ([], 0)
+        for index in new.indices {
+            guard index == 0 || new[index - 1] < new[index] else { return nil }
+            if kept < old.count, old[kept] == new[index] { kept += 1 } else { added.append(new[index]) }
+        }
+        return kept == old.count ? added : nil
     }
 
     private mutating func takeNumber() -> UInt32 {
@@ -113,6 +139,7 @@ package struct BalancerTable: Sendable, Equatable {
     /// The addresses that were behind a service in `old` and are no longer behind it.
     package func departed(since old: BalancerTable) -> [IPv4Address] {
         entries.changes(since: old.entries)
+            .filter { $0.new?.allBackends.starts(with: $0.old?.allBackends ?? []) != true }
             .flatMap { Set($0.old?.allBackends ?? []).subtracting($0.new?.allBackends ?? []) }.sorted()
     }
 

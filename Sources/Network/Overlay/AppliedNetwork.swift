@@ -26,7 +26,8 @@ struct AppliedNetwork {
     ) -> (old: ForwardingTable, wanted: ForwardingTable) {
         var (before, after) = (network, new)
         (before.remotes, after.remotes) = ([:], [:])
-        for address in new.remotes.changedAddresses(since: network.remotes) + members.symmetricDifference(newMembers) {
+        let moved: Set<IPv4Address> = members == newMembers ? [] : members.symmetricDifference(newMembers)
+        for address in new.remotes.changedAddresses(since: network.remotes) + moved {
             before.remotes[address] = network.remotes[address]
             after.remotes[address] = new.remotes[address]
         }

@@ -21,7 +21,7 @@ package enum NetworkPlanner {
         let usable = usableNetworks(desired, observed, &plan)
         let scope = PlanScope(desired, since: plan.refusals.isEmpty ? applied : nil)
         let networks = usable.filter { $0.parent == nil }
-        let members = members(desired)
+        let members = scope.members(desired, observed)
         removeSandboxes(desired, observed, scope, &plan)
         // A new network may have the subnet of one that goes.
         for id in observed.networks.keys.sorted()

@@ -14,6 +14,11 @@ struct PlanScope {
             changed = nil
             return
         }
+        // Immediate if the two share their storage.
+        guard desired.sandboxes != applied.sandboxes else {
+            changed = []
+            return
+        }
         var ids: Set<String> = []
         var keptCount: Int = 0
         for (id, sandbox) in desired.sandboxes {
@@ -28,6 +33,13 @@ struct PlanScope {
     }
 
     var isEverything: Bool { changed == nil }
+
+    /// By network: the addresses of this node's containers. While no container changes, the balancers know them.
+    func members(_ desired: DesiredNetworking, _ observed: ObservedNetworking) -> [String: Set<IPv4Address>] {
+        let known: [String: Set<IPv4Address>] = observed.networks.compactMapValues { $0.balancer?.members }
+        let isCurrent: Bool = changed?.isEmpty == true && desired.networks.keys.allSatisfy { known[$0] != nil }
+        return isCurrent ? known : NetworkPlanner.members(desired)
+    }
 
     /// The keys that are in scope, sorted.
     func ids<Value>(in sandboxes: [String: Value]) -> [String] {

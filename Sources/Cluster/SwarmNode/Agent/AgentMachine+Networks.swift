@@ -57,17 +57,12 @@ extension AgentMachine {
             surroundings: NetworkSurroundings(
                 nodeID: assignment?.nodeID ?? "", networks: assignment?.networks ?? [], peers: peers,
                 unreachable: unreachable),
-            services: assignment?.services ?? [], localEndpoints: index.endpoints, localRecords: index.records,
-            excluded: external.excluded)
+            services: assignment?.services ?? [], localEndpoints: index.endpoints, excluded: external.excluded)
         // Standalone containers of this node, each under its own attachment's identifier.
         for id in attached {
             guard let task = attachments[id] else { continue }
             let endpoint = TaskEndpoint(task, containerID: task.attachedContainerID ?? "", node: facts.hostname)
             input.localEndpoints[id] = [endpoint]
-            for network in endpoint.addresses.keys {
-                guard let record = endpoint.record(on: network, isAttachment: true) else { continue }
-                input.localRecords[id, default: [:]][network] = [record]
-            }
         }
         return input
     }
@@ -123,7 +118,7 @@ extension AgentMachine {
             networks[network.id] = desired
         }
         let sandboxes = index.sandboxes
-        if sandboxes.values.contains(where: { $0.defaultNetwork == Self.localNetworkID }) {
+        if !index.tasksOnLocalNetwork.isEmpty {
             networks[Self.localNetworkID] = DesiredNetwork(
                 id: Self.localNetworkID, name: Self.localNetworkID, subnet: facts.localSubnet,
                 gateway: facts.localSubnet.network.advanced(by: 1), mtu: DesiredNetwork.bridgeMTUMax, vni: nil,

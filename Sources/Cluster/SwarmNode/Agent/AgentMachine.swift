@@ -194,7 +194,7 @@ package struct AgentMachine: Sendable {
     private mutating func hold(_ new: Assignment) {
         var restacked: Set<ObjectID> = []
         for change in new.services.changes(since: assignment?.services ?? []) {
-            external.update(change.id, to: change.new)
+            external.update(change.id, from: change.old, to: change.new)
             if change.old?.stack != change.new?.stack { restacked.insert(change.id) }
             isNetworkStale = true
         }

@@ -23,10 +23,11 @@ struct ExternalEndpoints: Sendable {
     var serving: [ObjectID] { endpoints.values.joined().filter { !excluded.contains($0) }.sorted() }
 
     /// Replaces one service, or removes it for nil.
-    mutating func update(_ id: ObjectID, to service: ServiceEndpoints?) {
+    mutating func update(_ id: ObjectID, from old: ServiceEndpoints?, to service: ServiceEndpoints?) {
         let known: Set<ObjectID> = endpoints[id] ?? []
+        let changed: [TaskEndpoint] = service?.endpoints.changes(since: old?.endpoints ?? []).compactMap(\.new) ?? []
+        guard !known.isEmpty || changed.contains(where: \.isExternal) else { return }
         let current: [TaskEndpoint] = service?.endpoints.filter(\.isExternal) ?? []
-        guard !known.isEmpty || !current.isEmpty else { return }
         let settings: ProbeSettings? = service.flatMap { ProbeSettings($0.options) }
         endpoints[id] = current.isEmpty ? nil : Set(current.map(\.taskID))
         for removed in known.subtracting(endpoints[id] ?? []).sorted() { stopProbing(removed) }

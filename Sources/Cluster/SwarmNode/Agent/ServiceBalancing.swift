@@ -7,24 +7,20 @@ import SwarmModel
 /// Turns one service's options and serving tasks into what this node's balancers do for it.
 struct ServiceBalancing {
     private let service: ServiceEndpoints
-    private let stable: [TaskEndpoint]
-    private let canaries: [TaskEndpoint]
+    private let stable: ServiceNetworking.Backends
+    private let canaries: ServiceNetworking.Backends
     private var basePolicy: BalancingPolicy = BalancingPolicy()
 
-    /// `local` and `remote` are the endpoints that may get traffic, on this node and elsewhere. Which of them are
-    /// canaries is read from `service`.
-    init(_ service: ServiceEndpoints, local: [TaskEndpoint], remote: [TaskEndpoint]) {
+    init(_ service: ServiceEndpoints, tasks: ServiceNetworking) {
         self.service = service
-        let canaryIDs: Set<ObjectID> = Set(service.endpoints.lazy.filter { $0.isCanary == true }.map(\.taskID))
         let options: ServiceOptions? = service.optionLabels == nil ? nil : service.options
         // A canary's share holds on every node, so the preference applies within each version.
-        func side(isCanary: Bool) -> [TaskEndpoint] {
-            let near: [TaskEndpoint] = local.filter { canaryIDs.contains($0.taskID) == isCanary }
-            if options?.lbPolicy == .preferLocal, !near.isEmpty { return near }
-            return near + remote.filter { canaryIDs.contains($0.taskID) == isCanary }
+        func side(isCanary: Bool) -> ServiceNetworking.Backends {
+            let hasLocal: Bool = tasks.backends(isCanary: isCanary, isLocalOnly: true).count > 0
+            return tasks.backends(isCanary: isCanary, isLocalOnly: hasLocal && options?.lbPolicy == .preferLocal)
         }
         stable = side(isCanary: false)
-        canaries = (service.canaryShare ?? .zero) == .zero ? [] : side(isCanary: true)
+        canaries = (service.canaryShare ?? .zero) == .zero ? .init() : side(isCanary: true)
         guard let options else { return }
         basePolicy.serviceID = service.id
         basePolicy.hashesSource = options.lbPolicy == .sourceHash
@@ -52,8 +48,7 @@ struct ServiceBalancing {
         if service.optionLabels != nil {
             (policy.addresses, policy.clients) = (service.options.publishAddress, service.options.publishFrom)
         }
-        let all: [TaskEndpoint] = stable + canaries
-        let isDualStack: Bool = !all.isEmpty && all.allSatisfy { $0.isDualStack == true }
+        let isDualStack: Bool = stable.count + canaries.count > 0 && stable.ipv4OnlyCount + canaries.ipv4OnlyCount == 0
         return service.ports.compactMap { port in
             guard !port.isHostMode, let target = port.targetPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
@@ -75,8 +70,7 @@ struct ServiceBalancing {
         return policy
     }
 
-    private static func addresses(of endpoints: [TaskEndpoint], on network: ObjectID?) -> [IPv4Address] {
-        guard let network else { return [] }
-        return endpoints.compactMap { $0.addresses[network] }.sorted()
+    private static func addresses(of backends: ServiceNetworking.Backends, on network: ObjectID?) -> [IPv4Address] {
+        network.flatMap { backends.addresses[$0] } ?? []
     }
 }

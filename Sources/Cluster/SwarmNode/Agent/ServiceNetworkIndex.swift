@@ -7,16 +7,14 @@ import SwarmModel
 
 /// The balancers, forwarding entries and DNS records of all services that this node knows.
 ///
-/// Its content is a function of the last ``Input``. An update finds the services whose input differs and recomputes
+/// Its content is a function of the last ``Input``. An update finds the tasks whose input differs and recomputes
 /// only those. The lists share their storage with earlier versions, so later stages find the changes quickly too.
 struct ServiceNetworkIndex: Sendable {
     struct Input: Sendable {
         var surroundings = NetworkSurroundings()
         var services = KeyedList<ServiceEndpoints>()
         /// The tasks of this node that serve or have names, by service.
-        var localEndpoints: [ObjectID: [TaskEndpoint]] = [:]
-        /// The DNS records of `localEndpoints`, by service and network.
-        var localRecords: [ObjectID: [ObjectID: [EndpointRecord]]] = [:]
+        var localEndpoints: [ObjectID: KeyedList<TaskEndpoint>] = [:]
         /// The outside endpoints that fail their probes.
         var excluded: Set<ObjectID> = []
     }
@@ -26,23 +24,31 @@ struct ServiceNetworkIndex: Sendable {
         let ports: [PublishedPort]
     }
 
+    private struct Claim: Sendable, Equatable {
+        let service: ObjectID
+        let task: ObjectID
+        let node: IPv4Address
+    }
+
+    private typealias TaskChange = (old: TaskNetworking.Sources, new: TaskNetworking.Sources)
+
     private var input = Input()
     private var entries: [ObjectID: ServiceNetworking] = [:]
     /// By network, like `records` and `remotes`.
     private(set) var virtualServices: [ObjectID: KeyedList<VirtualService>] = [:]
     private(set) var records: [ObjectID: KeyedList<ServiceRecord>] = [:]
     private(set) var remotes: [ObjectID: RemoteTasks] = [:]
-    /// By network, address and service: the node. While an address changes hands, two services may claim it.
-    private var claims: [ObjectID: [IPv4Address: [ObjectID: IPv4Address]]] = [:]
-    /// By data-path address: the number of services that have a task there.
-    private var serviceCounts: [IPv4Address: Int] = [:]
+    /// By network and address. While an address changes hands, two tasks may claim it.
+    private var claims: [ObjectID: [IPv4Address: [Claim]]] = [:]
+    /// By data-path address: the number of tasks there.
+    private var taskCounts: [IPv4Address: Int] = [:]
     private var ports = KeyedList<Ports>()
     private var servicesWithLostTasks: Set<ObjectID> = []
     private var dualStackPublishers: Set<ObjectID> = []
     private var servicesByExternalID: [ObjectID: ObjectID] = [:]
 
     /// The data-path addresses of the other nodes that have tasks.
-    var nodes: some Sequence<IPv4Address> { serviceCounts.keys }
+    var nodes: some Sequence<IPv4Address> { taskCounts.keys }
     /// The ingress-mode ports, ordered by service.
     var publishedPorts: [PublishedPort] { ports.flatMap(\.ports) }
     var publishesDualStackTask: Bool { !dualStackPublishers.isEmpty }
@@ -52,65 +58,88 @@ struct ServiceNetworkIndex: Sendable {
     }
 
     mutating func update(to new: Input) {
-        let stale = staleServices(after: new)
-        input = new
-        for id in stale.sorted() {
-            let entry = new.services[id: id].map { service in
-                ServiceNetworking(
-                    service, local: new.localEndpoints[id] ?? [], localRecords: new.localRecords[id] ?? [:],
-                    excluded: new.excluded, in: new.surroundings)
-            }
-            replace(id, entries[id] ?? ServiceNetworking(), with: entry ?? ServiceNetworking())
-            entries[id] = entry
-        }
-    }
-
-    private func staleServices(after new: Input) -> Set<ObjectID> {
-        guard new.surroundings == input.surroundings else { return Set(entries.keys).union(new.services.map(\.id)) }
-        var stale = Set(new.services.changes(since: input.services).map(\.id))
+        // A task of these services may be affected although it has not changed itself.
+        var affected = Set(new.excluded.symmetricDifference(input.excluded).compactMap { servicesByExternalID[$0] })
+        if new.surroundings != input.surroundings { affected.formUnion(entries.keys) }
+        var stale = affected.union(new.services.changes(since: input.services).map(\.id))
         if new.localEndpoints != input.localEndpoints {
             for (id, endpoints) in new.localEndpoints where input.localEndpoints[id] != endpoints { stale.insert(id) }
             stale.formUnion(input.localEndpoints.keys.lazy.filter { new.localEndpoints[$0] == nil })
         }
-        if new.excluded != input.excluded {
-            stale.formUnion(new.excluded.symmetricDifference(input.excluded).compactMap { servicesByExternalID[$0] })
-        }
-        return stale
+        for id in stale.sorted() { update(id, to: new, readsAllTasks: affected.contains(id)) }
+        input = new
     }
 
-    private mutating func replace(_ id: ObjectID, _ old: ServiceNetworking, with new: ServiceNetworking) {
-        for network in Set(old.virtualServices.keys).union(new.virtualServices.keys) {
-            virtualServices[network, default: []][id: id] = new.virtualServices[network]
+    private mutating func update(_ id: ObjectID, to next: Input, readsAllTasks: Bool) {
+        let (old, new) = (input.services[id: id], next.services[id: id])
+        let before = TaskNetworking.Context(old, excluded: input.excluded, in: input.surroundings)
+        let after = TaskNetworking.Context(new, excluded: next.excluded, in: next.surroundings)
+        let changes: [ObjectID: TaskChange] = Self.changes(
+            listed: (old?.endpoints ?? [], new?.endpoints ?? []),
+            local: (old == nil ? [] : input.localEndpoints[id] ?? [], new == nil ? [] : next.localEndpoints[id] ?? []),
+            includesUnchanged: readsAllTasks || old?.networks != new?.networks)
+        var entry = entries.removeValue(forKey: id) ?? ServiceNetworking(serviceID: id)
+        for (task, change) in changes {
+            let (was, now) = (TaskNetworking(change.old, in: before), TaskNetworking(change.new, in: after))
+            guard was != now else { continue }
+            entry.replace(was, with: now)
+            if was.isExternal != now.isExternal { servicesByExternalID[task] = now.isExternal ? id : nil }
+            guard was.node != now.node || was.addresses != now.addresses else { continue }
+            if let node = was.node { set(Claim(service: id, task: task, node: node), was.addresses, isHeld: false) }
+            if let node = now.node { set(Claim(service: id, task: task, node: node), now.addresses, isHeld: true) }
+        }
+        if new != nil { entries[id] = entry }
+        for zone in Set(before.zones + after.zones) {
+            let service: ServiceEndpoints? = after.zones.contains(zone) ? new : nil
+            records[zone, default: []][id: id] = service.map { entry.record(of: $0, on: zone) }
+            if records[zone]?.isEmpty == true { records[zone] = nil }
+        }
+        let balancing: ServiceBalancing? = new.map { ServiceBalancing($0, tasks: entry) }
+        let balanced: [ObjectID: VirtualService] = balancing?.virtualServices ?? [:]
+        for network in Set(balanced.keys).union((old?.virtualIPs ?? [:]).keys) {
+            virtualServices[network, default: []][id: id] = balanced[network]
             if virtualServices[network]?.isEmpty == true { virtualServices[network] = nil }
         }
-        for network in Set(old.records.keys).union(new.records.keys) {
-            records[network, default: []][id: id] = new.records[network]
-            if records[network]?.isEmpty == true { records[network] = nil }
-        }
-        for network in Set(old.remotes.keys).union(new.remotes.keys) {
-            let (before, after) = (old.remotes[network] ?? [:], new.remotes[network] ?? [:])
-            for address in before.keys where after[address] == nil { claim(address, on: network, by: id, node: nil) }
-            for (address, node) in after where before[address] != node {
-                claim(address, on: network, by: id, node: node)
-            }
-        }
-        for node in old.nodes.subtracting(new.nodes) {
-            serviceCounts[node] = serviceCounts[node].flatMap { $0 > 1 ? $0 - 1 : nil }
-        }
-        for node in new.nodes.subtracting(old.nodes) { serviceCounts[node, default: 0] += 1 }
-        ports[id: id] = new.publishedPorts.isEmpty ? nil : Ports(id: id, ports: new.publishedPorts)
-        if new.lost.isEmpty { servicesWithLostTasks.remove(id) } else { servicesWithLostTasks.insert(id) }
-        if new.publishesDualStackTask { dualStackPublishers.insert(id) } else { dualStackPublishers.remove(id) }
-        for external in old.externalIDs { servicesByExternalID[external] = nil }
-        for external in new.externalIDs { servicesByExternalID[external] = id }
+        let hasPorts: Bool = new?.ports.isEmpty == false
+        let ingress: ObjectID? = hasPorts ? next.surroundings.networks.first { $0.spec.ingress == true }?.id : nil
+        let published: [PublishedPort] = hasPorts ? balancing?.publishedPorts(ingress: ingress) ?? [] : []
+        ports[id: id] = published.isEmpty ? nil : Ports(id: id, ports: published)
+        if entry.lost.isEmpty { servicesWithLostTasks.remove(id) } else { servicesWithLostTasks.insert(id) }
+        if hasPorts, entry.dualStackCount > 0 { dualStackPublishers.insert(id) } else { dualStackPublishers.remove(id) }
     }
 
-    /// Nil withdraws the claim. Of several claims, that of the service with the highest identifier counts.
-    private mutating func claim(_ address: IPv4Address, on network: ObjectID, by id: ObjectID, node: IPv4Address?) {
-        var nodes = claims[network]?[address] ?? [:]
-        nodes[id] = node
-        claims[network, default: [:]][address] = nodes.isEmpty ? nil : nodes
-        remotes[network, default: [:]][address] = nodes.max { $0.key < $1.key }?.value
-        if claims[network]?.isEmpty == true { (claims[network], remotes[network]) = (nil, nil) }
+    /// By task.
+    private static func changes(
+        listed: (old: KeyedList<TaskEndpoint>, new: KeyedList<TaskEndpoint>),
+        local: (old: KeyedList<TaskEndpoint>, new: KeyedList<TaskEndpoint>), includesUnchanged: Bool
+    ) -> [ObjectID: TaskChange] {
+        var changes: [ObjectID: TaskChange] = [:]
+        guard includesUnchanged else {
+            for id in (listed.new.changes(since: listed.old) + local.new.changes(since: local.old)).map(\.id) {
+                changes[id] = (
+                    .init(listed: listed.old[id: id], local: local.old[id: id]),
+                    .init(listed: listed.new[id: id], local: local.new[id: id])
+                )
+            }
+            return changes
+        }
+        let unknown: TaskChange = (.init(), .init())
+        for task in listed.old { changes[task.id, default: unknown].old.listed = task }
+        for task in listed.new { changes[task.id, default: unknown].new.listed = task }
+        for task in local.old { changes[task.id, default: unknown].old.local = task }
+        for task in local.new { changes[task.id, default: unknown].new.local = task }
+        return changes
+    }
+
+    /// Of several claims to an address, that with the highest identifiers counts.
+    private mutating func set(_ claim: Claim, _ addresses: [ObjectID: IPv4Address], isHeld: Bool) {
+        let count: Int = taskCounts[claim.node, default: 0] + (isHeld ? 1 : -1)
+        taskCounts[claim.node] = count > 0 ? count : nil
+        for (network, address) in addresses {
+            let all: [Claim] = (claims[network]?[address] ?? []).filter { $0 != claim } + (isHeld ? [claim] : [])
+            claims[network, default: [:]][address] = all.isEmpty ? nil : all
+            remotes[network, default: [:]][address] = all.max { ($0.service, $0.task) < ($1.service, $1.task) }?.node
+            if claims[network]?.isEmpty == true { (claims[network], remotes[network]) = (nil, nil) }
+        }
     }
 }

@@ -4,7 +4,7 @@ import Overlay
 import SwarmCore
 import SwarmModel
 
-/// The sandboxes, endpoints and DNS records of this node's tasks.
+/// The sandboxes and endpoints of this node's tasks.
 ///
 /// The agent updates the entry of a task when that task changes, so starting a task does not recompute the others.
 struct TaskNetworkIndex: Sendable {
@@ -27,10 +27,9 @@ struct TaskNetworkIndex: Sendable {
     private(set) var sandboxes: [String: DesiredSandbox] = [:]
     private(set) var scopes: [String: ResolverScope] = [:]
     private(set) var upstreams: [String: [String]] = [:]
-    /// By service, ordered by task identifier.
-    private(set) var endpoints: [ObjectID: [TaskEndpoint]] = [:]
-    /// By service and network, ordered by address.
-    private(set) var records: [ObjectID: [ObjectID: [EndpointRecord]]] = [:]
+    /// By service.
+    private(set) var endpoints: [ObjectID: KeyedList<TaskEndpoint>] = [:]
+    private(set) var tasksOnLocalNetwork: Set<ObjectID> = []
     private(set) var tasksWithHostModePorts: Set<ObjectID> = []
 
     func tasks(of services: Set<ObjectID>) -> [ObjectID] {
@@ -51,37 +50,14 @@ struct TaskNetworkIndex: Sendable {
         } else {
             tasksWithHostModePorts.remove(task)
         }
-        guard old?.endpoint != new?.endpoint else { return true }
-        if let service = old?.serviceID, let endpoint = old?.endpoint { remove(endpoint, from: service) }
-        if let service = new?.serviceID, let endpoint = new?.endpoint { add(endpoint, to: service) }
+        if new?.sandbox?.defaultNetwork == AgentMachine.localNetworkID {
+            tasksOnLocalNetwork.insert(task)
+        } else {
+            tasksOnLocalNetwork.remove(task)
+        }
+        guard old?.endpoint != new?.endpoint, let service = (new ?? old)?.serviceID else { return true }
+        endpoints[service, default: []][id: task] = new?.endpoint
+        if endpoints[service]?.isEmpty == true { endpoints[service] = nil }
         return true
-    }
-
-    private mutating func add(_ endpoint: TaskEndpoint, to service: ObjectID) {
-        endpoints[service, default: []].insertInOrder(endpoint, by: \.taskID)
-        for network in endpoint.addresses.keys {
-            guard let record = endpoint.record(on: network, isAttachment: false) else { continue }
-            records[service, default: [:]][network, default: []].insertInOrder(record, by: \.address)
-        }
-    }
-
-    private mutating func remove(_ endpoint: TaskEndpoint, from service: ObjectID) {
-        endpoints[service]?.removeAll { $0.taskID == endpoint.taskID }
-        for network in endpoint.addresses.keys {
-            records[service]?[network]?.removeAll { $0.containerID == endpoint.containerID }
-        }
-        if endpoints[service]?.isEmpty == true { (endpoints[service], records[service]) = (nil, nil) }
-    }
-}
-
-extension Array {
-    fileprivate mutating func insertInOrder(_ element: Element, by key: (Element) -> some Comparable) {
-        let wanted = key(element)
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if key(self[middle]) < wanted { low = middle + 1 } else { high = middle }
-        }
-        insert(element, at: low)
     }
 }

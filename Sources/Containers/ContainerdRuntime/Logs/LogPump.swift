@@ -13,6 +13,8 @@ import SwarmCore
 package final class LogPump: @unchecked Sendable {
     private struct State {
         var sources: [Int32: OutputSource] = [:]
+        /// The paths of the sources' pipes.
+        var paths: Set<String> = []
         /// By container: the logs that ``takeOver`` has opened and nobody has claimed yet.
         var inherited: [String: LogFile] = [:]
         /// By container: its attached clients.
@@ -50,9 +52,7 @@ package final class LogPump: @unchecked Sendable {
     /// Reads one container's pipes until their writers are gone. A FIFO that is being read already is skipped.
     func add(_ pipes: [OutputPipe], to file: LogFile) {
         state.withLock { state in
-            let new = pipes.filter { pipe in
-                !state.sources.values.contains { $0.pipe.settings.path == pipe.settings.path }
-            }.map { OutputSource($0, log: file) }
+            let new = pipes.filter { state.paths.insert($0.settings.path).inserted }.map { OutputSource($0, log: file) }
             for (source, unlogged) in zip(new, new.map { $0.recover() }) {
                 file.sourceOpened()
                 source.write(unlogged)
@@ -113,7 +113,7 @@ package final class LogPump: @unchecked Sendable {
                 clinux_epoll_remove(poll, descriptor)
                 if !hasSuccessor || !source.hasJournal { source.writeUnfinishedLine() }
             }
-            defer { (state.sources, state.inherited, state.parked) = ([:], [:], []) }
+            defer { (state.sources, state.paths, state.inherited, state.parked) = ([:], [], [:], []) }
             return state.sources.values.map(\.pipe)
         }
     }
@@ -193,6 +193,7 @@ package final class LogPump: @unchecked Sendable {
         // Closing the descriptor would not end the watch, because the keeper has a copy of it.
         clinux_epoll_remove(poll, descriptor)
         state.sources[descriptor] = nil
+        state.paths.remove(source.pipe.settings.path)
         state.parked.remove(descriptor)
         observer?.pipeClosed(path: source.pipe.settings.path)
         source.log.sourceClosed()

@@ -58,6 +58,8 @@ struct ZoneIndex: Sendable {
     private(set) var services = KeyedList<ServiceRecord>()
     private(set) var entries: [Name: [Entry]] = [:]
     private var pointers: [IPv4Address: [String]] = [:]
+    /// By service: the addresses of its serving tasks, in ascending order.
+    private var taskAddresses: [String: [IPv4Address]] = [:]
 
     init(networkName: String) {
         self.networkName = Name(networkName)
@@ -91,15 +93,23 @@ struct ZoneIndex: Sendable {
     }
 
     private mutating func replace(_ old: ServiceRecord?, with new: ServiceRecord?) {
-        func changes(_ list: (ServiceRecord) -> [EndpointRecord]) -> ([EndpointRecord], [EndpointRecord]) {
+        func changes(_ list: (ServiceRecord) -> KeyedList<EndpointRecord>) -> ([EndpointRecord], [EndpointRecord]) {
             let (before, after) = (old.map(list) ?? [], new.map(list) ?? [])
-            return old?.stack == new?.stack ? Self.difference(before, after) : (before, after)
+            guard old?.stack == new?.stack else { return (Array(before), Array(after)) }
+            let changes = after.changes(since: before)
+            return (changes.compactMap(\.old), changes.compactMap(\.new))
         }
         let (serving, fallbacks) = (changes(\.endpoints), changes(\.fallbacks))
         let endpoints = (removed: serving.0 + fallbacks.0, added: serving.1 + fallbacks.1)
         if let old { edit(.remove, old) }
         for endpoint in endpoints.removed { edit(.remove, endpoint, stack: old?.stack) }
-        if let new { edit(.add, new) }
+        var addresses = old.flatMap { taskAddresses.removeValue(forKey: $0.id) } ?? []
+        if let new {
+            for endpoint in serving.0 { addresses.removeInOrder(endpoint.address) }
+            for endpoint in serving.1 { addresses.insertInOrder(endpoint.address) }
+            taskAddresses[new.id] = addresses
+            edit(.add, new)
+        }
         for endpoint in endpoints.added { edit(.add, endpoint, stack: new?.stack) }
     }
 
@@ -119,7 +129,7 @@ struct ZoneIndex: Sendable {
     }
 
     private mutating func edit(_ change: Edit, _ service: ServiceRecord) {
-        let all = service.endpoints.map(\.address)
+        let all = taskAddresses[service.id] ?? []
         var own = Entry(
             rank: .serviceName, addresses: service.virtualIP.map { [$0] } ?? all, stack: service.stack,
             serviceID: service.id, isIPv4Only: service.isIPv4Only && service.virtualIP != nil)

@@ -15,7 +15,21 @@ package struct DirectoryUpdate: Sendable, Codable {
             (prefix, suffix, middle) = (rest.startIndex, new.count - rest.endIndex, Array(rest))
         }
 
+        init(from old: KeyedList<EndpointRecord>, to new: KeyedList<EndpointRecord>) where Item == EndpointRecord {
+            let changes: [KeyedList<EndpointRecord>.Change] = new.changes(since: old)
+            let start: Int = changes.first.map { new.position(of: $0.id) } ?? new.count
+            let end: Int = changes.last.map { new.position(of: $0.id) + ($0.new == nil ? 0 : 1) } ?? new.count
+            (prefix, suffix, middle) = (start, new.count - end, Array(new[start..<end]))
+        }
+
         func applied(to old: [Item]) -> [Item] { Array(old.prefix(prefix)) + middle + Array(old.suffix(suffix)) }
+
+        func applied(to old: KeyedList<EndpointRecord>) -> KeyedList<EndpointRecord> where Item == EndpointRecord {
+            var new: KeyedList<EndpointRecord> = old
+            for record in old.dropFirst(prefix).dropLast(suffix) { new.remove(id: record.id) }
+            for record in middle { new.put(record) }
+            return new
+        }
     }
 
     private struct ServiceEdit: Sendable, Codable {

@@ -30,23 +30,23 @@ package struct NetworkZone: Sendable, Equatable {
 }
 
 /// A service on one network.
-package struct ServiceRecord: Sendable, Hashable, Identifiable, Codable {
+package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     package let id: String
     package var name: String
     package var aliases: [String]
     /// Nil in DNS round robin mode.
     package var virtualIP: IPv4Address?
     /// Running and healthy tasks only.
-    package var endpoints: [EndpointRecord]
+    package var endpoints: KeyedList<EndpointRecord>
     package var stack: String?
     package var ports: [PortRecord] = []
     /// The virtual IP has no IPv6 form, also on a dual-stack network.
     package var isIPv4Only = false
     /// Nil if there are none, as in the records of older releases.
-    private var storedFallbacks: [EndpointRecord]?
+    private var storedFallbacks: KeyedList<EndpointRecord>?
 
     /// The tasks that do not serve. They have only their own names, and only where no serving task has the same.
-    package var fallbacks: [EndpointRecord] {
+    package var fallbacks: KeyedList<EndpointRecord> {
         get { storedFallbacks ?? [] }
         set { storedFallbacks = newValue.isEmpty ? nil : newValue }
     }
@@ -62,7 +62,7 @@ package struct ServiceRecord: Sendable, Hashable, Identifiable, Codable {
         endpoints: [EndpointRecord] = []
     ) {
         self.id = id ?? name
-        (self.name, self.aliases, self.virtualIP, self.endpoints) = (name, aliases, virtualIP, endpoints)
+        (self.name, self.aliases, self.virtualIP, self.endpoints) = (name, aliases, virtualIP, KeyedList(endpoints))
     }
 }
 
@@ -79,7 +79,16 @@ package struct PortRecord: Sendable, Hashable, Codable {
 }
 
 /// A task of a service.
-package struct EndpointRecord: Sendable, Hashable, Codable {
+package struct EndpointRecord: Sendable, Hashable, Codable, Identifiable {
+    /// While an address changes hands, two tasks may have it.
+    package struct ID: Sendable, Hashable, Comparable {
+        let address: IPv4Address
+        let name: String
+
+        package static func < (left: ID, right: ID) -> Bool { (left.address, left.name) < (right.address, right.name) }
+    }
+
+    package var id: ID { ID(address: address, name: containerName) }
     package var address: IPv4Address
     /// `web.1`
     package var taskName: String

@@ -39,7 +39,7 @@ package struct BalancerTracker: Sendable {
         for var entry in tasks.entries.values.filter({ !$0.isBalanced }) {
             let trace = entry.trace
             guard let service = (trace.isStopping ? services : newServices)[id: trace.service],
-                let endpoint = service.endpoints.first(where: { $0.taskID == trace.task })
+                let endpoint = service.endpoints[id: trace.task]
             else { continue }
             let ports = Self.ports(of: service)
             let was = Self.balances(endpoint, of: service.id, ports, in: networking)

@@ -13,6 +13,8 @@ actor ContainerResolvers {
     private var resolvers: [String: KeeperState.Resolver]
     /// The containers whose sockets come from an earlier daemon, until their rules are written again.
     private var inherited: Set<String>
+    /// The last view, while `resolvers` matches it completely. Most views differ from it only in their records.
+    private var served: NameSpaceView?
 
     init(_ keeper: KeeperSupervisor, namespacePath: @escaping @Sendable (String) -> String, logger: Logger) async {
         let found: [String: KeeperState.Resolver] = await keeper.currentState().resolvers
@@ -29,7 +31,8 @@ actor ContainerResolvers {
     func serve(_ view: NameSpaceView) async -> [String: String] {
         var changes: [KeeperMessage] = close(allBut: view)
         var failures: [String: String] = [:]
-        for (id, scope) in view.scopes {
+        let isServed: Bool = served?.scopes == view.scopes && served?.upstreams == view.upstreams
+        for (id, scope) in isServed ? [:] : view.scopes {
             let present: KeeperState.Resolver? = resolvers[id]
             let settings: ResolverSettings = ResolverSettings(
                 namespace: present?.settings.namespace ?? namespacePath(id), scope: scope,
@@ -48,11 +51,14 @@ actor ContainerResolvers {
                     metadata: ["container.id": "\(id)", "error": "\(error)"])
             }
         }
+        served = failures.isEmpty ? view : nil
         await keeper.update(directory: view.directory, changes)
         return failures
     }
 
     private func close(allBut view: NameSpaceView) -> [KeeperMessage] {
+        guard served?.scopes != view.scopes else { return [] }
+        served = nil
         let closed: [String] = resolvers.keys.filter { view.scopes[$0] == nil }
         for id in closed { resolvers[id] = nil }
         inherited.subtract(closed)

@@ -113,6 +113,9 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
             logger.info("keeper started", metadata: ["process.id": "\(new.id)"])
         } catch {
             if keeper == nil { queue.asyncAfter(deadline: nextLaunch) { self.launch() } }
+            // Updates name positions, and that keeper may hold the records in another order.
+            let all: DirectoryUpdate = DirectoryUpdate(from: ServiceDirectory(), to: state.directory)
+            withKeeper { try $0.connection.send(KeeperMessage(.records(update: all))) }
             guard !exchange(&hasLaunchFailed, with: true) else { return }
             logger.error(
                 "failed to start the keeper, which answers the containers' DNS queries; see its log",
