@@ -157,6 +157,7 @@ package struct ContainerRequest: Sendable, Equatable {
     /// What an existing volume must satisfy to be mounted; nil if any may be.
     package var volumeRule: VolumeRule?
     package var imageRule: ImageRule?
+    package var healthProbe: HealthProbe?
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }
 

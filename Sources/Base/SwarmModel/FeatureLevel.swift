@@ -22,8 +22,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let devices = FeatureLevel(rawValue: 8)
     /// The redundant edge, owners of shared names, and signing in with OpenID Connect.
     package static let teams = FeatureLevel(rawValue: 9)
+    /// `com.swarmd.health.http` and `com.swarmd.health.tcp`.
+    package static let healthProbes = FeatureLevel(rawValue: 10)
     /// The level of this build.
-    package static let newest = teams
+    package static let newest = healthProbes
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

@@ -35,7 +35,7 @@ extension World {
         guard let known = checker.truth.tasks[task] else { return }
         if known.jobIteration != nil {
             schedule(.finish(node: node, container: container), after: milliseconds(100...1500))
-        } else if known.spec.containerSpec?.healthcheck != nil {
+        } else if known.spec.containerSpec?.healthcheck != nil || known.options.hasHealthProbe {
             nodes[node].containers[container]?.info.health = .healthy
             schedule(
                 .event(

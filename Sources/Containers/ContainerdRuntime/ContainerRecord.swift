@@ -27,6 +27,7 @@ struct ContainerRecord: Codable, Sendable {
     var deviceBaseline: OCISpecification.Baseline?
     /// The task's health check with what it inherits from the image; nil when there is none.
     var healthcheck: HealthConfig?
+    var healthProbe: HealthProbe?
     /// What the last check that changed anything found.
     var isHealthy: Bool?
     var logDriver: String?
@@ -74,6 +75,7 @@ struct ContainerRecord: Codable, Sendable {
         if let rest = decode(PrivateRecord.self, privatePath) {
             (record.arguments, record.environment) = (rest.arguments, rest.environment)
             (record.spec, record.process, record.healthcheck) = (rest.spec, rest.process, rest.healthcheck)
+            record.healthProbe = rest.healthProbe
         }
         return record
     }
@@ -86,7 +88,7 @@ struct ContainerRecord: Codable, Sendable {
         guard standalone == nil else { return try Self.write(self, to: path, isPrivate: true) }
         var plain = self
         (plain.arguments, plain.environment) = ([], [])
-        (plain.process, plain.healthcheck) = (nil, nil)
+        (plain.process, plain.healthcheck, plain.healthProbe) = (nil, nil, nil)
         plain.spec = ContainerSpec(image: spec.image)
         plain.spec.tty = spec.tty
         try Self.write(plain, to: path)
@@ -97,7 +99,7 @@ struct ContainerRecord: Codable, Sendable {
         try Self.write(
             PrivateRecord(
                 arguments: arguments, environment: environment, spec: spec, process: process,
-                healthcheck: healthcheck),
+                healthcheck: healthcheck, healthProbe: healthProbe),
             to: path)
     }
 
@@ -146,7 +148,7 @@ struct ContainerRecord: Codable, Sendable {
         var request = ContainerRequest(
             id: id, name: name, image: image, spec: spec, limits: limits, reservations: reservations,
             labels: labels, network: network)
-        (request.standalone, request.taskHost) = (standalone, taskHost)
+        (request.standalone, request.taskHost, request.healthProbe) = (standalone, taskHost, healthProbe)
         (request.logDriver, request.logOptions) = (logDriver ?? "", logOptions ?? [:])
         return request
     }
@@ -165,6 +167,7 @@ private struct PrivateRecord: Codable {
     var spec: ContainerSpec
     var process: OCISpecification.Process?
     var healthcheck: HealthConfig?
+    var healthProbe: HealthProbe?
 }
 
 /// Files for root's eyes, replaced in one step.

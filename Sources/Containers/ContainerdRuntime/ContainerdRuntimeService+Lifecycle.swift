@@ -40,7 +40,7 @@ extension ContainerdRuntimeService {
         let directory = directory(of: request.id)
         let healthcheck = HealthConfig.merged(
             task: request.spec.healthcheck, image: image.configuration.healthcheck)
-        if HealthSettings(healthcheck) != nil {
+        if HealthSettings(healthcheck, probe: request.healthProbe) != nil {
             broadcast(.health(containerID: request.id, .starting, output: ""))
         }
         let planned = try MountPlan.mounts(
@@ -86,7 +86,7 @@ extension ContainerdRuntimeService {
                 .map { $0.contains("/") ? $0 : $0 + "/tcp" }
             (record.logDriver, record.logOptions) = (request.logDriver, request.logOptions)
             record.mounts = resolved.compactMap(\.description)
-            record.healthcheck = healthcheck
+            (record.healthcheck, record.healthProbe) = (healthcheck, request.healthProbe)
             (record.limits, record.reservations) = (request.limits, request.reservations)
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone

@@ -17,6 +17,8 @@ package struct RuntimeConfiguration: Sendable {
     package var dockerPaths: DockerPaths?
     /// Nil refuses the binds of tasks that have `api.role`.
     package var serviceSockets: (any ServiceSocketProvider)?
+    /// For the `health.*` options. With nil, such checks have no result.
+    package var prober: (any NetworkProbing)?
     /// A pump that its owner stops. With nil, the runtime has its own.
     package var pump: LogPump?
 

@@ -73,6 +73,9 @@ package enum Daemon {
         runtime.pump = pump
         runtime.runtimes = configuration.runtimes
         runtime.cdiDirectories = configuration.devices.directories
+        let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
+        let prober = SocketProber { peers.addresses().interfaces.map(\.address.description) }
+        runtime.prober = prober
         let service = try ContainerdRuntimeService(configuration: runtime, logger: logger)
         try await service.start()
         if configuration.removesEverything {
@@ -84,12 +87,11 @@ package enum Daemon {
             return
         }
         let names = await ContainerResolvers(keeper, namespacePath: { network.namespacePath(of: $0) }, logger: logger)
-        let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
         let encryptor = await OverlayEncryptor(wireGuard, clock: LoopClock(), logger: logger)
         let ports = NodePorts(
             clock: LoopClock(), storage: DiskLogStorage(), peers: peers,
             network: KernelContainerNetwork(kernel: network, resolvers: names, encryptor: encryptor), runtime: service,
-            prober: SystemProber(runtime: service, peers: peers), terminate: { DaemonProcess.exit(code: 1) },
+            prober: SystemProber(runtime: service, sockets: prober), terminate: { DaemonProcess.exit(code: 1) },
             encryptor: encryptor)
         let node = await LocalNode(
             NodeContext(

@@ -26,6 +26,10 @@ enum ExternalService {
         if !options.canarySteps.isEmpty {
             reasons.append("a canary needs tasks, and a service with outside addresses has none. Remove canary.steps")
         }
+        if options.hasHealthProbe {
+            reasons.append(
+                "health.* replaces tasks, and a service with outside addresses has none. Use ready.tcp or ready.http")
+        }
         if options.readyCommand != nil {
             reasons.append(
                 "ready.cmd runs in a task, and a service with outside addresses has none. Use ready.tcp or ready.http")

@@ -45,6 +45,15 @@ package struct ServiceOptionTable: Sendable {
         "ready.failures", .number(1...100), default: 2, since: .balancing, scope: .version,
         help: "Failed probes in a row that take a task out of traffic")
 
+    package let healthHTTP = ServiceOption<HTTPProbeTarget?>(
+        "health.http", .optional(.text("port/path", "PORT/PATH, such as 8080/health")), default: nil,
+        since: .healthProbes, scope: .version, replacesTasks: true,
+        help: "Check health without a process: a GET of PORT/PATH must return 2xx or 3xx")
+
+    package let healthTCP = ServiceOption<UInt16?>(
+        "health.tcp", .optional(.number(1...65_535, name: "port")), default: nil, since: .healthProbes,
+        scope: .version, replacesTasks: true, help: "Check health without a process: this port must accept connections")
+
     package let updateDeadline = ServiceOption<Duration?>(
         "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
         scope: .policy,

@@ -41,6 +41,7 @@ package struct ServiceOptions: Sendable {
     }
 
     package var hasReadinessProbe: Bool { self.readyHTTP != nil || self.readyTCP != nil || self.readyCommand != nil }
+    package var hasHealthProbe: Bool { self.healthHTTP != nil || self.healthTCP != nil }
 
     private static func isOption(_ label: String) -> Bool { ServiceOptionTable.row(label: label) != nil }
 }

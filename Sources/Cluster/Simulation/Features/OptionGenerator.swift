@@ -25,6 +25,8 @@ package struct OptionGenerator: Sendable {
         "ready.interval": .init("200ms", needs: ["ready.http"]),
         "ready.timeout": .init("500ms", needs: ["ready.http"]),
         "ready.failures": .init("1", "3", needs: ["ready.http"]),
+        "health.http": .init("80/health"),
+        "health.tcp": .init("80"),
         "update.deadline": .init("4s", "15s"),
         "canary.steps": .init("25%:500ms,50%:1s", "10%:3s", "0%:manual", "50%:manual,100%:1s"),
         "do": .init("promote", "promote-all"),

@@ -36,6 +36,7 @@ package struct AgentFacts: Sendable {
     }
 
     func hasHealthCheck(_ task: SwarmTask) -> Bool {
+        if task.options.hasHealthProbe { return true }
         guard let test = task.spec.containerSpec?.healthcheck?.test, let kind = test.first else {
             return false
         }

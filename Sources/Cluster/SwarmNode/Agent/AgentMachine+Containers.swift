@@ -40,6 +40,7 @@ extension AgentMachine {
             labels: labels(of: task, containerID), network: mode)
         request.taskHost = try HostSettings(task)
         (request.volumeRule, request.imageRule) = (task.volumeRule, task.imageRule)
+        request.healthProbe = HealthProbe(task.options, addresses: probeAddresses(of: task, containerID))
         request.hosts = hosts(of: task, containerID, spec)
         if mode != .host {
             request.resolvConf = (spec.dnsConfig ?? DNSConfig()).resolverFile(

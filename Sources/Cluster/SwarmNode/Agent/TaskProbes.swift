@@ -27,7 +27,18 @@ extension AgentMachine {
             case "none": "/proc/\(machine.status.containerStatus?.pid ?? 0)/ns/net"
             default: facts.namespaceDirectory + "/" + machine.containerID
             }
-        var addresses: [String] = localAddresses[machine.containerID].map { [$0.description] } ?? []
+        let addresses: [String] = probeAddresses(of: task, machine.containerID)
+        let target = ProbeTarget(
+            name: task.displayName, serviceID: task.serviceID ?? "",
+            location: .container(id: machine.containerID, namespace: namespace, addresses: addresses),
+            settings: settings)
+        guard machine.status.state == .running else { return (target, .starting) }
+        return (target, machine.status.isNotReady == true ? .notReady : .ready)
+    }
+
+    /// The addresses that the task's server may listen on, beside loopback.
+    func probeAddresses(of task: SwarmTask, _ containerID: String) -> [String] {
+        var addresses: [String] = localAddresses[containerID].map { [$0.description] } ?? []
         for attachment in overlayAttachments(task) {
             guard let address = attachment.addresses?.first?.address else { continue }
             addresses.append(address.description)
@@ -35,11 +46,6 @@ extension AgentMachine {
                 addresses.append(mapping.address(for: address).description)
             }
         }
-        let target = ProbeTarget(
-            name: task.displayName, serviceID: task.serviceID ?? "",
-            location: .container(id: machine.containerID, namespace: namespace, addresses: addresses),
-            settings: settings)
-        guard machine.status.state == .running else { return (target, .starting) }
-        return (target, machine.status.isNotReady == true ? .notReady : .ready)
+        return addresses
     }
 }

@@ -28,7 +28,7 @@ extension ContainerdRuntimeService {
     func watchHealth(of id: String) {
         guard let record = table[id].record, table[id].isRunning else { return }
         if table[id].health == nil {
-            guard let settings = HealthSettings(record.healthcheck) else { return }
+            guard let settings = record.healthSettings else { return }
             table[id].health = HealthWatch(
                 machine: HealthMachine(settings: settings, wasHealthy: record.isHealthy == true))
         }
@@ -82,7 +82,7 @@ extension ContainerdRuntimeService {
         func finished(_ code: Int, _ output: String) -> HealthMachine.Event {
             .finished(check: check, HealthResult(start: start, end: Self.wallTime(), exitCode: code, output: output))
         }
-        switch await runCheck(settings.command, in: id, timeout: settings.timeout, isHealthCheck: true) {
+        switch await outcome(of: settings, in: id) {
         case .exited(let result): return finished(result.exitCode, result.output)
         case .timedOut:
             let limit = GoDuration.format(settings.timeout.wholeNanoseconds)
@@ -90,6 +90,19 @@ extension ContainerdRuntimeService {
         case .cannotStart(let reason) where !table[id].operations.isPausing: return finished(-1, reason)
         case .cannotStart(let reason), .unknown(let reason): return .couldNotRun(check: check, reason: reason)
         }
+    }
+
+    private func outcome(of settings: HealthSettings, in id: String) async -> CheckOutcome {
+        if !settings.probes.isEmpty {
+            guard let prober = configuration.prober, let pid = table[id].pid,
+                let location = table[id].record?.probeLocation(pid: pid)
+            else { return .unknown("the container cannot be probed") }
+            let outcome = await prober.outcome(of: settings.probes, at: location, timeout: settings.timeout)
+            guard case .exited(let result) = outcome, result.exitCode == 0, !settings.command.isEmpty else {
+                return outcome
+            }
+        }
+        return await runCheck(settings.command, in: id, timeout: settings.timeout, isHealthCheck: true)
     }
 
     func forgetHealth(of id: String) {
@@ -102,7 +115,7 @@ extension ContainerdRuntimeService {
     func describeHealth(_ info: inout ContainerInfo) {
         guard let machine = table[info.id].health?.machine else {
             // A container that is created but not started has its check ahead of it.
-            if HealthSettings(table[info.id].record?.healthcheck) != nil { info.health = .starting }
+            if table[info.id].record?.healthSettings != nil { info.health = .starting }
             return
         }
         info.health = HealthStatus(rawValue: machine.status.rawValue) ?? .none

@@ -39,6 +39,7 @@ struct ServiceSettings {
 
     /// Nil if that depends on an image that no node has reported.
     var hasHealthCheck: Bool? {
+        if spec.options.hasHealthProbe { return true }
         if let kind = container.healthcheck?.test?.first { return kind != "NONE" }
         return images.isEmpty ? nil : images.allSatisfy(\.hasHealthCheck)
     }
