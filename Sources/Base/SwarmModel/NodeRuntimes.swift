@@ -3,6 +3,7 @@ package import SwarmCore
 /// The runtimes that a node's settings name. Every node also has runc.
 package struct NodeRuntimes: Sendable, Equatable {
     package static let runc: String = "runc"
+    package static let crun: String = "crun"
     package static let maximumCount: Int = 32
 
     package struct Runtime: Sendable, Equatable {
@@ -30,12 +31,16 @@ package struct NodeRuntimes: Sendable, Equatable {
     }
 
     package var added: [Runtime] = []
-    package var defaultName: String = runc
+    /// The default that the settings name; nil leaves it to the node.
+    package var chosenName: String?
+    /// Whether the node has a crun that can do all that runc does.
+    private var hasUsableCrun: Bool = false
     /// Those that need no more rights than the default.
     package var allowed: [String] = []
 
     package init() {}
 
+    package var defaultName: String { chosenName ?? (hasUsableCrun ? Self.crun : Self.runc) }
     package var all: [Runtime] { [Runtime(name: Self.runc, target: Self.runc)] + added }
 
     package static func isValid(name: String) -> Bool {
@@ -59,6 +64,13 @@ package struct NodeRuntimes: Sendable, Equatable {
 
     package func isAllowed(_ name: String) -> Bool { name == defaultName || allowed.contains(name) }
 
+    /// Offers a crun that works on this node. If it or runc is the default, the other one needs no more rights.
+    package mutating func useCrun(at path: String) {
+        hasUsableCrun = true
+        if !added.contains(where: { $0.name == Self.crun }) { added.append(Runtime(name: Self.crun, target: path)) }
+        if [Self.runc, Self.crun].contains(defaultName) { allowed += [Self.runc, Self.crun] }
+    }
+
     package func validate() throws(SwarmError) {
         guard added.count <= Self.maximumCount else {
             throw SwarmError(.invalidArgument, "--add-runtime: a node can add at most \(Self.maximumCount) runtimes")
@@ -68,6 +80,8 @@ package struct NodeRuntimes: Sendable, Equatable {
             let problem: String = name == Self.runc ? "is reserved" : "is given twice"
             throw SwarmError(.invalidArgument, "--add-runtime: the name \(name) \(problem): choose another")
         }
+        // The node looks for it when it starts.
+        seen.insert(Self.crun)
         for (flag, name) in [("default", defaultName)] + allowed.map({ ("allow", $0) }) where !seen.contains(name) {
             throw SwarmError(
                 .invalidArgument, "--\(flag)-runtime \(name): no such runtime: add it with --add-runtime \(name)=PATH")

@@ -35,7 +35,7 @@ extension RPCError {
     var isRuntimeGone: Bool { message.contains("fork/exec") || message.contains("sandbox is not running") }
 
     var isProgramMissing: Bool {
-        ["executable file not found", "not found in $PATH", "no such file or directory"].contains(where: has)
+        ["executable file not found", "no such file or directory"].contains(where: has)
     }
 
     /// runc got as far as the container, and could not start the process there. A full disk is the node's fault.
@@ -43,10 +43,10 @@ extension RPCError {
         Self.processRefusals.contains(where: has) && !isDiskFull && !message.contains("too many open files in system")
     }
 
-    /// Two each of runc, crun and gVisor.
+    /// Two each of runc and gVisor. ``CrunMessage`` rewords those of crun.
     private static let processRefusals: [String] = [
-        "unable to start container process", "starting container process caused", "executable file `",
-        "open executable", "error finding executable", "in sandbox: failed to load",
+        "unable to start container process", "starting container process caused", "error finding executable",
+        "in sandbox: failed to load",
     ]
 
     private func has(_ text: String) -> Bool { message.contains(text) }
@@ -57,6 +57,8 @@ extension RPCError {
 
 extension SwarmError {
     init(_ error: RPCError, in call: String) {
+        var error: RPCError = error
+        error.message = CrunMessage.normalized(error.message)
         let detail = error.cause.map { " (\($0))" } ?? ""
         self.init(
             error.swarmCode, error.message, cause: "containerd \(call): \(error.code)\(detail)",

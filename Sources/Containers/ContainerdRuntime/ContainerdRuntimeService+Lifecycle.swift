@@ -47,6 +47,7 @@ extension ContainerdRuntimeService {
             requested: request.spec.mounts ?? [], imageVolumes: Array((image.configuration.volumes ?? [:]).keys))
         let anonymous = planned.compactMap { Self.anonymousVolumeName(for: $0, of: request.id) }
         table[request.id].reserve(volumes: anonymous)
+        var staging: Task<SwarmError?, Never>?
         do throws(SwarmError) {
             try await makeFiles(for: request, in: directory)
             let mounts = try await prepareSnapshot(request.id, parent: image.topChainID)
@@ -95,6 +96,8 @@ extension ContainerdRuntimeService {
             try LogStore.check(record)
             logStore.open(record)
             try await createContainer(request.id, image: image, runtime: runtime, specification)
+            // The disk works while the shim starts.
+            staging = recordFiles.startStaging(record)
             if request.standalone == nil {
                 try await appArmor.prepare(specification.process.apparmorProfile)
                 do throws(SwarmError) {
@@ -104,9 +107,11 @@ extension ContainerdRuntimeService {
                     throw RequestCheck.startFailure(error.message, underlying: error)
                 }
             }
-            try recordFiles.create(record)
+            if let failure = await staging?.value { throw failure }
+            try recordFiles.commit(request.id)
             table[request.id].created(record)
         } catch {
+            _ = await staging?.value
             await discard(request.id)
             // No record names them yet.
             releaseVolumes((request.spec.mounts ?? []).compactMap(\.source), of: request.id)
@@ -149,14 +154,20 @@ extension ContainerdRuntimeService {
         let pipes = readsOutput ? try OutputPipes(in: pipeDirectory(of: id), hasTerminal: hasTerminal) : nil
         let file = logStore[id] ?? .nowhere
         do {
+            var pid: UInt32?
             try await containerdOnce("Tasks.Create") {
-                _ = try await client.tasks.create(
+                pid = try await client.tasks.create(
                     .with {
                         ($0.containerID, $0.rootfs, $0.terminal) = (id, rootfs, hasTerminal)
                         ($0.stdin, $0.stdout, $0.stderr) = (input, pipes?.stdout ?? "", pipes?.stderr ?? "")
-                    }, options: ContainerdClient.slow)
+                    }, options: ContainerdClient.slow
+                ).pid
             }
-            if record.runtime != nil { try runc.note(pid: try await client.waitingProcess(of: id), of: id) }
+            if record.runtime != nil {
+                // The response may have been lost.
+                let known = if let pid, pid > 0 { pid } else { try await client.waitingProcess(of: id) }
+                try runc.note(pid: known, of: id)
+            }
             pipes?.attach(to: pump, containerID: id, file: file)
         } catch {
             pipes?.close()

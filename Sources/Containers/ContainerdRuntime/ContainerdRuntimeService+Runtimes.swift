@@ -20,6 +20,10 @@ extension ContainerdRuntimeService {
             ? FileManager.default.isExecutableFile(atPath: runtime.target)
             : supervisor == nil || Program.find(runtime.target) != nil
         guard isInstalled else {
+            // Nobody asked for crun, and it has been uninstalled since the daemon started.
+            if request.host.runtime == nil, configuration.runtimes.chosenName == nil {
+                return try configuration.runtimes.runtime(named: NodeRuntimes.runc)
+            }
             throw SwarmError(
                 .invalidArgument,
                 "cannot use the runtime \(runtime.name): \(runtime.target) is not an executable on this node. Install "

@@ -49,6 +49,9 @@ package enum Daemon {
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         DaemonProcess.startEventLoops()
+        var completed = configuration
+        if !completed.removesEverything { try CrunDetection.complete(&completed.runtimes, logger: logger) }
+        let configuration = completed
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)

@@ -12,7 +12,7 @@ import Testing
     ) {
         var (node, runtimes) = (Node(id: "n\(swarm.store.nodes.count)"), NodeRuntimes())
         runtimes.added = names.compactMap { NodeRuntimes.Runtime("\($0)=/bin/\($0)") }
-        (runtimes.defaultName, runtimes.allowed) = (standard, allowed)
+        (runtimes.chosenName, runtimes.allowed) = (standard, allowed)
         node.description.engine.plugins = runtimes.plugins
         (node.status.state, node.spec.availability) = ("ready", availability)
         swarm.add(.node(node))

@@ -167,6 +167,7 @@ is "the dropped runtime" marked "$(cluster docker 3 inspect -f '{{.HostConfig.Ru
 cluster docker 3 exec "$container" true
 finds ' exec ' <"$marked.log" || fail "the exec did not use the container's runtime"
 docker service rm marked >/dev/null
+source "$root/Tests/ClusterTests/Scenarios/lib/crun.sh"
 # Five restarts wait 0.2 + 0.4 + 0.8 + 1.6 + 3.2 s. A slow machine only adds to that, and the history keeps the tasks.
 create --name backoff --restart-delay 200ms --restart-max-attempts 5 --label com.swarmd.restart.max-delay=1m \
   busybox:latest false

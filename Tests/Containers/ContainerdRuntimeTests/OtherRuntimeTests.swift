@@ -52,7 +52,7 @@ import Testing
 
     @Test func `the default applies unless a container chooses, and a choice is restricted`() async throws {
         var runtimes: NodeRuntimes = runtimes
-        runtimes.defaultName = "marked"
+        runtimes.chosenName = "marked"
         try await withRuntime(runtimes: runtimes) { runtime, _ in
             let (plain, chosen) = (sleeper(nil), sleeper("runc"))
             for asked in [plain, chosen] { try await runtime.create(asked) }

@@ -21,6 +21,18 @@ import Testing
         #expect(names.filter(node.allowsRuntime) == ["crun", "io.containerd.kata.v2"])
     }
 
+    @Test(arguments: [("", "crun", true), ("runc", "runc", true), ("crun", "crun", true), ("box", "box", false)])
+    func `a usable crun is the default, and no way out of a sandbox`(chosen: String, used: String, isFree: Bool) throws {
+        var runtimes: NodeRuntimes = try DaemonConfiguration(
+            arguments: ["--add-runtime", "box=/box"], environment: ["SWARMD_DEFAULT_RUNTIME": chosen], fileText: nil
+        ).runtimes
+        runtimes.useCrun(at: "/usr/bin/crun")
+        var node = NodeDescription()
+        node.engine.plugins = runtimes.plugins
+        #expect(try runtimes.runtime(named: nil).name == used)
+        #expect(["runc", "crun"].allSatisfy { runtimes.isAllowed($0) == isFree && node.allowsRuntime($0) == isFree })
+    }
+
     @Test(arguments: [
         (["--add-runtime", "crun"], "must be NAME=PATH"), (["--add-runtime", "crun="], "must be NAME=PATH"),
         (["--add-runtime", "crun=bin/crun"], "absolute path"), (["--add-runtime", "a=/a --debug"], "no arguments"),

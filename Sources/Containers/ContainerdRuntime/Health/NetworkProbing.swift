@@ -34,6 +34,7 @@ extension ContainerRecord {
 
     func probeLocation(pid: Int) -> ProbeTarget.Location {
         let namespace: String = networkNamespace ?? "/proc/\(pid)/ns/net"
-        return .container(id: id, namespace: namespace.isEmpty ? nil : namespace, addresses: healthProbe?.addresses ?? [])
+        return .container(
+            id: id, namespace: namespace.isEmpty ? nil : namespace, addresses: healthProbe?.addresses ?? [])
     }
 }

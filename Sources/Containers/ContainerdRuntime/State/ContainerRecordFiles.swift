@@ -15,12 +15,33 @@ struct ContainerRecordFiles: Sendable {
     private func backupFile(of id: String) -> String { privateDirectory(of: id) + "/backup.json" }
     private func file(of id: String) -> String { configuration.dataDirectory + "/containers/\(id)/record.json" }
 
-    /// Writes both files. The one on disk comes last, because it marks the container as complete.
     func create(_ record: ContainerRecord) throws(SwarmError) {
+        try stage(record)
+        try commit(record.id)
+    }
+
+    /// Writes both files on another thread. The task's value is its failure.
+    func startStaging(_ record: ContainerRecord) -> Task<SwarmError?, Never> {
+        Task {
+            do throws(SwarmError) {
+                try await BlockingWork.run { () throws(SwarmError) in try stage(record) }
+                return nil
+            } catch { return error }
+        }
+    }
+
+    /// Gives the staged file on disk its name, which marks the container as complete.
+    func commit(_ id: String) throws(SwarmError) {
+        guard unsafe rename(file(of: id) + ".staged", file(of: id)) == 0 else {
+            throw SwarmError(.resourceExhausted, "cannot write \(file(of: id)): errno \(errno)")
+        }
+    }
+
+    private func stage(_ record: ContainerRecord) throws(SwarmError) {
         try Directory.make(privateDirectory(of: record.id))
         try record.writePrivate(to: privateFile(of: record.id))
         try record.write(to: backupFile(of: record.id))
-        try record.write(to: file(of: record.id))
+        try record.write(to: file(of: record.id) + ".staged")
     }
 
     func save(_ record: ContainerRecord) throws(SwarmError) {

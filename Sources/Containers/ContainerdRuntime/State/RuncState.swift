@@ -43,7 +43,8 @@ struct RuncState: Sendable {
         guard let pid = process(of: id)?.pid else { return nil }
         // The process waits on this FIFO until it is started.
         if FileManager.default.fileExists(atPath: "\(directory)/\(id)/exec.fifo") { return .created }
-        guard wasStarted || file(of: id) != nil else { return .created }
+        let isCrun: Bool = FileManager.default.fileExists(atPath: "\(directory)/\(id)/status")
+        guard wasStarted || isCrun || file(of: id) != nil else { return .created }
         return ControlGroup(process: pid)?.isFrozen == true ? .paused(pid: pid) : .running(pid: pid)
     }
 

@@ -16,8 +16,9 @@ enum RuntimeSettingRows {
             value.add(runtimes, to: &configuration.runtimes.added)
         },
         DaemonSetting(
-            "default-runtime", .value("NAME"), "Runtime of the containers that choose none", default: NodeRuntimes.runc
-        ) { $0.runtimes.defaultName = NodeRuntimes.canonical($1.nonEmpty ?? NodeRuntimes.runc) },
+            "default-runtime", .value("NAME"),
+            "Runtime of the containers that choose none (default: crun if it can be used, else runc)"
+        ) { $0.runtimes.chosenName = $1.nonEmpty.map(NodeRuntimes.canonical) },
         DaemonSetting(
             "allow-runtime", .value("NAME"), "Runtime that needs no more rights than the default; can be repeated"
         ) { $1.add($1.words.map(NodeRuntimes.canonical), to: &$0.runtimes.allowed) },
