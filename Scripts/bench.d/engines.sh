@@ -114,16 +114,21 @@ start_engine() {
       echo \$\$ >'$d/holder'; exec sleep infinity" ) </dev/null >/dev/null 2>&1 9>&- &
   disown
   wait_for 5 "the namespaces of $engine" test -s "$d/holder"
+  # crun refuses hybrid cgroups. The engine has its own mounts.
+  if [ "$engine" = ours ] && [ -n "${crun:-}" ] && [ -e /sys/fs/cgroup/unified/cgroup.controllers ]; then
+    in_engine ours umount /sys/fs/cgroup/unified
+  fi
   start_daemon "$engine"
   load_image "$engine"
   demand "$engine" /swarm/init '{"ListenAddr":"198.18.9.1:2377","AdvertiseAddr":"198.18.9.1"}'
   demand "$engine" /networks/create '{"Name":"bench","Driver":"overlay","Attachable":true}'
 }
 start_daemon() {
-  local engine=$1 d=$dir/$1 command
+  local engine=$1 d=$dir/$1 command runtime="--default-runtime runc"
+  [ -z "${crun:-}" ] || runtime="--add-runtime crun=$crun --default-runtime crun"
   case $engine in
     ours) command="env DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 $(swarmd_binary) --data-dir $d/data --run-dir /run/swarmd --host unix://$(sock ours)
-      --cgroup-parent /bench-ours-tasks" ;;
+      --cgroup-parent /bench-ours-tasks $runtime" ;;
     # The image is local on both sides: without the variable Docker asks a registry first, every time.
     docker) command="env DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 dockerd --data-root $d/data --exec-root /run/docker-exec
       --pidfile /run/dockerd.pid -H unix://$(sock docker) --cgroup-parent /bench-docker-tasks" ;;
