@@ -1,3 +1,4 @@
+import LoadBalancer
 import SwarmCore
 
 /// The containers that a plan must look at. Leaving out the others keeps the cost of starting one independent of how

@@ -8,11 +8,12 @@ import Testing
     private func service() -> ServiceEndpoints {
         var service = ServiceEndpoints(id: "s1", name: "web", isRoundRobin: false)
         service.ports = [PortConfig(targetPort: 80, publishedPort: 8080)]
-        service.endpoints = (1...5).map { number in
+        let endpoints = (1...5).map { number in
             TaskEndpoint(
                 taskID: "t\(number)", nodeID: "n1", taskName: "web.\(number)", containerID: "c", hostname: "h",
                 addresses: ["front": IPv4Address(UInt32(number)), "back": IPv4Address(9)])
         }
+        service.endpoints = KeyedList(endpoints)
         return service
     }
 
@@ -20,7 +21,7 @@ import Testing
         let changes: [(inout ServiceEndpoints) -> Void] = [
             { _ in }, { $0.ports[0].name = "http" }, { $0.aliases["other"] = ["www"] },
             { $0.endpoints[1].taskName = "renamed" }, { $0.endpoints[4].isServing = false },
-            { $0.endpoints.remove(at: 2) }, { $0.endpoints[4].taskID = "t9" }, { $0.endpoints = [] },
+            { $0.endpoints.remove(id: "t3") }, { $0.endpoints[4].taskID = "t9" }, { $0.endpoints = [] },
         ]
         let former = EndpointFingerprint(service())
         var values: Set<UInt64> = []

@@ -135,7 +135,7 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
     @Test mutating func `a task is lost once gossip and the leader have both given it up, unless its node left`() {
         send(.peers(["n2": ip("198.18.0.2"), "n3": ip("198.18.0.3")]))
         var assignment = Self.assignment()
-        assignment.services[0].endpoints.removeAll { !$0.isServing }
+        assignment.services[0].endpoints = KeyedList(assignment.services[0].endpoints.filter(\.isServing))
         send(.assigned(assignment))
         send(.unreachable(["n3"]))
         #expect(app?.lost == [])
@@ -172,8 +172,8 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
             var service = ServiceEndpoints(id: "s\(network)", name: "s\(network)", isRoundRobin: false)
             service.virtualIPs = ["net\(network)": ip("10.\(network).0.5")]
             service.networks = ["net\(network)"]
-            service.endpoints = (0..<200).map { number in
-                TaskEndpoint(
+            for number in 0..<200 {
+                service.endpoints[id: "t\(network)-\(number)"] = TaskEndpoint(
                     taskID: "t\(network)-\(number)", nodeID: "n\(2 + number % 9)", taskName: "", containerID: "",
                     hostname: "", addresses: ["net\(network)": ip("10.\(network).1.\(number)")])
             }

@@ -15,11 +15,12 @@ struct PolicyIndexTests {
     private mutating func put(_ name: String, rules: String? = nil, _ hosts: UInt32...) {
         var service = ServiceEndpoints(id: name, name: "shop_" + name, isRoundRobin: false)
         (service.networks, service.stack, service.optionLabels) = (["app"], "shop", rules.map { [AllowRule.label: $0] })
-        service.endpoints = hosts.map {
+        let endpoints = hosts.map {
             TaskEndpoint(
                 taskID: "\(name)\($0)", nodeID: "n2", taskName: "shop_\(name).1", containerID: "", hostname: "",
                 addresses: ["app": IPv4Address($0)])
         }
+        service.endpoints = KeyedList(endpoints)
         assignment.services.put(service)
     }
 

@@ -57,6 +57,8 @@ import Testing
         service.networks = joined.filter { $0.spec.ingress != true }.map(\.id)
         for network in joined { service.virtualIPs[network.id] = Self.address(200 + number, on: network) }
         if pick(2) == 0 { service.ports = [PortConfig(targetPort: 80, publishedPort: UInt32(8000 + number))] }
+        if pick(3) == 0 { service.canaryShare = Share(hundredths: 2500) }
+        if pick(3) == 0 { service.optionLabels = ["com.swarmd.lb.policy": "prefer-local"] }
         service.stack = [nil, "aa", "zz"][pick(3)]
         for index in 0..<pick(4) {
             let (host, node) = (10 + pick(12), pick(5))
@@ -68,7 +70,7 @@ import Testing
             for network in joined { endpoint.addresses[network.id] = Self.address(host, on: network) }
             if pick(12) == 0 { endpoint.isDualStack = true }
             if isExternal { service.optionLabels = ["com.swarmd.ready.tcp": "80"] }
-            service.endpoints.append(endpoint)
+            service.endpoints.put(endpoint)
         }
         return service
     }
@@ -83,8 +85,18 @@ import Testing
         return task
     }
 
+    /// Changes one endpoint, or lists a task of this node, and leaves the rest of its service as it is.
+    private mutating func changeEndpoint(of id: ObjectID) {
+        guard var service = assignment.services[id: id] else { return }
+        let local = assignment.tasks.filter { $0.serviceID == id }.map { TaskEndpoint($0, containerID: "", node: "n0") }
+        guard var endpoint = (local + service.endpoints).randomElement(using: &generator) else { return }
+        (endpoint.isServing, endpoint.isCanary, endpoint.isQuarantined) = (pick(2) == 0, pick(3) == 0, pick(6) == 0)
+        service.endpoints[id: endpoint.id] = pick(5) == 0 ? nil : endpoint
+        assignment.services.put(service)
+    }
+
     private mutating func randomEvent(_ round: Int) -> AgentEvent {
-        switch pick(12) {
+        switch pick(16) {
         case 0: return .unreachable(Set((1...3).filter { _ in pick(3) == 0 }.map { "n\($0)" }))
         case 1: return .peers(["n\(1 + pick(3))": IPv4Address(UInt32(2 + pick(3)))])
         case 2, 3: return .externalReadiness(endpoint: "s\(pick(6))-\(pick(3))", isReady: pick(4) > 0)
@@ -92,6 +104,7 @@ import Testing
         case 5: assignment.networks = Array(networks.prefix(2 + pick(2)))
         case 6: assignment.tasks.append(localTask(round))
         case 7: if !assignment.tasks.isEmpty { assignment.tasks[pick(assignment.tasks.count)].desiredState = .shutdown }
+        case 8..<12: changeEndpoint(of: "s\(pick(6))")
         default: assignment.services.put(randomService(pick(6)))
         }
         return .assigned(assignment)

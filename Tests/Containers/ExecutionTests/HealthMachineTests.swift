@@ -157,6 +157,22 @@ import Testing
         #expect(HealthSettings(nil) == nil)
     }
 
+    @Test func `probes run more often than commands, and give a slow starter the same 90 s`() throws {
+        let labels = ["com.swarmd.health.http": "80/up", "com.swarmd.health.tcp": "81"]
+        let probe = HealthProbe(ServiceOptions(labels: labels), addresses: [])
+        var patient = Patient(HealthConfig())
+        patient.machine = HealthMachine(settings: try #require(HealthSettings(nil, probe: probe)))
+        #expect(patient.machine.settings.probes.map(\.description) == ["tcp 81", "http 80"])
+        patient.start()
+        for _ in 0..<200 where patient.reports.isEmpty { patient.check(1, lasting: .zero) }
+        #expect(patient.begun.first == 0.5 && patient.begun.suffix(3) == [80, 85, 90] && patient.reports == [.unhealthy])
+
+        let hasty = try #require(HealthSettings(HealthConfig(test: ["NONE"], interval: 1_000_000), probe: probe))
+        #expect(hasty.interval == .milliseconds(100) && hasty.command.isEmpty)
+        let both = try #require(HealthSettings(HealthConfig(test: ["CMD", "true"]), probe: probe))
+        #expect(both.interval == .seconds(30) && both.command == ["true"] && both.probes.count == 2)
+    }
+
     @Test func `what the task leaves open comes from the image, field by field`() {
         let image = HealthConfig(test: ["CMD", "image"], interval: 5, timeout: 6, startPeriod: 7, retries: 8)
         #expect(HealthConfig.merged(task: nil, image: image) == image)

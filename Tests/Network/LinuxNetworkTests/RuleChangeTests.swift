@@ -36,6 +36,27 @@ import Testing
         return policy
     }
 
+    @Test func `a growing service needs few commands for each task, and leaves few chains behind`() throws {
+        let name = "rg\(getpid())"
+        shell("ip netns add \(name)")
+        defer { shell("ip netns del \(name)") }
+        let kernel = try NFTablesContext(namespace: "/run/netns/\(name)")
+        var balancer = BalancerTable(gateway: address("10.0.1.1"))
+        try kernel.run(balancer.replacement().creation)
+        let steady = VirtualService(id: "steady", virtualIP: address("10.0.1.2"), backends: [address("10.0.1.4")])
+        for count in Array(1...60) + [3, 59] as [UInt32] {
+            let (old, backends) = (balancer, (0..<count).map { IPv4Address(0x0a00_0110 + $0 * 7 % 61) }.sorted())
+            balancer.setServices([steady, VirtualService(id: "web", virtualIP: address("10.0.1.3"), backends: backends)])
+            let commands = try #require(balancer.transactions(from: old))
+            for command in commands { try kernel.run(command) }
+            if count == 60 { #expect(commands.joined().components(separatedBy: " be4 ").count == 2) }
+            let listing = try kernel.run("list ruleset")
+            #expect(KernelBalancers(listing: listing).virtualIPs[address("10.0.1.3")] == Set(backends))
+            #expect(listing.contains("goto k1_1") && listing.contains("goto k\(count)_2"))
+            #expect(listing.components(separatedBy: "chain k").count <= 20)
+        }
+    }
+
     @Test(arguments: [false, true])
     mutating func `the kernel accepts every change, and then holds the wanted backends`(isDualStack: Bool) throws {
         let name = "rc\(getpid())\(isDualStack)"

@@ -25,11 +25,19 @@ create --name box --network probed --constraint node.hostname==node1 busybox:lat
 create --name ready --network probed --replicas 2 --constraint node.hostname==node2 -p 8070:80 \
   --hostname 'slot{{.Task.Slot}}' --ready-http 80/ready --ready-interval 200ms --ready-timeout 20s busybox:latest sh -c "$who"
 third=(--constraint node.hostname==node3 --ready-tcp 8071 --ready-http 8071/index.html)
+third+=(--health-tcp 8071 --health-http 8071/index.html)
 create --name on-host --network host "${third[@]}" busybox:latest httpd -f -p 198.18.0.13:8071 -h /www
 create --name on-none --network none "${third[@]}" busybox:latest httpd -f -p 8071 -h /www
 create --name on-ipv6 --network probed "${third[@]}" busybox:latest httpd -f -p '[::1]:8071' -h /www
 # shellcheck disable=SC2016
 create --name on-address --network probed "${third[@]}" busybox:latest sh -c 'exec httpd -f -p "$(hostname -i):8071" -h /www'
+# The image's own check would never pass.
+source_container=$(cluster ctl 2 create --health-cmd false busybox:latest true)
+cluster docker 2 commit "$source_container" sick:latest >/dev/null
+cluster ctl 2 rm "$source_container" >/dev/null
+checked=(--constraint node.hostname==node2 --health-interval 200ms --health-timeout 20s --health-http 80/index.html)
+create --name checked "${checked[@]}" --health-start-period 1m --restart-delay 0s sick:latest httpd -f -h /www
+create --name both "${checked[@]}" --health-cmd 'echo cold; exit 1' --restart-condition none busybox:latest httpd -f -h /www
 for slot in 1 2; do
   eventually 40 "the reason of starting task $slot" shows ready "^ready.$slot Starting .*not ready: http 80: status 404"
 done
@@ -45,7 +53,10 @@ tasks=$(ctl service ps -q ready | sort)
 for slot in 1 2; do in_slot "$slot" touch /www/ready; done
 eventually 20 "both tasks to serve" served_by "slot1 slot2" 2
 for service in on-host on-none on-ipv6 on-address; do eventually 30 "$service to be ready" runs "$service" 1; done
-ctl service rm on-host on-none on-ipv6 on-address >/dev/null
+eventually 30 "the probe to replace the image's health check" runs checked 1
+checked_container=$(cluster ctl 2 ps -q --filter name=checked --filter health=healthy)
+eventually 30 "the service's own command to count too" shows both 'Failed .*cold: dockerexec: unhealthy container'
+ctl service rm both on-host on-none on-ipv6 on-address >/dev/null
 
 echo "== readiness: a failing task leaves traffic, also across a restart of swarmd"
 in_slot 2 rm /www/ready
@@ -61,6 +72,12 @@ cluster stop 2 TERM
 cluster start 2 >/dev/null
 for slot in 1 2; do eventually 30 "probes to resume" in_slot "$slot" rm /probed; done
 eventually 20 "only task 1 to serve after the restart" served_by slot1 1
+
+echo "== health: a probe continues after the restart, and its failure replaces the task"
+cluster ctl 2 exec "$checked_container" rm /www/index.html
+eventually 30 "the unhealthy task" shows checked 'Failed .*http 80: status 404: dockerexec: unhealthy container'
+eventually 30 "its replacement" runs checked 1
+ctl service rm checked >/dev/null
 
 echo "== readiness: changed labels reach the running tasks"
 change --ready-cmd "" ready

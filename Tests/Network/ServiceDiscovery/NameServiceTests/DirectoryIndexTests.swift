@@ -14,12 +14,13 @@ import Testing
             let virtualIP = generator.next() % 2 == 0 ? address("10.0.1.\(number + 2)") : nil
             let aliases = generator.next() % 2 == 0 ? ["web", "shared"] : []
             services.append(ServiceRecord(name: name, aliases: aliases, virtualIP: virtualIP, endpoints: endpoints))
-            services[services.count - 1].fallbacks = (1...4).filter { _ in generator.next() % 2 == 0 }.map { slot in
+            let fallbacks = (1...4).filter { _ in generator.next() % 2 == 0 }.map { slot in
                 EndpointRecord(
                     address: address("10.0.1.1\(number)\(slot)"), taskName: "\(name).\(slot)",
                     containerName: "\(name).\(slot).u", containerID: "", aliases: ["shared"],
                     fallbackRank: Int(generator.next() % 2))
             }
+            services[services.count - 1].fallbacks = KeyedList(fallbacks)
             services[services.count - 1].stack = generator.next() % 4 == 0 ? "own" : nil
         }
         let solo = ContainerRecord(address: address("10.0.1.99"), names: ["solo", "db"])

@@ -8,13 +8,14 @@ import Testing
         func numbers() -> [UInt32] { (0..<4).filter { _ in Int.random(in: 0..<4, using: &generator) > 0 } }
         func service(_ number: UInt32) -> ServiceRecord {
             let endpoints: [EndpointRecord] = numbers().map {
-                EndpointRecord(address: IPv4Address($0 / 2), taskName: "t", containerName: "c", containerID: "i")
+                EndpointRecord(address: IPv4Address($0 / 2), taskName: "t", containerName: "c\($0)", containerID: "i")
             }
             var record = ServiceRecord(name: "s\(number)", aliases: numbers().map { "a\($0)" }, endpoints: endpoints)
-            record.fallbacks = numbers().dropFirst(2).map {
+            let fallbacks = numbers().dropFirst(2).map {
                 EndpointRecord(
                     address: IPv4Address($0), taskName: "t", containerName: "c", containerID: "i", fallbackRank: 1)
             }
+            record.fallbacks = KeyedList(fallbacks)
             return record
         }
         var copy = ServiceDirectory()

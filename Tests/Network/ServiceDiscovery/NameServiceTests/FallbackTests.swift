@@ -27,7 +27,7 @@ import Testing
     ) {
         var service: ServiceRecord = ServiceRecord(
             name: name, aliases: aliases, endpoints: tasks.filter { $0.fallbackRank == nil })
-        (service.stack, service.fallbacks) = (stack, tasks.filter { $0.fallbackRank != nil })
+        (service.stack, service.fallbacks) = (stack, KeyedList(tasks.filter { $0.fallbackRank != nil }))
         zones[network]?.services.put(service)
     }
 

@@ -25,10 +25,11 @@ import Tracing
             let subnet = try #require(IPv4Subnet("10.0.0.0/24"))
             let addresses = ["a": subnet.network.advanced(by: 3), "b": subnet.network.advanced(by: 4)]
             var service = ServiceEndpoints(id: "s", name: "web", isRoundRobin: false)
-            service.endpoints = addresses.map { id, address in
+            let endpoints = addresses.map { id, address in
                 TaskEndpoint(
                     taskID: id, nodeID: "n", taskName: id, containerID: "", hostname: "", addresses: ["net": address])
             }
+            service.endpoints = KeyedList(endpoints)
             let balancer = VirtualService(
                 id: "s", virtualIP: subnet.network.advanced(by: 2), backends: backends.compactMap { addresses[$0] })
             let network = DesiredNetwork(
