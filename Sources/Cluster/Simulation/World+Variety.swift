@@ -35,14 +35,18 @@ extension World {
         guard let known = checker.truth.tasks[task] else { return }
         if known.jobIteration != nil {
             schedule(.finish(node: node, container: container), after: milliseconds(100...1500))
-        } else if known.spec.containerSpec?.healthcheck != nil || known.options.hasHealthProbe {
-            nodes[node].containers[container]?.info.health = .healthy
-            schedule(
-                .event(
-                    node: node, boot: nodes[node].boot,
-                    .agent(.container(.health(containerID: container, .healthy, output: "")))),
-                after: milliseconds(100...1500))
+        } else if known.spec.containerSpec?.healthcheck != nil {
+            becomeHealthy(container, on: node)
         }
+    }
+
+    mutating func becomeHealthy(_ container: String, on node: Int) {
+        nodes[node].containers[container]?.info.health = .healthy
+        schedule(
+            .event(
+                node: node, boot: nodes[node].boot,
+                .agent(.container(.health(containerID: container, .healthy, output: "")))),
+            after: milliseconds(100...1500))
     }
 
     // MARK: Faults

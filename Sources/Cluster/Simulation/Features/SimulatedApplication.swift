@@ -27,6 +27,9 @@ struct SimulatedApplication {
     func start(_ id: String, on node: Int, in world: inout World) {
         let behavior: Behavior = world.isCalm ? .good : behavior
         world.nodes[node].containers[id]?.isReady = behavior != .unready
+        if world.nodes[node].containers[id]?.assigned?.options.hasHealthProbe == true {
+            world.becomeHealthy(id, on: node)
+        }
         guard behavior == .crashing || world.nodes[node].containers[id]?.assigned?.jobIteration != nil else { return }
         let delay: Int64 = world.milliseconds(100...1500)
         world.schedule(.finish(node: node, container: id, code: behavior == .crashing ? 1 : 0), after: delay)
