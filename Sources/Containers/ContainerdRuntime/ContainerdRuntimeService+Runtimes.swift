@@ -14,6 +14,11 @@ extension ContainerdRuntimeService {
     func runtime(for request: ContainerRequest) throws(SwarmError) -> NodeRuntimes.Runtime {
         let runtime: NodeRuntimes.Runtime = try configuration.runtimes.runtime(named: request.host.runtime)
         guard runtime.name != NodeRuntimes.runc, !runtime.isShim else { return runtime }
+        if request.host.runtime == nil, runtime.name == NodeRuntimes.crun, configuration.crunLacksReadOnlyMounts,
+            request.spec.mounts?.contains(where: { $0.readOnly == true }) == true
+        {
+            return try configuration.runtimes.runtime(named: NodeRuntimes.runc)
+        }
         // Another containerd has a search path of its own.
         let isInstalled: Bool =
             runtime.target.hasPrefix("/")

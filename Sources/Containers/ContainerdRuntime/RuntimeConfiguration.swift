@@ -11,6 +11,8 @@ package struct RuntimeConfiguration: Sendable {
     package var cgroupParent: String
     package var registries = RegistrySettings()
     package var runtimes = NodeRuntimes()
+    /// Some builds of crun cannot make a mount recursively read-only.
+    var crunLacksReadOnlyMounts: Bool = false
     /// Where CDI files are. A later directory overrides an earlier one.
     package var cdiDirectories: [String] = []
     /// Nil leaves binds of Docker's paths as they are.

@@ -49,9 +49,6 @@ package enum Daemon {
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         DaemonProcess.startEventLoops()
-        var completed = configuration
-        if !completed.removesEverything { try CrunDetection.complete(&completed.runtimes, logger: logger) }
-        let configuration = completed
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
@@ -75,6 +72,9 @@ package enum Daemon {
         (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
         runtime.pump = pump
         runtime.runtimes = configuration.runtimes
+        if !configuration.removesEverything { try CrunDetection.complete(&runtime, logger: logger) }
+        var completed = configuration
+        completed.runtimes = runtime.runtimes
         runtime.cdiDirectories = configuration.devices.directories
         let peers = SocketPeerNetwork(ownLinkPrefix: network.configuration.namePrefix, logger: logger)
         let prober = SocketProber { peers.addresses().interfaces.map(\.address.description) }
@@ -98,7 +98,7 @@ package enum Daemon {
             encryptor: encryptor)
         let node = await LocalNode(
             NodeContext(
-                configuration: configuration, facts: MachineFacts.read(configuration), ports: ports, logger: logger,
+                configuration: completed, facts: MachineFacts.read(completed), ports: ports, logger: logger,
                 tracer: tracing?.tracer))
         let api = NodeAPI(node: node, runtime: service, images: LocalImageStore(service), volumes: service)
         let host = DaemonHost(

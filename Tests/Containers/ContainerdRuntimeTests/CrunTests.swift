@@ -5,16 +5,15 @@ import Testing
 @Suite struct CrunTests {
     @Test(
         arguments: [
-            ("1.8.1", "+SECCOMP +EBPF", .v2, nil), ("1.27", "+SECCOMP", .v1, nil), ("2.0", "+SECCOMP +EBPF", .v2, nil),
-            ("1.27", "+SECCOMP", .v2, "without EBPF"), ("1.27", "+EBPF", .v2, "without SECCOMP"),
-            ("0.17", "+SECCOMP +EBPF", .v2, "older"), ("UNKNOWN", "+SECCOMP +EBPF", .v2, "older"),
-            ("1.8.1", "+SECCOMP", .hybrid, "side by side"), ("2.0", "+SECCOMP", .v1, "only with cgroup v2"),
-        ] as [(String, String, CrunDetection.CgroupLayout, String?)])
-    func `crun is used only where it confines containers as runc does`(
-        version: String, features: String, cgroups: CrunDetection.CgroupLayout, reason: String?
+            ("1.21", "+SECCOMP", false, nil), ("2.0", "+SECCOMP", false, nil), ("1.8.1", "+SECCOMP", true, nil),
+            ("1.8.1", "+SECCOMP", false, "before 1.16"), ("UNKNOWN", "+SECCOMP", false, "before 1.16"),
+            ("1.27", "+EBPF", true, "without SECCOMP"),
+        ] as [(String, String, Bool, String?)])
+    func `crun must confine containers, and an old one must be asked for`(
+        version: String, features: String, isChosen: Bool, reason: String?
     ) {
         let text = "crun version \(version)\nspec: 1.0.0\n+APPARMOR +CAP \(features)\n"
-        let obstacle = CrunDetection.obstacle(version: text, cgroups: cgroups)
+        let obstacle = CrunDetection.obstacle(version: text, isChosen: isChosen)
         #expect(reason.map { obstacle?.contains($0) == true } ?? (obstacle == nil))
     }
 

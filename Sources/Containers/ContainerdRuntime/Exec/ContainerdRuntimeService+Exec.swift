@@ -112,8 +112,12 @@ extension ContainerdRuntimeService {
     }
 
     private func startProcess(of info: ExecInfo) async throws(SwarmError) -> Int {
+        let record = table[info.containerID].record
+        let score = record?.runtime == NodeRuntimes.crun ? record?.process?.oomScoreAdj : nil
         let start: @Sendable () async throws(SwarmError) -> Int = { [client] () throws(SwarmError) in
-            try await client.startProcess(info.containerID, execID: info.id)
+            let pid = try await client.startProcess(info.containerID, execID: info.id)
+            if let score { ExecOOMScore.set(score, of: ContainerProcess(pid: pid, containerID: info.containerID)) }
+            return pid
         }
         guard supervisor != nil, let pid = table[info.containerID].pid else { return try await start() }
         return try await InheritedSignalMask.startExec(

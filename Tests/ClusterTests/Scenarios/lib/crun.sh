@@ -15,6 +15,10 @@ if [ -e /sys/fs/cgroup/cgroup.controllers ] && ! "$crun" --version | finds +EBPF
   is "the runtime beside a crun that cannot restrict devices" runc "$(third info -f '{{.DefaultRuntime}}')"
   return
 fi
+if grep -qs . /sys/fs/cgroup/unified/cgroup.controllers; then
+  restart_third --add-runtime "crun=$crun"
+  is "the runtime with hybrid cgroups" runc "$(third info -f '{{.DefaultRuntime}}')"
+fi
 # The node has its own mounts, so this turns hybrid cgroups into v1 for it alone.
 [ ! -e /sys/fs/cgroup/unified/cgroup.controllers ] || on_host 3 umount /sys/fs/cgroup/unified
 restart_third --add-runtime "crun=$crun"
@@ -23,8 +27,12 @@ eventually 30 "a healthy task under crun" runs quick 1
 container=$(third ps -q --filter name=quick)
 is "the runtime that nobody chose" crun "$(runtime_of "$container")"
 third exec "$container" grep -q 'Seccomp:.2' /proc/1/status || fail "crun did not apply the seccomp profile"
+third exec "$container" timeout 20 sh -c 'until grep -qx 0 /proc/self/oom_score_adj; do sleep 0.1; done' ||
+  fail "an exec keeps its shim's OOM score"
 is "the status of a missing program" 127 "$(status_of third run --rm busybox:latest absent)"
 is "the status of a file that cannot run" 126 "$(status_of third run --rm busybox:latest /etc/passwd)"
+# conda-forge's crun cannot do this itself.
+third run --rm -v /etc/passwd:/file:ro busybox:latest grep -q ' /file .* ro,' /proc/mounts || fail "a read-only mount"
 
 mv "$crun" "$crun.away"
 is "the runtime once crun is uninstalled" runc "$(runtime_of "$(third create --name fallback busybox:latest true)")"
