@@ -10,7 +10,9 @@ import Testing
             "autoscale", "canary", "export", "external", "failover", "fault", "lb", "persist", "publish", "ready",
             "rebalance", "start-first",
         ],
-        "external": ["allow", "autoscale", "backup", "canary", "export", "health", "mount", "node-drain", "quarantine"],
+        "external": [
+            "allow", "autoscale", "backup", "canary", "export", "health", "mount", "node-drain", "quarantine",
+        ],
     ]
 
     @Test func `every option has a generator of valid values`() throws {

@@ -46,7 +46,9 @@ import Testing
         let steady = VirtualService(id: "steady", virtualIP: address("10.0.1.2"), backends: [address("10.0.1.4")])
         for count in Array(1...60) + [3, 59] as [UInt32] {
             let (old, backends) = (balancer, (0..<count).map { IPv4Address(0x0a00_0110 + $0 * 7 % 61) }.sorted())
-            balancer.setServices([steady, VirtualService(id: "web", virtualIP: address("10.0.1.3"), backends: backends)])
+            balancer.setServices([
+                steady, VirtualService(id: "web", virtualIP: address("10.0.1.3"), backends: backends),
+            ])
             let commands = try #require(balancer.transactions(from: old))
             for command in commands { try kernel.run(command) }
             if count == 60 { #expect(commands.joined().components(separatedBy: " be4 ").count == 2) }

@@ -22,7 +22,8 @@ import Testing
     }
 
     @Test(arguments: [("", "crun", true), ("runc", "runc", true), ("crun", "crun", true), ("box", "box", false)])
-    func `a usable crun is the default, and no way out of a sandbox`(chosen: String, used: String, isFree: Bool) throws {
+    func `a usable crun is the default, and no way out of a sandbox`(chosen: String, used: String, isFree: Bool) throws
+    {
         var runtimes: NodeRuntimes = try DaemonConfiguration(
             arguments: ["--add-runtime", "box=/box"], environment: ["SWARMD_DEFAULT_RUNTIME": chosen], fileText: nil
         ).runtimes
