@@ -489,10 +489,9 @@ import Testing
             }
         }
         move("t10000", to: .failed)
-        var sent = 0
-        let time = ContinuousClock().measure {
-            sent = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["n200"], services: ["s110"], at: now).count
-        }
+        let start = threadTime()
+        let sent = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["n200"], services: ["s110"], at: now).count
+        let time = threadTime() - start
         #expect(sent >= 300)
         print("one of 9,000 tasks ends, 300 nodes told: \(time)")
         #expect(time < .seconds(1))
