@@ -77,7 +77,7 @@ struct PolicyRules {
         guard !addresses.isEmpty else { return [] }
         let isHashed: Bool = policy.hashesSource && addresses.count > 1
         let slots: [IPv4Address] = isHashed ? SourceHash.assignment(of: addresses) : addresses
-        return families.map { family in
+        let rules: [String] = families.map { family in
             let texts: [IPv4Address: String] = Dictionary(
                 addresses.map { ($0, (family == .ip6 ? ipv6?.address(for: $0).description : nil) ?? $0.description) }
             ) { first, _ in first }
@@ -93,6 +93,9 @@ struct PolicyRules {
             let condition: String = (ipv6 == nil ? "" : family.condition + " ") + (port == nil ? "" : RuleText.hasPorts)
             return "\(condition) dnat \(family) to \(target)\(port.map { " : \($0)" } ?? "")"
         }
+        // A packet that is in a rule while the kernel replaces it finds the rule's map empty. Its client must send it
+        // again, and not be refused.
+        return rules + families.map { $0.condition + " drop" }
     }
 }
 

@@ -128,13 +128,18 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         GatewayTable(uplink: Uplink(number: 0), translatesEgress: true, forwarded: ports)
     }
 
-    @Test func `a new task of a service with 10,000 ports rewrites eight rules`() throws {
+    @Test func `a new task of a service with 10,000 ports rewrites eight chains`() throws {
         let old = table((10_000..<20_000).map { port($0, ["10.0.0.2"]) })
         let new = table((10_000..<20_000).map { port($0, ["10.0.0.2", "10.0.0.3"]) })
         let steps = new.transactions(from: old)
         #expect(steps.count == 1)
-        #expect(try #require(steps.first).split(separator: "\n").count == 3 * GatewayTable.poolsPerService)
+        #expect(try #require(steps.first).split(separator: "\n").count == 4 * GatewayTable.poolsPerService)
         #expect(new.transactions(from: new) == [])
+    }
+
+    @Test func `a packet that misses the tasks during a change is dropped, not refused`() {
+        let steps = table([port(80, ["10.0.0.2", "10.0.0.3"])]).transactions(from: table([port(80, ["10.0.0.2"])]))
+        #expect(steps.first?.hasSuffix(": 80\nadd rule inet swarm_gateway tcp_80 meta nfproto ipv4 drop\n") == true)
     }
 
     @Test func `a closed port loses its chain only after the last reference to it`() {
