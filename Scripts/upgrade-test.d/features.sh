@@ -47,7 +47,7 @@ check_feature_level() {
   local message
   # A release with extensions has level 5, so none of these features is refused beside it.
   if [ -z "$2" ] || has_extensions; then
-    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 10)) ""
+    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 11)) ""
     SWARM_BIN=$new cluster ctl "$1" swarm features
     return
   fi

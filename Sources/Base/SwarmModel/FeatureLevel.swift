@@ -24,8 +24,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let teams = FeatureLevel(rawValue: 9)
     /// `com.swarmd.health.http` and `com.swarmd.health.tcp`.
     package static let healthProbes = FeatureLevel(rawValue: 10)
+    /// Searching logs on their nodes, rotating secrets, runs that alerts start, and cancelling runs.
+    package static let operations = FeatureLevel(rawValue: 11)
     /// The level of this build.
-    package static let newest = healthProbes
+    package static let newest = operations
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

@@ -40,7 +40,7 @@ check_services() {
   eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
   ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
   # A recorded node that is down keeps its level.
-  is "the feature level of the upgraded node" 10 "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
+  is "the feature level of the upgraded node" 11 "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
 }
 check_node() {
   is "the standalone container's log" "single started" "$(ctl logs single)"
