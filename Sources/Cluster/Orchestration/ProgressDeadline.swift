@@ -67,7 +67,7 @@ struct ProgressDeadline {
     /// What keeps a task from taking traffic, to follow its name in a message.
     func blocker(of task: SwarmTask) -> String {
         let node: String = store.nodes[task.nodeID ?? ""]?.description.hostname ?? task.nodeID ?? "its node"
-        let error: String = Self.shortened(task.status.err ?? task.status.state.name)
+        let error: String = Self.shortened(task.status.errorCause ?? task.status.state.name)
         switch task.status.state {
         case .new: return "has no address: \(error)"
         case ..<TaskState.assigned: return "is pending: \(error)"

@@ -44,7 +44,7 @@ package struct ServiceProgress: Sendable, Equatable {
     package init(_ service: Service, tasks: [SwarmTask], current: Set<String>, lost: Set<String>) {
         let own = tasks.filter { current.contains($0.id) }
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
-        complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.err
+        complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.errorCause
         isJob = service.spec.isJob
         guard !service.spec.isScheduledJob else {
             // A deployment neither runs such a job nor waits for it.
@@ -68,7 +68,7 @@ package struct ServiceProgress: Sendable, Equatable {
         let state = service.updateStatus?.state ?? ""
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.
-        let reasons = [service.updateStatus?.message, Self.youngest(inTrouble)?.status.err].compactMap { $0 }
+        let reasons = [service.updateStatus?.message, Self.youngest(inTrouble)?.status.errorCause].compactMap { $0 }
         let why = reasons.filter { !$0.isEmpty && $0 != "rollback completed" }.map { ": \($0)" }.joined()
         switch state {
         case "paused": failure = "its update is paused\(why)"
@@ -143,7 +143,7 @@ package struct ServiceProgress: Sendable, Equatable {
     }
 
     private static func reason(_ task: SwarmTask) -> String {
-        let error = task.status.err ?? ""
+        let error = task.status.errorCause ?? ""
         return error.isEmpty ? task.status.state.name : error
     }
 

@@ -68,7 +68,7 @@ package struct TaskListing: Sendable {
 
     /// The wait for a volume is never cut, because its end names the user's choices.
     private func error(_ status: TaskStatus) -> String {
-        guard let text = status.err, !text.isEmpty else { return "" }
+        guard let text = truncates ? status.errorCause : status.err, !text.isEmpty else { return "" }
         return "\"\(truncates && !status.isPendingForVolume ? text.ellipsis(Self.errorColumns) : text)\""
     }
 

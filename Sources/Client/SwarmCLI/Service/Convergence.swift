@@ -174,7 +174,8 @@ package struct Convergence: Sendable {
                 && attempt.task.status.err != SwarmTask.unfitError
         }
         func outcome(_ task: SwarmTask, _ why: String) -> ConvergenceOutcome {
-            .failed("service \(service.id) did not converge, \(why): \(task.status.err ?? task.status.state.name)")
+            .failed(
+                "service \(service.id) did not converge, \(why): \(task.status.errorCause ?? task.status.state.name)")
         }
         if template.restartCondition == "none", let first = failed.first {
             return outcome(first.task, "its restart condition is \"none\"")
@@ -246,7 +247,7 @@ package struct Convergence: Sendable {
         let newestFirst = tasks.sorted { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }
         let current = newestFirst.first { $0.desiredState <= .running } ?? newestFirst.first
         // The reason why the task before failed stays visible until the new one runs.
-        let failure = newestFirst.first { !($0.status.err ?? "").isEmpty }?.status.err ?? ""
+        let failure = newestFirst.first { !($0.status.err ?? "").isEmpty }?.status.errorCause ?? ""
         let isRunning = current?.status.state == .running
         let error = isRunning ? "" : failure.replacing("\n", with: " ").ellipsis(Self.errorColumns)
         return Slot(key: key, label: label, task: current, error: error, attempts: tasks.count)

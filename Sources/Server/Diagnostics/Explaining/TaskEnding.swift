@@ -119,7 +119,7 @@ enum TaskEnding: Hashable {
 
     func details(of task: SwarmTask, _ context: ExplainContext) -> [String] {
         guard case .failed(let failure, let code) = self else { return [] }
-        let text = context.shown(task.status.err ?? "")
+        let text = context.shown(task.status.errorCause ?? "")
         switch failure {
         case .exit:
             if code == 126 { return ["Shells use code 126 for a command that is not executable."] }
