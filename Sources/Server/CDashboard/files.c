@@ -137,6 +137,9 @@ END
 BEGIN("report.js")
 #embed "Page/report.js"
 END
+BEGIN("revisions.js")
+#embed "Page/revisions.js"
+END
 BEGIN("router.js")
 #embed "Page/router.js"
 END
@@ -152,6 +155,15 @@ END
 BEGIN("scaling.js")
 #embed "Page/scaling.js"
 END
+BEGIN("secrets-view.js")
+#embed "Page/secrets-view.js"
+END
+BEGIN("service-editor.js")
+#embed "Page/service-editor.js"
+END
+BEGIN("service-settings.js")
+#embed "Page/service-settings.js"
+END
 BEGIN("service-view.js")
 #embed "Page/service-view.js"
 END
@@ -161,6 +173,9 @@ END
 BEGIN("session.js")
 #embed "Page/session.js"
 END
+BEGIN("settings.css")
+#embed "Page/settings.css"
+END
 BEGIN("shell.css")
 #embed "Page/shell.css"
 END
@@ -169,6 +184,12 @@ BEGIN("sign-in.js")
 END
 BEGIN("single-sign-on.js")
 #embed "Page/single-sign-on.js"
+END
+BEGIN("spec-edit.js")
+#embed "Page/spec-edit.js"
+END
+BEGIN("spec-fields.js")
+#embed "Page/spec-fields.js"
 END
 BEGIN("spec-update.js")
 #embed "Page/spec-update.js"
@@ -220,6 +241,9 @@ BEGIN("usage.js")
 END
 BEGIN("views.css")
 #embed "Page/views.css"
+END
+BEGIN("volume-backups.js")
+#embed "Page/volume-backups.js"
 END
 BEGIN("volumes-view.js")
 #embed "Page/volumes-view.js"

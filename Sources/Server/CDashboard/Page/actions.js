@@ -32,7 +32,7 @@ export function actionButton(label, right, { obstacle, run, ...options }) {
 }
 
 /** @param {string} text @param {{Warnings?: string[]} | null} answer */
-function report(text, answer) {
+export function report(text, answer) {
   toast("ok", text);
   for (const warning of answer?.Warnings ?? []) toast("warn", warning);
 }

@@ -67,10 +67,11 @@ export async function get(path, options = {}) {
 /**
  * Reads an object that will be sent back. Integers too large for a JavaScript number keep their digits.
  * @param {string} path
+ * @param {RequestOptions} [options]
  * @returns {Promise<any>}
  */
-export async function getExact(path) {
-  return JSON.parse(await requestText("GET", path, {}), (name, value, context) => {
+export async function getExact(path, options = {}) {
+  return JSON.parse(await requestText("GET", path, options), (name, value, context) => {
     if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value;
     if (JSON.rawJSON) return JSON.rawJSON(context.source);
     throw new Error(`This browser would round the value of ${name}. Use a newer browser, or swarmctl.`);

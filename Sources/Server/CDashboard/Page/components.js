@@ -114,6 +114,18 @@ export function facts(pairs) {
   return h("dl.facts", shown.map(([name, value]) => h("div", { key: name }, h("dt", name), h("dd", value))));
 }
 
+/** Old and new values. @param {import("./spec-fields.js").Change[]} changes @returns {HTMLElement} */
+export function changeList(changes) {
+  return h("dl.changes.mono", changes.map((change) => h("div", h("dt", change.name),
+    change.old !== undefined && h("dd.bad", h("del", change.old)),
+    change.new !== undefined && h("dd.ok", h("ins", change.new)))));
+}
+
+/** The whole text of an error that is shown by its cause. @param {string} [text] @returns {Child} */
+export function fullError(text = "") {
+  return format.errorCause(text) !== text && h("details.full-error", h("summary", "Full error"), h("p.mono", text));
+}
+
 /**
  * The key "/" moves the focus to the page's first search field.
  * @param {string} label

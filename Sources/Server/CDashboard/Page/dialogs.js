@@ -13,6 +13,8 @@ function show(dialog) {
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);
   dialog.showModal();
+  // The focus may be on a button at the end of a long dialog.
+  dialog.scrollTop = 0;
 }
 
 /** Closes all dialogs, when the page or the user changes. */
@@ -36,13 +38,15 @@ export function inform(title, ...children) {
 
 /**
  * Asks before a change. If `run` throws, the dialog stays open and shows the error.
- * @param {{title: string, body: Child, label: string, danger?: boolean, run: (form: FormData) => Promise<void>}} action
+ * @param {{title: string, body: Child, label: string, cancelLabel?: string, danger?: boolean, staysOpen?: boolean,
+ *   run: (form: FormData) => Promise<void>}} action With `staysOpen`, the caller closes the dialog.
+ * @returns {HTMLDialogElement}
  */
-export function confirmAction({ title, body, label, danger, run }) {
+export function confirmAction({ title, body, label, cancelLabel = "Cancel", danger, staysOpen, run }) {
   const failure = h("div.dialog-error");
   const kind = danger ? "danger" : "primary";
   const submit = button(label, { type: "submit", kind, "data-action": "confirm" });
-  const cancel = button("Cancel", { "data-action": "cancel", onclick: () => dialog.close() });
+  const cancel = button(cancelLabel, { "data-action": "cancel", onclick: () => dialog.close() });
   let isRunning = false;
   const onsubmit = async (/** @type {any} */ event) => {
     event.preventDefault();
@@ -52,11 +56,13 @@ export function confirmAction({ title, body, label, danger, run }) {
     patch(failure);
     try {
       await run(new FormData(event.target));
-      dialog.close();
+      if (!staysOpen) dialog.close();
     } catch (error) {
-      const heading = error.status >= 400 && error.status < 500 ? "The request was refused" : "The request failed";
+      const heading = error.heading
+        ?? (error.status >= 400 && error.status < 500 ? "The request was refused" : "The request failed");
       if (dialog.open) patch(failure, notice("bad", h("strong", heading), h("p", error.message)));
       else toast("bad", `${heading}: ${error.message}`);
+      submit.scrollIntoView({ block: "nearest" });
     } finally {
       isRunning = false;
       submit.removeAttribute("aria-busy");
@@ -66,6 +72,7 @@ export function confirmAction({ title, body, label, danger, run }) {
     h("form", { onsubmit }, h("h2", title), h("div.dialog-body", body, failure), h("footer.actions", cancel, submit)));
   show(dialog);
   dialog.querySelector("input[type=number]")?.select();
+  return dialog;
 }
 
 /**

@@ -49,6 +49,17 @@ export function ago(time) {
   return elapsed < 10000 ? "just now" : `${duration(elapsed)} ago`;
 }
 
+/** Those of RuntimeMessage.swift, and those of a command in a terminal. */
+const runtimePrefixes = new RegExp(`^((${[
+  "starting container failed", "failed to create (task for container|shim task)",
+  "(OCI runtime |runc )?(create|start|exec) failed", "unable to start container process", "error during container init",
+].join("|")}): )+(?=.)`);
+
+/** An error without the prefixes that containerd and runc add. @param {string} [text] @returns {string} */
+export function errorCause(text = "") {
+  return runtimePrefixes.test(text) ? text.replace(runtimePrefixes, "").replace(/: unknown(?=$|, in the )/, "") : text;
+}
+
 const clockFormat = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const minuteFormat = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const dateFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" });

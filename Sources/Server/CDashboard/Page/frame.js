@@ -1,6 +1,6 @@
 // What surrounds every view: the menu, the account, and the state of the connection.
 import { button, notice } from "./components.js";
-import { inform } from "./dialogs.js";
+import { closeDialogs, inform } from "./dialogs.js";
 import { h, keep } from "./dom.js";
 import { capitalize, clock } from "./format.js";
 import { findings, worstTone } from "./health.js";
@@ -13,6 +13,8 @@ import { store } from "./store.js";
 import { themeSwitch } from "./theme.js";
 
 const connectionStates = { loading: ["idle", "Connecting"], live: ["ok", "Live"], lost: ["bad", "Offline"] };
+/** A phone's menu has room for these. The other pages are under "More". */
+const primaryPages = new Set(["overview", "services", "nodes", "logs"]);
 
 /** @returns {HTMLElement} */
 function account() {
@@ -30,10 +32,18 @@ function account() {
 function menu(section) {
   const open = store.connection === "live" ? findings() : [];
   const tone = worstTone(open);
-  return h("nav.menu", { "aria-label": "Main" }, routes.filter((route) => !route.section).map(({ path, name, title }) =>
-    h("a", { href: `#${path}`, "aria-current": name === section ? "page" : null }, icon(name), title,
-      name === "overview" && open.length > 0 && h("span.menu-count", { class: tone === "ok" ? "info" : tone },
-        open.length, h("span.visually-hidden", " need attention")))));
+  const pages = routes.filter((route) => !route.section);
+  const others = pages.filter(({ name }) => !primaryPages.has(name));
+  const link = (/** @type {import("./routes.js").Route} */ { path, name, title }) => h(
+    primaryPages.has(name) ? "a" : "a.secondary",
+    { href: `#${path}`, "aria-current": name === section ? "page" : null }, icon(name), title,
+    name === "overview" && open.length > 0 && h("span.menu-count", { class: tone === "ok" ? "info" : tone },
+      open.length, h("span.visually-hidden", " need attention")));
+  const more = {
+    type: "button", "aria-haspopup": "dialog", "aria-current": others.some(({ name }) => name === section) || null,
+    onclick: () => inform("More pages", h("nav.more-pages", { onclick: closeDialogs }, others.map(link))),
+  };
+  return h("nav.menu", { "aria-label": "Main" }, pages.map(link), h("button.menu-more", more, icon("more"), "More"));
 }
 
 /** @returns {import("./dom.js").Child} */

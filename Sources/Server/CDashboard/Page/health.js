@@ -1,5 +1,5 @@
 // Decides whether the cluster is healthy now, and what needs attention. Failures that are over do not count.
-import { compareNames, count } from "./format.js";
+import { compareNames, count, errorCause } from "./format.js";
 import * as model from "./model.js";
 import { store } from "./store.js";
 import { needsAttention, volumeState } from "./volumes.js";
@@ -57,7 +57,7 @@ function serviceFindings(service) {
     const { Number: run, Missed, Reason } = service.FailedRun;
     const title = `Run ${run} of ${service.Name} ${Missed ? "was missed" : "has failed"}`;
     const isCause = task?.Err && Reason?.startsWith(task.Err);
-    return [{ ...base, tone, title, detail: Reason ?? "", task: isCause ? task : undefined }];
+    return [{ ...base, tone, title, detail: errorCause(Reason), task: isCause ? task : undefined }];
   }
   const replicas = service.Running - model.extraCanaries(service);
   const running = `${replicas} of ${count(service.Desired, "task")} running`;

@@ -1,7 +1,7 @@
 // Draws one graph of jobs, with the state of each in one of its runs.
 import { card, select, status } from "./components.js";
 import { h } from "./dom.js";
-import { count, dateTime } from "./format.js";
+import { count, dateTime, errorCause } from "./format.js";
 import { instants, layout, runAt } from "./job-graph.js";
 import { links } from "./model.js";
 import { retryButton, runDuration, runState } from "./runs.js";
@@ -35,7 +35,8 @@ function box(place, instant, reload) {
   const run = runAt(job, instant);
   const { tone, label } = runState(run);
   const style = { translate: `${left(place)}px ${top(place)}px`, width: `${BOX.width}px`, height: `${BOX.height}px` };
-  return h("li.job-box", { key: job.ServiceID, class: tone, "data-job": job.Name, title: run?.Reason, style },
+  const title = errorCause(run?.Reason);
+  return h("li.job-box", { key: job.ServiceID, class: tone, "data-job": job.Name, title, style },
     h("a.name.truncate", { href: links.service(job.ServiceID), title: job.Name }, job.Name),
     job.After.length > 0 && h("span.visually-hidden", `after ${job.After.join(", ")}`),
     h("div.job-state", status(tone, label),

@@ -6,6 +6,7 @@ import { compareNames } from "./format.js";
  * @property {number} Number
  * @property {string} ScheduledAt The same in all jobs of one run of a graph.
  * @property {string} Trigger
+ * @property {string} [Alert] The name of the alert that is its input.
  * @property {string} State
  * @property {string} [StartedAt]
  * @property {string} [EndedAt]
@@ -16,6 +17,7 @@ import { compareNames } from "./format.js";
  * @typedef {object} Job
  * @property {string} ServiceID
  * @property {string} Name
+ * @property {boolean} [Alerts] Whether alerts start it.
  * @property {string} [Schedule]
  * @property {string} TimeZone
  * @property {string[]} After The names of its parents.

@@ -1,5 +1,5 @@
 // Names, addresses and states of nodes, services and tasks, as every view shows them.
-import { capitalize, compareNames, now, shortID } from "./format.js";
+import { capitalize, compareNames, errorCause, now, shortID } from "./format.js";
 import { store } from "./store.js";
 
 /** @typedef {import("./store.js").ClusterNode} ClusterNode */
@@ -21,6 +21,7 @@ function queryOf(values) {
 export const links = {
   service: (id) => `#/services/${encodeURIComponent(id)}`,
   stack: (stack) => `#/services${queryOf({ stack })}`,
+  secrets: (q) => `#/secrets${queryOf({ q })}`,
   node: (id) => `#/nodes/${encodeURIComponent(id)}`,
   task: (id) => `#/tasks/${encodeURIComponent(id)}`,
   terminal: (id) => `#/tasks/${encodeURIComponent(id)}/terminal`,
@@ -104,7 +105,7 @@ export function taskVersion(task) {
 
 /** Why a task failed or waits; empty if it does neither. @param {Task} task @returns {string} */
 export function taskProblem(task) {
-  return task.Err || (hasFailed(task) && task.ExitCode ? `exit code ${task.ExitCode}` : "");
+  return errorCause(task.Err) || (hasFailed(task) && task.ExitCode ? `exit code ${task.ExitCode}` : "");
 }
 
 /** @param {Task} task @returns {State} */

@@ -19,6 +19,7 @@ export const routes = [
   { path: "/jobs", name: "jobs", title: "Jobs" },
   { path: "/scaling", name: "scaling", title: "Scaling" },
   { path: "/volumes", name: "volumes", title: "Volumes" },
+  { path: "/secrets", name: "secrets", title: "Secrets" },
   { path: "/nodes", name: "nodes", title: "Nodes" },
   { path: "/nodes/:id", name: "node", title: "Node", section: "nodes" },
   { path: "/map", name: "map", title: "Map" },

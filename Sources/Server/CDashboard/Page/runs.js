@@ -1,10 +1,10 @@
-// The runs of a scheduled job, and the actions that start one.
+// The runs of a scheduled job, and the actions that start or cancel one.
 import { actionButton } from "./actions.js";
 import { post } from "./api.js";
-import { card, emptyState, facts, notice, status, table } from "./components.js";
+import { card, emptyState, facts, fullError, notice, status, table } from "./components.js";
 import { confirmAction, toast } from "./dialogs.js";
 import { h } from "./dom.js";
-import { capitalize, dateTime, duration, now } from "./format.js";
+import { capitalize, dateTime, duration, errorCause, now } from "./format.js";
 import { links } from "./model.js";
 import { Pager } from "./paging.js";
 import { followReport } from "./report.js";
@@ -36,9 +36,10 @@ export function runDuration({ StartedAt, EndedAt }) {
 }
 
 /** @param {Job} job @returns {Child} */
-export function scheduleText({ Schedule, TimeZone, After }) {
-  return [Schedule && [h("span.mono", Schedule), ` (${TimeZone})`], Schedule && After.length > 0 && ", ",
-    After.length > 0 && `after ${After.join(", ")}`];
+export function scheduleText({ Schedule, TimeZone, After, Alerts }) {
+  const parts = [Schedule && [h("span.mono", Schedule), ` (${TimeZone})`],
+    After.length > 0 && `after ${After.join(", ")}`, Alerts && "on alerts"];
+  return parts.filter(Boolean).map((part, index) => [index > 0 && ", ", part]);
 }
 
 /** @param {Job} job @returns {Child} */
@@ -66,7 +67,7 @@ export function runNowButton(job, reload) {
  * @param {Job} job
  * @param {Run} failed
  * @param {() => void} reload
- * @returns {HTMLElement | false} Nothing unless the run has failed or was missed, and is the last attempt for its time.
+ * @returns {HTMLElement | false} Only for a failed, missed or cancelled run that is the last attempt for its time.
  */
 export function retryButton(job, failed, reload) {
   const isLast = job.Runs.find(({ ScheduledAt }) => ScheduledAt === failed.ScheduledAt) === failed;
@@ -80,8 +81,26 @@ export function retryButton(job, failed, reload) {
       reload();
     },
   });
-  return ["failed", "missed"].includes(failed.State) && isLast
+  return ["failed", "missed", "cancelled"].includes(failed.State) && isLast
     && actionButton("Retry", "deploy", { icon: "restart", small: true, "data-action": "retry", run });
+}
+
+/** @param {Job} job @param {Run} active @param {() => void} reload @returns {HTMLElement | false} */
+function cancelButton(job, active, reload) {
+  const run = () => confirmAction({
+    title: `Cancel run ${active.Number} of ${job.Name}?`,
+    label: "Cancel the run",
+    cancelLabel: "Keep it",
+    danger: true,
+    body: h("p", "Its tasks are stopped. The schedule does not change."),
+    async run() {
+      await post(`/swarmd/services/${job.ServiceID}/cancel`, undefined, { query: { run: active.Number } });
+      toast("ok", `Cancelled run ${active.Number} of ${job.Name}`);
+      reload();
+    },
+  });
+  return ["waiting", "running"].includes(active.State)
+    && actionButton("Cancel", "deploy", { icon: "close", small: true, "data-action": "cancel-run", run });
 }
 
 /** @param {Job} job @param {Run[]} runs @param {() => void} reload @returns {HTMLElement} */
@@ -94,11 +113,11 @@ export function runTable(job, runs, reload) {
     { label: "Run", class: "number", cell: (run) => run.Number },
     { label: "State", cell: (run) => status(runState(run).tone, runState(run).label) },
     { label: "Scheduled for", cell: (run) => dateTime(run.ScheduledAt) },
-    { label: "Trigger", class: "optional", cell: (run) => capitalize(run.Trigger) },
+    { label: "Trigger", cell: (run) => [capitalize(run.Trigger), run.Alert && `: ${run.Alert}`] },
     { label: "Duration", class: "number", cell: runDuration },
-    { label: "Reason", class: "wide", cell: (run) => run.Reason },
+    { label: "Reason", class: "wide", cell: (run) => [errorCause(run.Reason), fullError(run.Reason)] },
     { label: "Logs", cell: logs },
-    { label: "Actions", cell: (run) => retryButton(job, run, reload) },
+    { label: "Actions", cell: (run) => retryButton(job, run, reload) || cancelButton(job, run, reload) },
   ], runs, (run) => String(run.Number));
 }
 

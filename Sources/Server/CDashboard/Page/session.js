@@ -1,7 +1,7 @@
 // Who is signed in, and what their role allows. The server checks every request; this only explains its refusals.
 
 /** @typedef {{Name: string, Role: string, Stacks?: string[]}} Caller */
-/** @typedef {"view" | "logs" | "deploy" | "exec" | "operate" | "administer"} Right */
+/** @typedef {"view" | "logs" | "environment" | "deploy" | "exec" | "operate" | "administer"} Right */
 
 const storageKey = "swarmd.token";
 const providerKey = "swarmd.from-provider";
@@ -10,6 +10,7 @@ const roles = ["viewer", "deployer", "operator", "admin"];
 const rights = {
   view: { role: "viewer", activity: "Viewing the cluster" },
   logs: { role: "deployer", activity: "Reading logs" },
+  environment: { role: "deployer", activity: "Reading private values" },
   deploy: { role: "deployer", activity: "Changing a service" },
   exec: { role: "operator", activity: "Opening a terminal" },
   operate: { role: "operator", activity: "Changing a node", needsAllStacks: true },

@@ -33,6 +33,8 @@ import { setServerTime } from "./format.js";
  * @property {number} UpToDate Running tasks of the current version.
  * @property {{Protocol: string, TargetPort: number, PublishedPort?: number, PublishMode: string}[]} [Ports]
  * @property {string[]} [Networks]
+ * @property {string[]} [Secrets] Their IDs.
+ * @property {string[]} [Configs] Their IDs.
  * @property {number} [CPULimit] Cores for each task.
  * @property {number} [MemoryLimit] Bytes for each task.
  * @property {{State: string, StartedAt?: string, CompletedAt?: string, Message?: string}} [UpdateStatus]

@@ -1,6 +1,6 @@
 // One task: its state, and why it is in that state.
 import { actionButton } from "./actions.js";
-import { badge, card, facts, notice, pageHeader, tag, timeAgo } from "./components.js";
+import { badge, card, facts, fullError, notice, pageHeader, tag, timeAgo } from "./components.js";
 import { h } from "./dom.js";
 import { followExplanation } from "./explanation.js";
 import { capitalize, image, shortID } from "./format.js";
@@ -63,7 +63,8 @@ function show(view, task) {
     return [
       header(task),
       !store.tasks.has(task.ID) && notice("info", "This task has been removed. The page shows its last known state."),
-      problem && notice(model.hasFailed(task) ? "bad" : "warn", h("strong", { "data-task-error": true }, problem)),
+      problem && notice(model.hasFailed(task) ? "bad" : "warn",
+        h("strong", { "data-task-error": true }, problem), fullError(task.Err)),
       explanation(`${task.State} ${problem} ${task.NotReady}`),
       details(task, usage.Tasks[task.ID]),
     ];

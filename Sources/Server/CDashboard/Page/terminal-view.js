@@ -2,7 +2,7 @@
 import { badge, button, card, emptyState, notice, pageHeader } from "./components.js";
 import { toast } from "./dialogs.js";
 import { h, keep, patch } from "./dom.js";
-import { capitalize, image } from "./format.js";
+import { capitalize, errorCause, image } from "./format.js";
 import { links, nodeName, taskName } from "./model.js";
 import { store } from "./store.js";
 import { TerminalSession } from "./terminal-session.js";
@@ -69,7 +69,8 @@ class TerminalPage {
     };
     const isRunning = store.tasks.get(this.#task.ID)?.State === "running";
     return notice(state === "failed" ? "bad" : "idle", h("div.terminal-ending",
-      h("span.grow", capitalize(message), !isRunning && " The task is no longer running."),
+      h("span.grow", { title: message }, capitalize(errorCause(message)),
+        !isRunning && " The task is no longer running."),
       isRunning && h("form.toolbar", { onsubmit },
         h("input", { name: "command", placeholder: "bash or sh", "aria-label": "Command", autocapitalize: "off" }),
         button("Start again", { type: "submit", kind: "primary", icon: "terminal", "data-action": "start" }))));

@@ -1,9 +1,10 @@
 // The state of tracked volumes, and the table that shows them.
-import { status, table, timeAgo } from "./components.js";
+import { button, status, table, timeAgo } from "./components.js";
 import { h } from "./dom.js";
 import { compareNames, now } from "./format.js";
 import { links, nodeName } from "./model.js";
 import { store } from "./store.js";
+import { showBackups } from "./volume-backups.js";
 
 /** @typedef {import("./store.js").Volume} Volume */
 
@@ -59,6 +60,8 @@ function lastBackup({ LastBackup, BackupFailed }) {
 export function volumeTable(volumes) {
   const node = (/** @type {Volume} */ { NodeID = "", Hostname }) =>
     (store.nodes.has(NodeID) ? h("a", { href: links.node(NodeID) }, nodeName(NodeID)) : Hostname);
+  const backups = (/** @type {Volume} */ volume) => (volume.LastBackup || volume.BackupFailed || volume.BackupDue)
+    && button("Backups", { small: true, "data-action": "backups", onclick: () => showBackups(volume) });
   return table([
     { label: "Volume", class: "lead", cell: (volume) => h("span.name", volume.ID) },
     { label: "Node", cell: node },
@@ -66,5 +69,6 @@ export function volumeTable(volumes) {
     { label: "Used by", class: "wide", cell: users },
     { label: "Operation", cell: operation },
     { label: "Last backup", cell: lastBackup },
+    { label: "History", cell: backups },
   ], volumes, (volume) => volume.ID);
 }

@@ -82,6 +82,8 @@ enum Summaries {
         object.add("Ports", unlessEmpty: (service.endpoint.ports ?? service.spec.endpointSpec?.ports)?.map(port))
         let networks: [String] = service.spec.attachments.compactMap(\.target)
         object.add("Networks", unlessEmpty: networks.map { store.networks[$0]?.spec.name ?? $0 })
+        object.add("Secrets", unlessEmpty: service.spec.taskTemplate.containerSpec?.secrets?.map(\.secretID))
+        object.add("Configs", unlessEmpty: service.spec.taskTemplate.containerSpec?.configs?.map(\.configID))
         let limits = service.spec.taskTemplate.resources?.limits
         if let cpus = limits?.nanoCPUs, cpus > 0 { object.add("CPULimit", Double(cpus) / 1e9) }
         if let bytes = limits?.memoryBytes, bytes > 0 { object.add("MemoryLimit", bytes) }
