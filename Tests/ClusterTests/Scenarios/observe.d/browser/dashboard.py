@@ -1,22 +1,18 @@
 """The dashboard as its users see it. The tests share one browser and three services, and run in the order below."""
 
-import functools
 import http.server
+import itertools
 import json
 import re
-import subprocess
 import sys
 import threading
 import time
 from pathlib import Path
 
-from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, Chromium, wait
+from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
+from harness import HERE, MARKUP, ROOT, SITE, browser, check_page, cluster, ctl, go, running_task, sign_in, token
+from settings import check_settings
 
-HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[4]
-SITE = "https://198.18.0.11:9000"
-# If any of it became markup, the page would have an element of the class "injected".
-MARKUP = """<img class="injected" src=x onerror='alert(1)'>&amp;"""
 ROWS = ".terminal-rows > div"
 WEB_SCRIPT = r"""
 printf '%s\n' "$MARKUP"
@@ -25,16 +21,6 @@ echo "warning of slot $SLOT" >&2
 echo "hello from slot $SLOT"
 exec httpd -f -h /www
 """
-
-
-def cluster(*arguments):
-    result = subprocess.run([ROOT / "Scripts/cluster", *arguments], capture_output=True, text=True, timeout=90)
-    assert result.returncode == 0, f"{arguments}: {result.stderr}"
-    return result.stdout.strip()
-
-
-def ctl(*arguments):
-    return cluster("ctl", "1", *arguments)
 
 
 def create(name, stack, *arguments):
@@ -46,19 +32,6 @@ def replicas(service):
     return json.loads(ctl("service", "inspect", service))[0]["Spec"]["Mode"]["Replicated"]["Replicas"]
 
 
-def running_task(service, slot):
-    def find():
-        listed = ctl("service", "ps", "--no-trunc", "--format={{.ID}} {{.Name}} {{.CurrentState}}", service)
-        return re.search(rf"^(\w+) {service}\.{slot}\S* Running", listed, re.MULTILINE)
-
-    return wait(f"{service}.{slot} runs", find)[1]
-
-
-@functools.cache
-def token(role, *flags):
-    return ctl("token", "create", "--quiet", "--expires=1h", "--role", role, *flags, f"browser-{role}")
-
-
 class OtherSite(http.server.SimpleHTTPRequestHandler):
     """Another origin, on loopback. It serves this directory, and the page's modules for their unit tests."""
 
@@ -68,19 +41,6 @@ class OtherSite(http.server.SimpleHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
-
-
-def sign_in(role, *flags):
-    link = f"{SITE}/#token={token(role, *flags)}"
-    browser.open(link)
-    browser.see(".caller", f"browser-{role}")
-    browser.see("body[data-connection=live][data-view=overview]")
-
-
-def go(address, view):
-    if browser.run("return location.hash") != address:
-        browser.run("document.querySelector('main > *').dataset.left = ''; location.hash = arguments[0]", address)
-    browser.see(f"body[data-view={view}] main > :not([data-left])")
 
 
 def test_modules():
@@ -280,6 +240,36 @@ def test_scale():
     assert replicas("shop_web") == 3
 
 
+def test_settings():
+    check_settings()
+
+
+def test_errors_lead_with_their_cause():
+    go(f"#/tasks/{ctl('service', 'ps', '--quiet', '--no-trunc', 'broken')}", "task")
+    browser.see(".full-error", "OCI runtime create failed")
+    cause = 'exec: "<b class=injected>": executable file not found in $PATH'
+    assert browser.texts("[data-task-error]") == [cause]
+    browser.see("[data-card=explanation]", f"Error: {cause}")
+    assert cause[:20] in ctl("service", "ps", "broken")
+
+
+def test_phone_menu():
+    browser.devtools("Emulation.setDeviceMetricsOverride", width=320, height=640, deviceScaleFactor=1, mobile=False)
+    go("#/services/shop_web", "service")
+    browser.see("[data-card=settings]", "SLOT")
+    labels = browser.run(
+        "return [...document.querySelectorAll('.menu > *')].filter((each) => each.checkVisibility()).map((each) => {"
+        "const range = new Range(); range.selectNode(each.childNodes[1]); return range.getBoundingClientRect() })"
+    )
+    assert len(labels) == 5 and all(b["left"] - a["right"] >= 6 for a, b in itertools.pairwise(labels)), labels
+    assert browser.run("return document.documentElement.scrollWidth") <= 320
+    browser.click(".menu-more")
+    browser.click("dialog[open] a[href='#/volumes']")
+    browser.see("body[data-view=volumes] .menu-more[aria-current]")
+    browser.see_none("dialog")
+    browser.devtools("Emulation.clearDeviceMetricsOverride")
+
+
 def test_viewer_is_refused():
     sign_in("viewer")
     go("#/services/shop_web", "service")
@@ -371,6 +361,22 @@ def test_jobs():
     browser.see(".log-text", "working")
 
 
+def test_alert_run_is_cancelled():
+    flags = ["--mode=replicated-job", "--label=com.swarmd.cron.alerts=true"]
+    create("respond", "night", *flags, "busybox:latest", "sleep", "999")
+    go("#/jobs", "jobs")
+    browser.see("tr[data-job=respond]", "on alerts")
+    now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    alert = {"status": "firing", "labels": {"alertname": "DiskFull"}, "startsAt": now, "fingerprint": "1" * 16}
+    send = "await (await import('/api.js')).post('/swarmd/services/respond/alert', arguments[0])"
+    browser.run(send, {"version": "4", "alerts": [alert]})
+    go("#/services/respond", "service")
+    browser.see("[data-card=runs] tbody tr", "Alert: DiskFull")
+    browser.click("[data-action=cancel-run]")
+    browser.click("dialog[open] [data-action=confirm]")
+    browser.see("[data-card=runs] tr:has([data-action=retry])", "Cancelled")
+
+
 def test_autoscaling():
     labels = [f"--label=com.swarmd.autoscale.{option}" for option in ("max=2", "cpu=50%", "interval=1s")]
     busy = ["busybox:latest", "sh", "-c", "while :; do :; done"]
@@ -396,20 +402,12 @@ def test_node_loss():
     browser.see("[data-card=events] tr", "node4Went down")
 
 
-def check_page():
-    """No user's text became markup, and the console has no script error or policy violation."""
-    assert not browser.texts(".injected"), "a user's text became markup"
-    # The browser also logs each refused request, and those are checked where they are expected.
-    errors = [each for each in browser.console() if each["level"] == "SEVERE" and each.get("source") != "network"]
-    assert not errors, errors
-
-
 tests = {name.removeprefix("test_"): test for name, test in list(globals().items()) if name.startswith("test_")}
 chosen = ["sign_in", "created_services_appear", *sys.argv[1:]] if sys.argv[1:] else tests
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OtherSite)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 other_site = f"http://127.0.0.1:{server.server_port}"
-with Chromium() as browser:
+with browser:
     for name in chosen:
         started = time.monotonic()
         try:
