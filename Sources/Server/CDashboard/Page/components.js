@@ -116,9 +116,11 @@ export function facts(pairs) {
 
 /** Old and new values. @param {import("./spec-fields.js").Change[]} changes @returns {HTMLElement} */
 export function changeList(changes) {
+  // Without quotes, an empty value or a stray line break would be invisible.
+  const visible = (/** @type {string} */ text) => (/^$|^\s|\s$/.test(text) ? JSON.stringify(text) : text);
   return h("dl.changes.mono", changes.map((change) => h("div", h("dt", change.name),
-    change.old !== undefined && h("dd.bad", h("del", change.old)),
-    change.new !== undefined && h("dd.ok", h("ins", change.new)))));
+    change.old !== undefined && h("dd.bad", h("del", visible(change.old))),
+    change.new !== undefined && h("dd.ok", h("ins", visible(change.new))))));
 }
 
 /** The whole text of an error that is shown by its cause. @param {string} [text] @returns {Child} */

@@ -29,7 +29,7 @@ function showChanges({ Revision, Spec, ChangedFields = [], Message }, previous) 
 function revisionRow(service, revision, previous) {
   const { Revision, Current, CreatedAt, Author, Outcome, RollbackTo, ChangedFields, Spec } = revision;
   const changes = RollbackTo ? `Rollback to ${RollbackTo}` : Revision === 1 ? "Created"
-    : ChangedFields?.map(fieldName).join(", ");
+    : ChangedFields?.map(fieldName).sort().join(", ");
   return h("li.row", { key: Revision, "data-revision": Revision }, h("span.revision", Revision),
     h("div.row-text",
       h("p", h("span.mono", image(Spec.TaskTemplate.ContainerSpec?.Image)), " ", Current && tag("current")),

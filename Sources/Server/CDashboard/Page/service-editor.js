@@ -72,7 +72,7 @@ export async function resolveImage(spec, edit) {
   // This check also covers the nodes' own images, and uses the service's stored login.
   const answer = await post("/swarmd/image-availability", editedSpec(spec, edit))
     .catch((error) => ({ Warning: `cannot check that the image exists: ${error.message}` }));
-  if (answer.Error) warnings.push(`No node or registry has ${image}, so its tasks will not start. Check the name.`);
+  if (answer.Error) warnings.push(`Cannot find ${image} on a node or in a registry. Check its name and tag.`);
   else if (answer.Warning) warnings.push(capitalize(answer.Warning));
   else if (!image.includes("@")) warnings.push("The image exists, but is not pinned: each node resolves its tag.");
   return warnings;

@@ -73,9 +73,9 @@ def check_backups():
 def check_conflict():
     go("#/services/blog_web", "service")
     browser.click("[data-action=edit]")
-    browser.fill("[data-variable=OLD] textarea", "mine")
+    browser.fill("[data-variable=OLD] textarea", "mine" + ENTER)
     browser.click(CONFIRM)
-    browser.see(".changes ins", "mine")
+    browser.see(".changes ins", r'"mine\n"')
     ctl("service", "update", "--detach", "--env-add=OLD=theirs", "blog_web")
     theirs = spec()
     browser.click(CONFIRM)
