@@ -8,7 +8,7 @@ def line(command):
 
 
 def facts(engine):
-    cpu = line("awk -F': ' '/model name/ { print $2; exit }' /proc/cpuinfo")
+    cpu = line("LC_ALL=C lscpu | awk -F': +' '/^Model name/ { print $2; exit }'")
     memory = line("awk '/MemTotal/ { printf \"%.0f GiB\", $2 / 1048576 }' /proc/meminfo")
     root = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
     return [

@@ -1,4 +1,5 @@
 package import SwarmCore
+import SwarmModel
 
 /// The stages of a Dockerfile, and which of them and which images a target needs.
 package struct BuildPlan: Sendable {
@@ -159,7 +160,7 @@ package struct BuildPlan: Sendable {
 
     private func checkPlatform(_ platform: String) throws(SwarmError) {
         guard let wanted = platform.lowercased().split(separator: "/").first(where: { $0 != "linux" }) else { return }
-        guard ["x86_64": "amd64", "aarch64": "arm64"][wanted] ?? wanted == architecture else {
+        guard Platform.normalized(architecture: String(wanted)) == architecture else {
             throw .invalid("this node builds for linux/\(architecture) only, not for \(platform)")
         }
     }

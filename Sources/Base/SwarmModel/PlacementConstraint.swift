@@ -137,4 +137,9 @@ extension Platform {
         case let other: other
         }
     }
+
+    /// The variant of a platform that names none.
+    package static func baselineVariant(of architecture: String) -> String? {
+        ["amd64": "v1", "arm64": "v8", "arm": "v7"][normalized(architecture: architecture)]
+    }
 }

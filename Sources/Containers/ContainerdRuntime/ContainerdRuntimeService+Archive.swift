@@ -252,7 +252,7 @@ struct ContainerTree: Sendable {
         var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = unsafe readlinkat(folder, name, &buffer, buffer.count)
         return count > 0
-            ? String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self) : ""
+            ? String(decoding: buffer.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self) : ""
     }
 
     // MARK: Out

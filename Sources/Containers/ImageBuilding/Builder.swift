@@ -2,6 +2,7 @@ package import BuildPlanning
 package import ContainerdRuntime
 import LibCrypto
 package import SwarmCore
+import SwarmModel
 
 /// Queues a node's builds, and keeps their caches within a limit.
 ///
@@ -24,7 +25,7 @@ package actor Builder {
             environment: [String: String]
         ) {
             (self.directory, self.controlGroup, self.cacheBytes) = (directory, controlGroup, cacheBytes)
-            self.architecture = ["x86_64": "amd64", "aarch64": "arm64"][architecture] ?? architecture
+            self.architecture = Platform.normalized(architecture: architecture)
             proxies = environment.filter { ["http_proxy", "https_proxy", "no_proxy"].contains($0.key.lowercased()) }
         }
     }

@@ -1,4 +1,5 @@
 package import SwarmCore
+import SwarmModel
 
 /// An operating system and processor as indexes name them, such as `linux/arm/v7`.
 package struct ImagePlatform: Sendable, Hashable, Codable, CustomStringConvertible {
@@ -11,13 +12,7 @@ package struct ImagePlatform: Sendable, Hashable, Codable, CustomStringConvertib
     }
 
     /// What this program runs on.
-    package static var host: ImagePlatform {
-        #if arch(arm64)
-            ImagePlatform(os: "linux", architecture: "arm64")
-        #else
-            ImagePlatform(os: "linux", architecture: "amd64")
-        #endif
-    }
+    package static var host: ImagePlatform { ImagePlatform(os: "linux", architecture: MachineArchitecture.imageName) }
 
     package var description: String {
         variant.flatMap { $0.isEmpty ? nil : "\(os)/\(architecture)/\($0)" } ?? "\(os)/\(architecture)"
@@ -55,15 +50,13 @@ package struct ImagePlatform: Sendable, Hashable, Codable, CustomStringConvertib
         var result = ImagePlatform(
             os: os.lowercased(), architecture: architecture.lowercased(), variant: variant?.lowercased())
         switch result.architecture {
-        case "x86_64", "x86-64": result.architecture = "amd64"
-        case "aarch64": result.architecture = "arm64"
         case "armhf": (result.architecture, result.variant) = ("arm", "v7")
         case "armel": (result.architecture, result.variant) = ("arm", "v6")
         case "i386", "i686": result.architecture = "386"
-        default: break
+        default: result.architecture = Platform.normalized(architecture: architecture)
         }
         if result.variant ?? "" == "" {
-            result.variant = ["amd64": "v1", "arm64": "v8", "arm": "v7"][result.architecture] ?? "v0"
+            result.variant = Platform.baselineVariant(of: result.architecture) ?? "v0"
         }
         return result
     }

@@ -90,7 +90,7 @@ package actor ConnectionCounter {
                 return unsafe readlinkat(dirfd(directory), start, &target, 32)
             }
             let text: String = String(
-                decoding: target.prefix(max(0, length)).map(UInt8.init(bitPattern:)), as: UTF8.self)
+                decoding: target.prefix(max(0, length)).map(UInt8.init(truncatingIfNeeded:)), as: UTF8.self)
             if text.hasPrefix("socket:["), let inode = UInt32(text.dropFirst(8).dropLast()) { inodes.append(inode) }
         }
         return inodes

@@ -253,13 +253,11 @@ extension EngineRoutes {
 
     /// Whether a platform as clients write it is this machine's: `linux/amd64`, `amd64`, `linux/arm64/v8`, `linux`.
     func runsHere(_ platform: String) -> Bool {
-        func normal(_ architecture: String) -> String {
-            ["x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"][architecture] ?? architecture
-        }
+        let normal = Platform.normalized(architecture:)
         var parts = platform.lowercased().split(separator: "/").map(String.init)
         if parts.first == "linux" { parts.removeFirst() }
         guard let architecture = parts.first else { return true }
-        let baseline = ["amd64": "v1", "arm64": "v8"][normal(architecture)]
+        let baseline = Platform.baselineVariant(of: architecture)
         return normal(architecture) == normal(node.facts.architecture) && (parts.count == 1 || parts[1] == baseline)
     }
 

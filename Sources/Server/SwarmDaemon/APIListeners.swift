@@ -60,7 +60,8 @@ struct APIListeners {
         var buffer = [CChar](repeating: 0, count: 256)
         var names: Set = ["localhost", host.lowercased()]
         if unsafe gethostname(&buffer, buffer.count) == 0 {
-            let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            let name = String(
+                decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
             names.insert(name.lowercased())
         }
         return names

@@ -68,7 +68,7 @@ package enum Scrypt {
     ) throws(CryptoError) -> [UInt8] {
         var key = [UInt8](repeating: 0, count: byteCount)
         // A null password asks libcrypto only to check the parameters; an empty one still needs an address.
-        let terminated = password.map { CChar(bitPattern: $0) } + [0]
+        let terminated = password.map { CChar(truncatingIfNeeded: $0) } + [0]
         let status = unsafe EVP_PBE_scrypt(
             terminated, password.count, salt, salt.count, cost.rounds, cost.blockSize, cost.parallelism,
             memoryBytesMax, &key, key.count)

@@ -152,7 +152,7 @@ one rm "$id" >/dev/null
 is "this machine's address" 198.18.0.11 "$(one run --rm --add-host me:host-gateway busybox:latest awk '$2 == "me" {print $1}' /etc/hosts)"
 one run --rm --add-host me:host-gateway busybox:latest ping -c1 -W2 me >/dev/null || fail "a container does not reach its machine"
 
-echo '{"defaultAction":"SCMP_ACT_ALLOW","architectures":["SCMP_ARCH_X86_64"],"syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}' >"$CLUSTER_DIR/filter.json"
+echo '{"defaultAction":"SCMP_ACT_ALLOW","architectures":["SCMP_ARCH_X86_64","SCMP_ARCH_AARCH64"],"syscalls":[{"names":["mkdir","mkdirat"],"action":"SCMP_ACT_ERRNO"}]}' >"$CLUSTER_DIR/filter.json"
 for verb in docker ctl; do
   refused 'Operation not permitted' cluster $verb 1 run --rm --security-opt seccomp="$CLUSTER_DIR/filter.json" busybox:latest mkdir /x
 done
@@ -264,7 +264,7 @@ is "a container too young to be pruned" old "$(one ps -a --filter name=old --for
 refused 'failed to parse value as time or duration: "never"' one container prune -f --filter until=never
 one container prune -f | finds 'Total reclaimed space: [1-9]' || fail "pruning frees nothing"
 one image prune -f --filter label=nope --filter until=24h >/dev/null || fail "image prune by label and age"
-one rm "$(one create --platform linux/amd64 busybox:latest true)" >/dev/null
+one rm "$(one create --platform "linux/$(dpkg --print-architecture)" busybox:latest true)" >/dev/null
 refused 'does not match the specified platform' one create --pull never --platform linux/s390x busybox:latest true
 before=$(date +%s)
 one run --rm --name seen busybox:latest true

@@ -328,13 +328,14 @@ extension ContainerdRuntimeService {
               {"names": ["read"], "action": "SCMP_ACT_ALLOW", "args": []}, {"name": "write", "action": "SCMP_ACT_ALLOW"},
               {"names": ["mount"], "action": "SCMP_ACT_ALLOW", "includes": {"caps": ["CAP_SYS_ADMIN"]}},
               {"names": ["clone"], "action": "SCMP_ACT_ALLOW", "excludes": {"caps": ["CAP_SYS_ADMIN"]}},
-              {"names": ["arm"], "action": "SCMP_ACT_ALLOW", "includes": {"arches": ["arm64"]}},
+              {"names": ["other"], "action": "SCMP_ACT_ALLOW", "includes": {"arches": ["s390x"]}},
               {"names": ["old"], "action": "SCMP_ACT_ALLOW", "includes": {"minKernel": "4.8"}},
               {"names": ["new"], "action": "SCMP_ACT_ALLOW", "includes": {"minKernel": "6.10"}}]}
             """#
         #expect(try filter(json).syscalls.flatMap(\.names) == ["read", "write", "clone", "old"])
         #expect(try filter(json, ["CAP_SYS_ADMIN"]).syscalls.flatMap(\.names) == ["read", "write", "mount", "old"])
-        #expect(try filter(json).architectures == ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86"])
+        let mapped = ["amd64": ["SCMP_ARCH_X86_64", "SCMP_ARCH_X86"], "arm64": ["SCMP_ARCH_AARCH64"]]
+        #expect(try filter(json).architectures == mapped[MachineArchitecture.imageName])
         // Go reads names of fields whatever their case.
         let shouted = json.replacing("\"names\"", with: "\"Names\"").replacing("\"defaultAction\"", with: "\"DEFAULTACTION\"")
             .replacing("\"caps\"", with: "\"Caps\"")

@@ -5,6 +5,7 @@ import Glibc
 import Logging
 import Ports
 import SwarmCore
+import SwarmModel
 import Testing
 
 @testable import ContainerdRuntime
@@ -65,7 +66,7 @@ import Testing
 
     @Test func `an image without layers or a date is loaded, tagged, saved and removed`() async throws {
         let files = [
-            "c.json": #"{"architecture":"amd64","os":"linux","rootfs":{"type":"layers"}}"#,
+            "c.json": #"{"architecture":"\#(MachineArchitecture.imageName)","os":"linux","rootfs":{"type":"layers"}}"#,
             "manifest.json": #"[{"Config":"c.json","RepoTags":["bare:1"],"Layers":null}]"#,
         ]
         let archive = files.flatMap { TarEncoder.file($0.key, content: Array($0.value.utf8)) } + TarEncoder.end

@@ -123,7 +123,7 @@ import Testing
                 #expect(about.mediaType == "application/vnd.oci.image.index.v1+json")
                 try await service.ensure("\(name):latest@\(about.digest)", registryAuth: nil)
                 let image = try await service.resolve("\(name)@\(about.digest)")
-                #expect(image.architecture == "amd64")
+                #expect(image.architecture == MachineArchitecture.imageName)
                 #expect(image.targetDigest == about.digest)
                 // Only the digest was asked for: no tag appears.
                 let error = await #expect(throws: SwarmError.self) { _ = try await service.resolve(name) }

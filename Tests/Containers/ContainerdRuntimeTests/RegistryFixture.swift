@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Glibc
 import SwarmCore
+import SwarmModel
 import Testing
 
 @testable import ContainerdRuntime
@@ -180,7 +181,8 @@ struct ImageLayout {
     ///   - text: what /www/text says, which makes images differ.
     ///   - architectures: more than one makes an index; the text then ends with the architecture.
     init(
-        _ text: String, _ compression: Compression = .gzip, architectures: [String] = ["amd64"], padding: Int = 0
+        _ text: String, _ compression: Compression = .gzip, architectures: [String] = [MachineArchitecture.imageName],
+        padding: Int = 0
     ) throws {
         directory = try Shell.run("mktemp -d /tmp/swarm-layout-XXXXXX")
         try Shell.run("mkdir -p \(directory)/blobs/sha256")

@@ -42,7 +42,7 @@ func message(_ body: () throws -> Void) -> String? {
 func withDirectory<Value>(_ body: (String) throws -> Value) throws -> Value {
     var template = Array("/tmp/cluster-security-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw SwarmError(.internal, "mkdtemp") }
-    let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    let path = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     defer { _ = shell("rm -rf \(path)") }
     return try body(path)
 }

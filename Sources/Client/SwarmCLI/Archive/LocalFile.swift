@@ -44,7 +44,7 @@ enum LocalFile {
         var bytes = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = unsafe readlink(link, &bytes, bytes.count)
         guard count >= 0 else { throw SwarmError(.unknown, "readlink \(link): \(reason(errno))") }
-        return String(decoding: bytes.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return String(decoding: bytes.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 
     static func read(_ descriptor: CInt, _ count: Int, of path: String) throws -> ByteBuffer {

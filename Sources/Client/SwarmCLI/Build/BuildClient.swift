@@ -3,6 +3,7 @@ import FoundationEssentials
 import NIOCore
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// Sends one build to the daemon, and shows its progress.
 struct BuildClient {
@@ -40,7 +41,7 @@ struct BuildClient {
             guard dockerfileText == nil else { throw CommandFailure("a git context must contain its Dockerfile") }
             _ = try GitSource(context)
             options.remote = context
-            let logins = Self.logins(options, nil)
+            let logins = await Self.logins(options, nil, client)
             if options.secrets.values.isEmpty {
                 return try await client.stream(.post, "/build", Self.query(options), headers: logins)
             }
@@ -68,7 +69,7 @@ struct BuildClient {
             source.leadingBytes += TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
             options.dockerfile = BuildOptions.addedDockerfile
         }
-        let logins = Self.logins(options, text)
+        let logins = await Self.logins(options, text, client)
         if options.secrets.values.isEmpty {
             return try await client.upload(
                 "/build", Self.query(options), contentType: "application/x-tar", headers: logins, from: source)
@@ -140,10 +141,15 @@ struct BuildClient {
     }
 
     /// The user's logins for the registries of the base images, and for no others.
-    private static func logins(_ options: BuildOptions, _ dockerfile: String?) -> [(String, String)] {
+    private static func logins(
+        _ options: BuildOptions, _ dockerfile: String?, _ client: EngineClient
+    ) async -> [(String, String)] {
+        // The base images can depend on the daemon's architecture, which need not be the client's.
+        let architecture: String = (try? await client.json("/version"))?["Arch"]?.text ?? MachineArchitecture.imageName
         // The daemon reports what is wrong with the Dockerfile.
         let plan = dockerfile.flatMap {
-            try? BuildPlan(Dockerfile($0), arguments: options.arguments, target: options.target, architecture: "amd64")
+            try? BuildPlan(
+                Dockerfile($0), arguments: options.arguments, target: options.target, architecture: architecture)
         }
         var logins: [String: JSONValue] = [:]
         for image in (plan?.images ?? []) + [options.builderImage].compactMap(\.self) {

@@ -90,7 +90,7 @@ final class SSHRelay: Sendable {
                 reason = unsafe String(cString: strerror(errno))
                 continue
             }
-            let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            let directory = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
             let path = directory + "/socket"
             defer {
                 unsafe unlink(path)

@@ -148,6 +148,6 @@ extension FieldCondition {
         let object = try? JSONValue(parsing: Array(text.utf8))
         let parts = text.lowercased().split(separator: "/").map(String.init).drop { $0 == "linux" }
         let architecture = object.map { $0["architecture"]?.text ?? "" } ?? parts.first ?? ""
-        return !["", MachineArchitecture.imageName, MachineArchitecture.kernelName].contains(architecture)
+        return !["", MachineArchitecture.imageName].contains(Platform.normalized(architecture: architecture))
     }
 }

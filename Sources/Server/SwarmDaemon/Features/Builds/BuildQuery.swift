@@ -72,12 +72,12 @@ struct BuildQuery {
         guard !isOn("squash"), value("outputs") == nil else {
             throw Self.invalid("squash and outputs are not supported")
         }
-        let own = [architecture, ["x86_64": "amd64", "aarch64": "arm64"][architecture] ?? architecture]
+        let own = Platform.normalized(architecture: architecture)
         if let platform = value("platform"),
             let wanted = platform.split(separator: "/").first(where: { $0 != "linux" }),
-            !own.contains(String(wanted))
+            Platform.normalized(architecture: String(wanted)) != own
         {
-            throw Self.invalid("this node builds for linux/\(own[1]) only, not for \(platform)")
+            throw Self.invalid("this node builds for linux/\(own) only, not for \(platform)")
         }
     }
 
