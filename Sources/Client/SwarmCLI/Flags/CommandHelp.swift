@@ -46,6 +46,7 @@ package struct CommandHelp {
     /// A flag that cannot be understood.
     package func refusal(_ error: UsageError) -> String {
         "\(error.message)\n\n\(usageLine)\n\nRun '\(path) --help' for more information"
+            + Suggestion.paragraph(error.suggestions)
     }
 
     /// A wrong number of arguments.
@@ -59,5 +60,6 @@ package struct CommandHelp {
         // The program itself has too many verbs for its usage to help here.
         let usage = path.contains(" ") ? "Usage:  \(path)\n\n" : ""
         return "swarmctl: unknown command: \(path) \(word)\n\n\(usage)Run '\(path) --help' for more information"
+            + Suggestion.paragraph(Suggestion.commands(for: word, in: command, path: path))
     }
 }

@@ -25,7 +25,12 @@ package struct ParsedFlags: Sendable {
 /// Why a command line cannot be understood.
 package struct UsageError: Error, Sendable, Equatable {
     package var message: String
-    package init(_ message: String) { self.message = message }
+    /// The flags that the user may have meant.
+    package var suggestions: [String]
+
+    package init(_ message: String, suggestions: [String] = []) {
+        (self.message, self.suggestions) = (message, suggestions)
+    }
 }
 
 /// Parses flags as the docker client does, which follows Go's pflag.
@@ -78,7 +83,7 @@ package struct FlagParser {
                 parsed.wantsHelp = true
                 return
             }
-            throw UsageError("unknown flag: --\(name)")
+            throw UsageError("unknown flag: --\(name)", suggestions: Suggestion.flags(for: name, among: flags))
         }
         if let equals {
             try set(flag, String(body[body.index(after: equals)...]), into: &parsed)
@@ -103,7 +108,11 @@ package struct FlagParser {
                     parsed.wantsHelp = true
                     return
                 }
-                throw UsageError("unknown shorthand flag: '\(letter)' in \(group)")
+                // It may be a long flag with one dash.
+                let name = String(word.dropFirst().prefix { $0 != "=" })
+                throw UsageError(
+                    "unknown shorthand flag: '\(letter)' in \(group)",
+                    suggestions: Suggestion.flags(for: name, among: flags))
             }
             if letters.first == "=" {
                 return try set(flag, String(letters.dropFirst()), into: &parsed)
