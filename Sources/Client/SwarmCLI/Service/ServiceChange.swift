@@ -26,7 +26,7 @@ package struct ServiceChange: Sendable {
         spec.updateConfig = try ServiceEdit.updateConfig(flags, "update", from: spec.updateConfig)
         spec.rollbackConfig = try ServiceEdit.updateConfig(flags, "rollback", from: spec.rollbackConfig)
         try applyEndpoint(to: &spec)
-        if flags.isOn("force") { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) + 1 }
+        if flags.isOn("force") { spec = ServiceRestart.restarted(spec) }
         return spec
     }
 

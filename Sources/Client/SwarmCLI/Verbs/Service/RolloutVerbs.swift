@@ -53,9 +53,16 @@ enum RolloutVerbs {
     /// Skips the steps of a canary that an update of `old` has just started. One that ran before is left alone.
     /// Returns the daemon's warnings.
     static func skipNewCanary(after old: Service, _ client: EngineClient) async throws(SwarmError) -> [String] {
-        let service: Service = try await client.service(old.id)
+        try await skipCanary(of: old.id, client) { $0.containerSpec != old.spec.taskTemplate.containerSpec }
+    }
+
+    /// Skips the steps of the service's canary if its task template meets the condition.
+    static func skipCanary(
+        of id: ObjectID, _ client: EngineClient, where condition: (TaskSpec) -> Bool
+    ) async throws(SwarmError) -> [String] {
+        let service: Service = try await client.service(id)
         guard !service.spec.options.canarySteps.isEmpty, service.updateStatus?.describesCanary == true,
-            service.spec.taskTemplate.containerSpec != old.spec.taskTemplate.containerSpec
+            condition(service.spec.taskTemplate)
         else { return [] }
         return try EngineClient.warnings(in: try await client.bytes(.post, path(service, "promote"), ["all": "true"]))
     }

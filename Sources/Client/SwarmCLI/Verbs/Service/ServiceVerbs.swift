@@ -9,6 +9,7 @@ enum ServiceVerbs {
         "service", "Manage Swarm services",
         children: [
             create, RolloutVerbs.history, inspect, list, logs, RolloutVerbs.promote, processes, remove, rollback, scale,
+            ServiceRestart.command,
             update, TaskAccessVerbs.exec, TaskAccessVerbs.copy, ServiceStats.command, PortForward.command,
             PlacementVerbs.rebalance, PlacementVerbs.reassign, JobVerbs.runs, JobVerbs.trigger, JobVerbs.retry,
         ])
@@ -94,6 +95,7 @@ enum ServiceVerbs {
     ) async throws {
         let warnings = try await ServiceUpdater.update(
             service, to: service.spec, query: query, using: invocation.client)
+        if let warning = ServiceRestart.rollbackWarning(for: service) { invocation.console.complain(warning) }
         for warning in warnings { invocation.console.complain(warning) }
     }
 
