@@ -49,7 +49,7 @@ struct ExplanationTextTests {
     }
 
     @Test func `completion offers services, tasks, nodes and the types`() {
-        #expect(Completion(of: ["explain", ""], in: SwarmCommand.root).nouns == [.service, .task, .node])
+        #expect(Completion(of: ["explain", ""], in: SwarmCommand.root).nouns == [.service, .task, .node, .stack])
         let types = Completion(of: ["explain", "--type", ""], in: SwarmCommand.root).words
         #expect(types.map(\.text) == ["node", "service", "task"])
     }

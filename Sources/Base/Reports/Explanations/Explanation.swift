@@ -2,7 +2,7 @@ package import SwarmCore
 
 /// The response of `GET /swarmd/explain/{name}`. Its strings can hold users' text, which is not escaped.
 package struct Explanation: Sendable, Equatable, Codable {
-    package enum Kind: String, Sendable, Codable, CaseIterable { case service, task, node }
+    package enum Kind: String, Sendable, Codable, CaseIterable { case service, task, node, stack }
     package enum Status: String, Sendable, Codable { case ok, waiting, problem }
 
     /// The log lines of a task that a request gets by default, and at most.
@@ -26,6 +26,14 @@ package struct Explanation: Sendable, Equatable, Codable {
             case .waiting: .waiting
             case .info, nil: .ok
             }
+    }
+
+    /// The problems and waits, and the failure that stopped an update.
+    package var essentialFindings: [Finding] {
+        // Where the old version serves again, that failure counts as background.
+        let hasStopped: Bool = findings.contains { ["rolled-back", "update-paused"].contains($0.reason) }
+        let cause: Finding? = hasStopped ? findings.first { $0.topic == "restart" } : nil
+        return findings.filter { $0.severity != .info || $0 == cause }
     }
 
     enum CodingKeys: String, CodingKey {
@@ -53,6 +61,8 @@ extension Explanation {
         package var nodeGroups: [NodeGroup] = []
         package var exit: Exit?
         package var output: Output?
+        /// In a stack's explanation, the name of the service that the finding is about.
+        package var service: String?
 
         package init(_ severity: Severity, topic: String, reason: String, _ message: String) {
             (self.severity, self.topic, self.reason, self.message) = (severity, topic, reason, message)
@@ -61,7 +71,7 @@ extension Explanation {
         enum CodingKeys: String, CodingKey {
             case severity = "Severity", topic = "Topic", reason = "Reason", message = "Message", details = "Details"
             case remedies = "Remedies", until = "Until", taskCount = "TaskCount", tasks = "Tasks"
-            case nodeGroups = "NodeGroups", exit = "Exit", output = "Output"
+            case nodeGroups = "NodeGroups", exit = "Exit", output = "Output", service = "Service"
         }
     }
 

@@ -17,7 +17,8 @@ package struct ExplanationText {
         var lines = ["\(explanation.kind.rawValue) \(explanation.name)\(id): \(explanation.summary)"]
         for finding in explanation.findings {
             let label = finding.severity == .problem ? "PROBLEM" : finding.severity.rawValue
-            lines += ["", label + Self.indent.dropFirst(label.count) + finding.message]
+            let message: String = (finding.service.map { $0 + ": " } ?? "") + finding.message
+            lines += ["", label + Self.indent.dropFirst(label.count) + message]
             lines += body(of: finding).map { Self.indent + $0 }
         }
         return lines.map { $0.printable + "\n" }.joined()

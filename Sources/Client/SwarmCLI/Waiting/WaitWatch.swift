@@ -49,10 +49,7 @@ struct WaitWatch {
     /// The explanation without its background; nil if nothing else is in it.
     static func text(of explanation: Explanation) -> String? {
         var shown: Explanation = explanation
-        // Where the old version serves again, the failure that stopped the update counts as background.
-        let hasStopped: Bool = shown.findings.contains { ["rolled-back", "update-paused"].contains($0.reason) }
-        let cause: Explanation.Finding? = hasStopped ? shown.findings.first { $0.topic == "restart" } : nil
-        shown.findings.removeAll { $0.severity == .info && $0 != cause }
+        shown.findings = explanation.essentialFindings
         return shown.findings.isEmpty ? nil : String(ExplanationText(shown, listsAll: false).text.dropLast())
     }
 

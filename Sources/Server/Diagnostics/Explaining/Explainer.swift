@@ -1,10 +1,11 @@
+package import Orchestration
 package import Reports
 package import Scheduling
 package import Store
 package import SwarmCore
 package import SwarmModel
 
-/// Explains the state of a service, a task or a node from a snapshot of the store.
+/// Explains the state of a service, a task, a node or a stack from a snapshot of the store.
 package struct Explainer {
     /// What the caller may learn.
     package struct Audience {
@@ -31,10 +32,28 @@ package struct Explainer {
         context.loads = loads
     }
 
-    /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.
-    package func explain(_ name: String, kind: Explanation.Kind? = nil) throws(SwarmError) -> Explanation {
+    /// The services that an explanation of this name covers.
+    package func services(of name: String, kind: Explanation.Kind?) throws(SwarmError) -> [Service] {
         switch try SubjectLookup(context: context).find(name, kind: kind) {
-        case .service(let service): ServiceExplanation(service, context).explanation
+        case .service(let service): [service]
+        case .stack(_, let services): services
+        case .task, .node: []
+        }
+    }
+
+    /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.
+    package func explain(
+        _ name: String, kind: Explanation.Kind? = nil, autoscaling: [AutoscaleStatus] = []
+    ) throws(SwarmError) -> Explanation {
+        func explanation(of service: Service) -> Explanation {
+            var result: Explanation = ServiceExplanation(service, context).explanation
+            for status in autoscaling where status.serviceID == service.id { result.add(status, at: context.now) }
+            return result
+        }
+        return switch try SubjectLookup(context: context).find(name, kind: kind) {
+        case .service(let service): explanation(of: service)
+        case .stack(let name, let services):
+            StackExplanation(name: name, services: services.map(explanation), listsAll: context.listsAll).explanation
         case .task(let task): TaskExplanation(task, context).explanation
         case .node(let node): NodeExplanation(node: node, context: context).explanation
         }

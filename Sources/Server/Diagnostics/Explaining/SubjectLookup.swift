@@ -7,12 +7,14 @@ enum Subject {
     case service(Service)
     case task(SwarmTask)
     case node(Node)
+    case stack(String, [Service])
 
     var kind: Explanation.Kind {
         switch self {
         case .service: .service
         case .task: .task
         case .node: .node
+        case .stack: .stack
         }
     }
 
@@ -21,6 +23,7 @@ enum Subject {
         case .service(let service): service.id
         case .task(let task): task.id
         case .node(let node): node.id
+        case .stack(let name, _): name
         }
     }
 }
@@ -30,7 +33,7 @@ struct SubjectLookup {
     let context: ExplainContext
 
     func find(_ name: String, kind: Explanation.Kind?) throws(SwarmError) -> Subject {
-        for search in [withID, named, withIDPrefix] {
+        for search in [withID, named, stack, withIDPrefix] {
             let matches = search(name).filter { isVisible($0) && (kind == nil || $0.kind == kind) }
             guard matches.count <= 1 else { throw ambiguity(of: name, matches) }
             if let match = matches.first { return match }
@@ -42,7 +45,7 @@ struct SubjectLookup {
         switch subject {
         case .service(let service): context.audience.seesService(service)
         case .task(let task): !task.isAttachment && context.audience.seesTask(task)
-        case .node: true
+        case .node, .stack: true
         }
     }
 
@@ -61,6 +64,15 @@ struct SubjectLookup {
         found += tasks(named: name).map { .task($0) }
         context.store.nodes.forEach { if $0.displayName == name || $0.spec.name == name { found.append(.node($0)) } }
         return found
+    }
+
+    /// Searched after the other names, so that a stack does not make a service of the same name ambiguous.
+    private func stack(_ name: String) -> [Subject] {
+        var services: [Service] = []
+        context.store.services.forEach {
+            if $0.spec.labels?[StackLabel.namespace] == name, context.audience.seesService($0) { services.append($0) }
+        }
+        return services.isEmpty ? [] : [.stack(name, services.sorted { Wording.precedes($0.spec.name, $1.spec.name) })]
     }
 
     /// `SERVICE.SLOT`, `SERVICE.NODE` or a container's name. A slot stands for its newest task that is meant to run.

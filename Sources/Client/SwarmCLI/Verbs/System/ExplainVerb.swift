@@ -7,7 +7,7 @@ enum ExplainVerb {
     private static let kinds = Explanation.Kind.allCases.map(\.rawValue)
 
     private static let kind = FlagKind("string") { text throws(SwarmError) in
-        guard kinds.contains(text) else { throw SwarmError(.invalidArgument, "use service, task or node") }
+        guard kinds.contains(text) else { throw SwarmError(.invalidArgument, "use service, task, node or stack") }
     }
 
     private static let lineCount = FlagKind("int") { text throws(SwarmError) in
@@ -17,20 +17,20 @@ enum ExplainVerb {
     }
 
     static let command = Command(
-        "explain", "Show why a service, a task or a node is in its state, and what to do",
-        usage: "[OPTIONS] SERVICE|TASK|NODE", arguments: .exactly(1),
+        "explain", "Show why a service, a task, a node or a stack is in its state, and what to do",
+        usage: "[OPTIONS] SERVICE|TASK|NODE|STACK", arguments: .exactly(1),
         flags: [
             Flag("all", short: "a", .bool, "List every node and task, and the filters that nodes pass"),
             Inspection.formatFlag,
             Flag(
                 "tail", short: "n", lineCount, "Log lines to show of a failing task; 0 also skips its health output",
                 default: "\(Explanation.logLines.standard)"),
-            Flag("type", kind, "Only look for a service, a task or a node").offering(.words(kinds)),
+            Flag("type", kind, "Only look for a service, a task, a node or a stack").offering(.words(kinds)),
         ]
     ) { invocation in
         let (name, console) = (invocation.arguments[0], invocation.console)
         guard !name.isEmpty, !name.contains("/") else {
-            throw CommandFailure("invalid name \"\(name.printable)\": name a service, a task or a node")
+            throw CommandFailure("invalid name \"\(name.printable)\": name a service, a task, a node or a stack")
         }
         let explanation = try await fetch(name, invocation)
         switch invocation.flag("format")?.trimmed ?? "" {

@@ -7,7 +7,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// `GET /swarmd/explain/{name}`: why a service, a task or a node is in its state.
+/// `GET /swarmd/explain/{name}`: why a service, a task, a node or a stack is in its state.
 struct ExplainRoute: DaemonFeature {
     private let node: NodeParts
 
@@ -28,13 +28,10 @@ struct ExplainRoute: DaemonFeature {
             audience.seesStack = { request.principal.covers(stack: $0) }
             audience.seesTask = { visible.includes($0) }
             let loads = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
-            var explanation = try Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
-                .explain(request.capture("name"), kind: kind)
-            if explanation.kind == .service, let service = store.services[explanation.id],
-                let status = await api.node.feature(AutoscaleDriver.self)?.statuses(of: [service]).first
-            {
-                explanation.add(status, at: api.now())
-            }
+            let explainer = Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
+            let services = try explainer.services(of: request.capture("name"), kind: kind)
+            let statuses = await api.node.feature(AutoscaleDriver.self)?.statuses(of: services) ?? []
+            var explanation = try explainer.explain(request.capture("name"), kind: kind, autoscaling: statuses)
             if lines == 0 {
                 explanation.removeOutput()
             } else {
@@ -48,7 +45,7 @@ struct ExplainRoute: DaemonFeature {
     private nonisolated func kind(_ request: Request) throws(SwarmError) -> Explanation.Kind? {
         guard let text = request.value("type"), !text.isEmpty else { return nil }
         guard let kind = Explanation.Kind(rawValue: text) else {
-            throw SwarmError(.invalidArgument, "invalid type \(text.debugDescription): use service, task or node")
+            throw SwarmError(.invalidArgument, "invalid type \(text.debugDescription): use service, task, node or stack")
         }
         return kind
     }
