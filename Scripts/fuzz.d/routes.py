@@ -135,6 +135,7 @@ PARAMETERS = {
     "/swarmd/containers/{id}/port-forward": {"port": "80"},
     "/swarmd/doctor/cluster": {"wait": "0s"},
     "/swarmd/jobs": {"runs": "2"},
+    "/swarmd/pulls": {"stack": "fuzz"},
     "/swarmd/quarantines/{id}": {"reason": "fuzz"},
     "/swarmd/schedule": {"schedule": "*/15 9-17 * * mon-fri", "timezone": "Europe/Berlin", "after": "2030-01-31T12:00:00Z", "count": "3"},
     "/swarmd/services/{id}/reassign": {"slot": "1", "node": ""},

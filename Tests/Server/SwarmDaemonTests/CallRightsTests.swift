@@ -30,6 +30,7 @@ struct CallRightsTests {
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
+                "image-pulls",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",

@@ -32,6 +32,7 @@ enum ConvergenceWait {
         var convergence = Convergence(name: name)
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
         var watch: WaitWatch = WaitWatch(client)
+        var pulls: PullWatch = PullWatch(service: serviceID)
         let subjects: [WaitSubject] = [.service(serviceID)]
         Interrupt.watch()
         defer { Interrupt.ignore() }
@@ -43,7 +44,8 @@ enum ConvergenceWait {
             let (lines, outcome) = convergence.observe(
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             if !quiet {
-                console.write(display.show(lines + watch.volumeProgress.lines(for: console)))
+                await pulls.refresh(invocation, isDone: outcome != .waiting)
+                console.write(display.show(lines + pulls.lines + watch.volumeProgress.lines(for: console)))
                 console.flush()
             }
             switch outcome {

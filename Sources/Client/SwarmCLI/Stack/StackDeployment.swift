@@ -138,6 +138,7 @@ struct StackDeployment {
         var stableUntil: Instant?
         var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
         var watch: WaitWatch = WaitWatch(client)
+        var pulls: PullWatch = PullWatch(stack: stack)
         Interrupt.watch()
         defer { Interrupt.ignore() }
         while true {
@@ -149,7 +150,8 @@ struct StackDeployment {
             if rollout.isApplied && (!waits || rollout.hasFailed) { break }
             let services = try await observe()
             rollout.receive(.observed(keyed(services)))
-            show(rollout, services, watch.volumeProgress)
+            await pulls.refresh(invocation, isDone: rollout.isSettled)
+            show(rollout, services, pulls.lines + watch.volumeProgress.lines(for: invocation.console))
             guard !rollout.hasFailed else { continue }
             let now = StackClock.now
             wait.observe(services, rollout, at: now)
@@ -239,7 +241,7 @@ struct StackDeployment {
     }
 
     private mutating func show(
-        _ rollout: StackRollout, _ services: [String: ServiceProgress], _ volumes: VolumeProgressLines
+        _ rollout: StackRollout, _ services: [String: ServiceProgress], _ transfers: [ProgressLine]
     ) {
         guard !invocation.isOn("quiet") else { return }
         var lines: [ProgressLine] = []
@@ -255,7 +257,7 @@ struct StackDeployment {
         for (key, reason) in rollout.waiting where reason != StackRollout.turn {
             lines.append(ProgressLine(key, "\(stack)_\(key): waits for \(reason)"))
         }
-        invocation.console.write(display.show(lines + volumes.lines(for: invocation.console)))
+        invocation.console.write(display.show(lines + transfers))
         invocation.console.flush()
     }
 

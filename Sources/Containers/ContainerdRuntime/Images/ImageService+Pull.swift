@@ -236,6 +236,7 @@ struct ImagePull: Sendable {
     /// Downloads in parallel; each layer is unpacked as soon as it and those below it are there.
     private func layers(_ layers: [BlobDescriptor], _ diffIDs: [String]) async throws(SwarmError) {
         for layer in layers { await report(ImageProgress(status: "Pulling fs layer", id: layer.shortID)) }
+        await service.pullTracker.begin(lease, image: name, layers: layers)
         do {
             try await withThrowingTaskGroup(of: Int.self) { group in
                 for (index, layer) in layers.enumerated() {
@@ -254,24 +255,30 @@ struct ImagePull: Sendable {
                     }
                 }
             }
-        } catch let error as SwarmError {
-            throw error
         } catch {
-            throw SwarmError(.unavailable, "the pull of \(name) was cancelled", cause: "\(error)")
+            await service.pullTracker.end(lease)
+            throw error as? SwarmError
+                ?? SwarmError(.unavailable, "the pull of \(name) was cancelled", cause: "\(error)")
         }
+        await service.pullTracker.end(lease)
+    }
+
+    private func track(_ step: ImageProgress) async {
+        await service.pullTracker.record(step, of: lease)
+        await report(step)
     }
 
     private func unpack(_ layer: BlobDescriptor, at index: Int, _ diffIDs: [String]) async throws(SwarmError) {
         await report(ImageProgress(status: "Extracting", id: layer.shortID, current: layer.size, total: layer.size))
         try await service.unpack(layer, at: index, diffIDs, lease)
-        await report(ImageProgress(status: "Pull complete", id: layer.shortID))
+        await track(ImageProgress(status: PullTracker.extractedStatus, id: layer.shortID))
     }
 
     private func download(_ layer: BlobDescriptor) async throws(SwarmError) {
         try await service.blobTurns.pass(layer.digest) { () async throws(SwarmError) in
             try await service.downloadTurns.pass("") { () async throws(SwarmError) in
-                let written = try await source.store(layer, with: writer, report: report)
-                await report(
+                let written = try await source.store(layer, with: writer) { await track($0) }
+                await track(
                     ImageProgress(
                         status: written.existed ? "Already exists" : "Download complete", id: layer.shortID))
             }

@@ -49,6 +49,7 @@ package actor ImageService {
     static let snapshotter = "overlayfs"
 
     nonisolated let flights = PullFlights()
+    package nonisolated let pullTracker = PullTracker()
     nonisolated let tags = TagRefresher()
     nonisolated let usage = ImageUsage()
     /// One download of a blob at a time, whichever images it belongs to.

@@ -10,6 +10,7 @@ enum DaemonFeatures {
         AutoscaleDriver.self,
         ImagePolicyFeature.self,
         ImageExchange.self,
+        PullProgressRoute.self,
         BuildFeature.self,
         VolumeFeature.self,
         PersistedFileFeature.self,

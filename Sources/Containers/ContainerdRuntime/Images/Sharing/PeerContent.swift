@@ -51,7 +51,11 @@ actor PeerContent: ImageContentSource {
     ) async throws(SwarmError) -> ContentWriter.Written {
         try await fromAnySource(layer) { source throws(SwarmError) in
             try await writer.write(total: layer.size, expected: layer.digest, labels: [:]) { sink in
-                try await self.stream(layer, from: source) { try await sink.write($0) }
+                let meter = ProgressMeter("Downloading", layer.shortID, total: layer.size, report: report)
+                try await self.stream(layer, from: source) { bytes in
+                    try await sink.write(bytes)
+                    await meter.advance(bytes.count)
+                }
             }
         }
     }
