@@ -2,7 +2,10 @@
 import copy
 import io
 import json
+import subprocess
 import tarfile
+
+ARCHITECTURE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
 
 # What stands in for a field's value; strings first, then what only JSON text can say.
 TEXTS = ["", " ", "-1", "0", "1", "18446744073709551616", "1e999", "NaN", "true", "null", "\x00", "a\x00b", "a\nb", "\r\nX-A: b",
@@ -207,7 +210,7 @@ def tree(rng):
 def image(rng):
     """What `docker save` writes, with its documents mutated."""
     layer = tree(rng)
-    config = {"architecture": "amd64", "os": "linux", "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"]}, "rootfs": {"type": "layers", "diff_ids": ["sha256:" + "0" * 64]},
+    config = {"architecture": ARCHITECTURE, "os": "linux", "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"]}, "rootfs": {"type": "layers", "diff_ids": ["sha256:" + "0" * 64]},
               "history": [{"created": "2024-01-01T00:00:00Z", "created_by": "fuzz"}]}
     manifest = [{"Config": "config.json", "RepoTags": ["fuzz:loaded"], "Layers": ["layer.tar"]}]
     files = {"manifest.json": manifest, "config.json": config}

@@ -76,7 +76,7 @@ def service(name, replicas, pending, port=0):
         "TaskTemplate": {
             "ContainerSpec": CONTAINER, "RestartPolicy": RESTART, "ForceUpdate": 0, "Runtime": "container", "LogDriver": {"Name": "json-file", "Options": {"max-size": "1m"}},
             "Placement": {"Constraints": ["node.labels.absent==1"] if pending else [], "Preferences": [{"Spread": {"SpreadDescriptor": "node.labels.zone"}}],
-                          "MaxReplicas": 10, "Platforms": [{"Architecture": "amd64", "OS": "linux"}]},
+                          "MaxReplicas": 10, "Platforms": [{"Architecture": name, "OS": "linux"} for name in ("amd64", "arm64")]},
             "Resources": {"Limits": {"NanoCPUs": 500000000, "MemoryBytes": 67108864, "Pids": 50}, "Reservations": {"NanoCPUs": 1000000, "MemoryBytes": 65536,
                           "GenericResources": [{"DiscreteResourceSpec": {"Kind": "x", "Value": 1}}]} if pending else {"MemoryBytes": 65536}},
             "Networks": [{"Target": "net", "Aliases": ["alias"], "DriverOpts": {}}],
