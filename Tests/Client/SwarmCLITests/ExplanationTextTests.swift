@@ -51,6 +51,6 @@ struct ExplanationTextTests {
     @Test func `completion offers services, tasks, nodes and the types`() {
         #expect(Completion(of: ["explain", ""], in: SwarmCommand.root).nouns == [.service, .task, .node, .stack])
         let types = Completion(of: ["explain", "--type", ""], in: SwarmCommand.root).words
-        #expect(types.map(\.text) == ["node", "service", "task"])
+        #expect(types.map(\.text) == ["node", "service", "stack", "task"])
     }
 }

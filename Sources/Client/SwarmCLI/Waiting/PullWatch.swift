@@ -31,7 +31,9 @@ struct PullWatch {
         // Without a terminal, each change is another line in a log.
         let texts: [String] = Dictionary(grouping: pulls, by: \.image).sorted { $0.key < $1.key }
             .prefix(Self.maximumLines).compactMap { Self.text(for: $0.value, percentStep: isTerminal ? 1 : 10) }
-        lines = (0..<max(texts.count, lines.count)).map { ProgressLine("pull \($0)", $0 < texts.count ? texts[$0] : "") }
+        lines = (0..<max(texts.count, lines.count)).map {
+            ProgressLine("pull \($0)", $0 < texts.count ? texts[$0] : "")
+        }
     }
 
     /// Describes the slowest of one image's pulls.
@@ -51,6 +53,7 @@ struct PullWatch {
             : "\(progress.extractedLayers)/\(progress.layers) layers extracted"
         // A registry and a digest would push the numbers off the screen.
         let name: Substring = pull.image.prefix { $0 != "@" }.split(separator: "/").last ?? ""
-        return "pulling \(name) on \(pull.node): \(state)" + (pulls.count > 1 ? " (slowest of \(pulls.count) nodes)" : "")
+        return "pulling \(name) on \(pull.node): \(state)"
+            + (pulls.count > 1 ? " (slowest of \(pulls.count) nodes)" : "")
     }
 }

@@ -45,7 +45,8 @@ struct ExplainRoute: DaemonFeature {
     private nonisolated func kind(_ request: Request) throws(SwarmError) -> Explanation.Kind? {
         guard let text = request.value("type"), !text.isEmpty else { return nil }
         guard let kind = Explanation.Kind(rawValue: text) else {
-            throw SwarmError(.invalidArgument, "invalid type \(text.debugDescription): use service, task, node or stack")
+            throw SwarmError(
+                .invalidArgument, "invalid type \(text.debugDescription): use service, task, node or stack")
         }
         return kind
     }
