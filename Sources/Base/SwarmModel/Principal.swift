@@ -1,6 +1,6 @@
 package import SwarmCore
 
-/// A set of rights. Each role includes the rights of the roles before it.
+/// A set of rights. From viewer to admin, each role includes the rights of the roles before it.
 package enum Role: String, Sendable, Codable, CaseIterable, Comparable {
     /// Lists and inspects objects.
     case viewer
@@ -10,11 +10,14 @@ package enum Role: String, Sendable, Codable, CaseIterable, Comparable {
     case `operator`
     /// Manages the swarm and its credentials, and creates standalone containers.
     case admin
+    /// Sends alerts to jobs, as a deployer also can, and has no other right.
+    case alerter
 
     package static func < (left: Role, right: Role) -> Bool { left.rank < right.rank }
 
     private var rank: Int {
         switch self {
+        case .alerter: -1
         case .viewer: 0
         case .deployer: 1
         case .operator: 2

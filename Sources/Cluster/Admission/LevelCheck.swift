@@ -58,6 +58,12 @@ package enum LevelCheck {
                     .apiRole, "has the API role \(role.rawValue), which can take over a node",
                     "use viewer, or deployer with \(prefix)api.stacks"))
         }
+        if options.apiRole == .alerter, options.apiStacks.isEmpty {
+            found.append(
+                Violation(
+                    .apiRole, "has the API role alerter, which can start other stacks' jobs", "set \(prefix)api.stacks")
+            )
+        }
         return found
     }
 

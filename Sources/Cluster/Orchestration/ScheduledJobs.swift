@@ -72,8 +72,9 @@ extension Workspace {
         var service = job.service
         service.jobStatus?.jobIteration = ObjectVersion(index: run.number)
         let variables = ["SWARMD_RUN=\(run.number)", "SWARMD_RUN_TIME=\(run.scheduledAt)"]
+        let input: [String] = run.alert?.environment ?? []
         let own = service.spec.taskTemplate.containerSpec?.env ?? []
-        service.spec.taskTemplate.containerSpec?.env = variables + own
+        service.spec.taskTemplate.containerSpec?.env = variables + input + own
         // A task that has not started follows an update, which may be what lets it start.
         for task in progress.live where task.status.state < .assigned || task.desiredState == .ready {
             guard task.spec != service.spec.taskTemplate, !task.isHeld else { continue }

@@ -53,6 +53,7 @@ struct JobRunCheck {
                 guard let last = attempts(job.name, instant).last else {
                     return "\(job.name) has no run for \(instant)"
                 }
+                guard last.state != .cancelled else { continue }
                 if last.lacksParents, hasParentsSucceeded(job, instant), last.reason?.hasPrefix("more than") != true {
                     return "\(job.name) was skipped for \(instant) although its parents succeeded"
                 }
@@ -78,7 +79,16 @@ struct JobRunCheck {
         if run.startedAt != nil, run.trigger == .parents, !hasParentsSucceeded(job, run.scheduledAt) {
             throw Violation(text: "\(subject) starts before its parents have succeeded")
         }
+        if run.trigger == .alert, run.state == .skipped, !job.options.cronSuspend {
+            throw Violation(text: "\(subject) has lost its alert")
+        }
         guard known == nil else { return }
+        if run.trigger == .alert {
+            guard runs[job.name]?.values.contains(where: { $0.alert == run.alert }) != true else {
+                throw Violation(text: "\(subject) is the second for its firing")
+            }
+            if wasComplete { owed.insert(run.scheduledAt) }
+        }
         if others.contains(where: { run.trigger == .retry ? $0.state == .succeeded : !$0.lacksParents }) {
             throw Violation(text: "\(subject) doubles \(others)")
         }

@@ -5,7 +5,8 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// A diamond of scheduled jobs whose tasks sometimes fail, with redeployments, triggers, retries and far clock jumps.
+/// A diamond of scheduled jobs whose tasks sometimes fail, with redeployments, triggers, retries, cancellations,
+/// repeated alerts and far clock jumps.
 struct JobWorkload: Workload {
     private static let stack = "jobs"
     private static let graph = ["a": "", "b": "a", "c": "a", "d": "b,c"]
@@ -35,6 +36,15 @@ struct JobWorkload: Workload {
             world.nodes[manager].skew += nanoseconds
             jump = (manager, nanoseconds)
         case 5, 6: correctClock(in: &world)
+        case 7:
+            var command = JobCommand(.cancel, serviceIDs: [service.id])
+            command.cancelsAll = world.below(3) == 0
+            if let request = try? command.request() { try world.ask(manager, .other, request) }
+        case 8, 9:
+            var command = JobCommand(.alert, serviceIDs: [jobs[0].service.id])
+            let body: JSONValue = ["alerts": [alert(in: &world), alert(in: &world)]]
+            command.alerts = try? Alert.list(inNotification: Array(body.compact.utf8))
+            if let request = try? command.request() { try world.ask(manager, .other, request) }
         default: break
         }
     }
@@ -72,6 +82,17 @@ struct JobWorkload: Workload {
         Self.graph.keys.sorted().compactMap { store.services.named("\(Self.stack)_\($0)").flatMap(ScheduledJob.init) }
     }
 
+    /// One of six firings or its resolution, so that reports repeat and come out of order.
+    private func alert(in world: inout World) -> JSONValue {
+        let hour: String = "2026-01-01T0\(world.below(2))"
+        let status: String = world.below(4) == 0 ? "resolved" : "firing"
+        let name: String = "alert\(world.below(3))"
+        return [
+            "status": .string(status), "labels": ["alertname": .string(name)],
+            "startsAt": .string(hour + ":00:00Z"), "endsAt": .string(hour + ":30:00Z"),
+        ]
+    }
+
     /// In any order, as Docker's client does.
     private func createOne(in world: inout World, through manager: Int) throws(Violation) {
         let store = world.checker.truth
@@ -82,6 +103,7 @@ struct JobWorkload: Workload {
         let (key, parents) = missing[world.below(missing.count)]
         var options = parents.isEmpty ? ["schedule": "@every 2s"] : ["after": parents]
         options["overlap"] = OverlapPolicy.allCases[world.below(3)].rawValue
+        if parents.isEmpty, options["overlap"] != "replace" { options["alerts"] = "true" }
         options["history"] = world.below(2) == 0 ? "4" : "20"
         options["timeout"] = world.below(2) == 0 ? "4s" : "off"
         var spec = ServiceSpec(name: "\(Self.stack)_\(key)", labels: [StackLabel.namespace: Self.stack])

@@ -1,5 +1,6 @@
 import Admission
 package import Store
+import SwarmCore
 package import SwarmModel
 
 extension ControlRequest {
@@ -15,7 +16,7 @@ extension ControlRequest {
                 .requiredFeatures(replacing: store.services[id]?.spec, in: store) ?? []
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
-        case .resource(let request): [request.feature]
+        case .resource(let request): [JobCommand(self)?.feature ?? request.feature]
         default: []
         }
     }
@@ -35,6 +36,7 @@ extension ResourceRequest {
 
     fileprivate var feature: Feature {
         let kind: String = kind.lowercased()
+        if ["token", "certificate-role", "identity-provider"].contains(kind), grantsAlerter { return .alerterRole }
         if kind == "edge" || kind.hasPrefix("edge-") { return Feature("the edge", level: .teams) }
         if kind == StackPolicy.kind, policy?.allowed?.contains(.edgeRoute) == true {
             return Feature("the rule \(AdmissionRule.edgeRoute.rawValue)", level: .teams)
@@ -62,12 +64,40 @@ extension ResourceRequest {
         return Feature(subject, level: Self.securityKinds.contains(kind) ? .security : .extensions)
     }
 
+    private var grantsAlerter: Bool {
+        switch self {
+        case .create(let spec), .update(_, _, let spec):
+            (try? spec.payload.decode(GrantedRoles.self).value.all.contains(.alerter)) == true
+        case .remove: false
+        }
+    }
+
     private var policy: StackPolicy? {
         switch self {
         case .create(let spec), .update(_, _, let spec): try? spec.payload(as: StackPolicy.self)
         case .remove: nil
         }
     }
+}
+
+/// The roles in a token, a certificate's entry or an identity provider, whose own types are in `DockerAPI`.
+private struct GrantedRoles: Codable {
+    struct Rule: Codable {
+        var role: Role
+
+        enum CodingKeys: String, CodingKey { case role = "Role" }
+    }
+
+    var role: Role?
+    var rules: [Rule]?
+
+    var all: [Role] { role.map { [$0] } ?? rules?.map(\.role) ?? [] }
+
+    enum CodingKeys: String, CodingKey { case role, rules = "Rules" }
+}
+
+extension Feature {
+    fileprivate static var alerterRole: Feature { Feature("the role alerter", level: .operations) }
 }
 
 extension ServiceSpec {
@@ -86,6 +116,7 @@ extension ServiceSpec {
             if key == AllowRule.label, labels?[key]?.contains("@") == true {
                 return Feature("a peer in the label \(key)", level: .automation)
             }
+            if key == ServiceOptionTable.prefix + "api.role", options.apiRole == .alerter { return .alerterRole }
             return ServiceOptionTable.row(label: key).map { Feature("the label \(key)", level: $0.level) }
         }
     }

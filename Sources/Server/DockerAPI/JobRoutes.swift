@@ -1,5 +1,6 @@
 import EngineHTTP
 import Jobs
+import NIOCore
 import NIOHTTP1
 import Store
 import SwarmCore
@@ -37,6 +38,32 @@ struct JobRoutes: Sendable {
         router.on(.POST, "/swarmd/services/{id}/retry", access: .deployer, stacks: .filtered) { request in
             try await submit(.retry, request, run: try Self.number("run", in: request))
         }
+        router.on(.POST, "/swarmd/services/{id}/cancel", access: .deployer, stacks: .filtered) { request in
+            var command = JobCommand(.cancel, serviceIDs: [try await serviceID(in: request)])
+            (command.run, command.cancelsAll) = (try Self.number("run", in: request), request.flag("all"))
+            guard command.run == nil || command.cancelsAll != true else {
+                throw SwarmError(.invalidArgument, "run and all cannot be used together: choose one")
+            }
+            return try EngineRoutes.json(AffectedRuns(numbers: await runs(affectedBy: command, request)))
+        }
+        router.on(.POST, "/swarmd/services/{id}/alert", access: .alert, stacks: .filtered) { request in
+            var command = JobCommand(.alert, serviceIDs: [try await serviceID(in: request)])
+            let body: ByteBuffer = try await request.body.collect(upTo: Alert.maximumNotificationBytes)
+            command.alerts = try Alert.list(inNotification: Array(body.readableBytesView))
+            return try EngineRoutes.json(AffectedRuns(numbers: await runs(affectedBy: command, request)))
+        }
+    }
+
+    private func serviceID(in request: Request) async throws -> ObjectID {
+        try Visibility(request.principal, await node.read()).service(request.capture("id")).id
+    }
+
+    private func runs(affectedBy command: JobCommand, _ request: Request) async throws -> [UInt64] {
+        guard case .created(let list, let warnings) = try await node.submit(command.request(), as: request.principal)
+        else { throw SwarmError(.internal, "the leader did not name the runs") }
+        // Alertmanager retries after a status of 5xx, and not after 429.
+        if let overflow = warnings.first { throw SwarmError(.unavailable, overflow) }
+        return list.split(separator: ",").compactMap { UInt64($0) }
     }
 
     private func submit(
@@ -45,9 +72,9 @@ struct JobRoutes: Sendable {
         let visible = Visibility(request.principal, try await node.read())
         let ids = try ([request.capture("id")] + others).map { try visible.service($0).id }
         let command = JobCommand(action, serviceIDs: ids, run: run)
-        guard case .created(let text, _) = try await node.submit(command.request(), as: request.principal),
-            let number = UInt64(text)
-        else { return Response(.internalServerError) }
+        guard let number = try await runs(affectedBy: command, request).first else {
+            return Response(.internalServerError)
+        }
         return try EngineRoutes.json(QueuedRun(number: number))
     }
 

@@ -1,7 +1,7 @@
 import NIOHTTP1
 package import SwarmModel
 
-/// The right that a route, or a part of its work, needs. Each role has the rights of the roles below it.
+/// The right that a route, or a part of its work, needs.
 package enum AccessLevel: Sendable, CaseIterable {
     /// Every client that can connect.
     case open
@@ -11,6 +11,8 @@ package enum AccessLevel: Sendable, CaseIterable {
     /// Reading environment values, the data of configs, and the options of log and volume drivers.
     case environment
     case deployer
+    /// Sending alerts to the jobs that accept them.
+    case alert
     /// Building images, which runs the Dockerfile's commands on the node.
     case build
     /// Running commands in containers, and reading or writing their files.
@@ -18,12 +20,12 @@ package enum AccessLevel: Sendable, CaseIterable {
     case `operator`
     case admin
 
-    /// The least role that has the right.
+    /// This role and those above it have the right. An alerter has only ``alert``.
     package var requiredRole: Role? {
         switch self {
         case .open: nil
         case .viewer: .viewer
-        case .logs, .environment, .deployer, .build: .deployer
+        case .logs, .environment, .deployer, .alert, .build: .deployer
         case .exec, .operator: .operator
         case .admin: .admin
         }
@@ -37,6 +39,7 @@ package enum AccessLevel: Sendable, CaseIterable {
         case .logs: "logs"
         case .environment: "environment"
         case .deployer: "deploy"
+        case .alert: "alert"
         case .build: "build"
         case .exec: "exec"
         case .operator: "operate"
@@ -46,10 +49,11 @@ package enum AccessLevel: Sendable, CaseIterable {
 
     /// Throws status 403 if the principal's role is too low for `operation`.
     fileprivate func check(_ principal: Principal, operation: @autoclosure () -> String) throws(APIError) {
-        guard let required = requiredRole, principal.role < required else { return }
+        guard let required = requiredRole, !principal.has(self) else { return }
+        let roles: String = required.rawValue + (self == .alert ? " or alerter" : "")
         throw APIError(
             .forbidden,
-            "permission denied: \(operation()) needs the right \"\(right)\" (role \(required.rawValue)), and "
+            "permission denied: \(operation()) needs the right \"\(right)\" (role \(roles)), and "
                 + "\(principal) has the role \(principal.role.rawValue)")
     }
 }
@@ -65,7 +69,10 @@ package enum StackScope: Sendable {
 }
 
 extension Principal {
-    package func has(_ right: AccessLevel) -> Bool { right.requiredRole.map { role >= $0 } ?? true }
+    package func has(_ right: AccessLevel) -> Bool {
+        if role == .alerter, right == .alert { return true }
+        return right.requiredRole.map { role >= $0 } ?? true
+    }
 
     /// Throws status 403 if the principal is limited to some stacks.
     fileprivate func checkAllStacks(operation: @autoclosure () -> String) throws(APIError) {

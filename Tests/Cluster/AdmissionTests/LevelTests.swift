@@ -131,6 +131,7 @@ import Testing
         }
         #expect(refusals("viewer", "shop") == [] && refusals("deployer", "shop") == [])
         #expect(refusals("viewer", nil) == [.apiGrant] && refusals("viewer", "shop,bank") == [.apiGrant])
+        #expect(refusals("alerter", "shop") == [] && refusals("alerter", nil) == [.apiGrant, .apiRole])
         #expect(refusals("operator", "shop") == [.apiGrant, .apiRole])
         #expect(refusals("admin", nil, as: Principal(.daemon, role: .operator)) == [.apiGrant])
         #expect(refusals("admin", nil, as: TestSwarm.admin) == [])

@@ -20,7 +20,7 @@ import Testing
         for route in routes {
             let path = route.pattern.replacing(/\{[^}]*\}/, with: "x")
             let (status, body) = await api.call(route.method, path)
-            if let required = route.access.requiredRole, role < required {
+            if let required = route.access.requiredRole, role < required, (role, route.access) != (.alerter, .alert) {
                 #expect(status == 403, "\(route.pattern)")
                 #expect(body.contains("\(route.pattern) needs the right") && body.contains("role \(required)"))
             } else {

@@ -73,7 +73,8 @@ enum DaemonRouter {
     }
 
     private static func check(_ route: Router.Declaration, of router: Router, for principal: Principal) async {
-        let isTooLow = route.access.requiredRole.map { principal.role < $0 } ?? false
+        let isWebhook: Bool = principal.role == .alerter && route.pattern == "/swarmd/services/{id}/alert"
+        let isTooLow = route.access.requiredRole.map { principal.role < $0 && !isWebhook } ?? false
         guard isTooLow || principal.stacks != nil && route.stacks == .refused && route.access != .open else {
             // The handler is not run: it might leave the swarm.
             #expect(throws: Never.self, "\(route.pattern)") { try route.check(principal) }

@@ -7,6 +7,8 @@ package struct JobReport: Sendable, Equatable, Codable {
         package var number: UInt64
         package var scheduledAt: Timestamp
         package var trigger: String
+        /// The name of the alert that is the run's input.
+        package var alert: String?
         package var state: String
         package var startedAt: Timestamp?
         package var endedAt: Timestamp?
@@ -19,6 +21,7 @@ package struct JobReport: Sendable, Equatable, Codable {
             case number = "Number"
             case scheduledAt = "ScheduledAt"
             case trigger = "Trigger"
+            case alert = "Alert"
             case state = "State"
             case startedAt = "StartedAt"
             case endedAt = "EndedAt"
@@ -34,6 +37,8 @@ package struct JobReport: Sendable, Equatable, Codable {
     package var schedule: String?
     package var timeZone: String
     package var after: [String]
+    /// Nil unless it does.
+    package var acceptsAlerts: Bool?
     package var overlap: String
     package var isSuspended: Bool
     package var nextRun: Timestamp?
@@ -47,6 +52,7 @@ package struct JobReport: Sendable, Equatable, Codable {
         (serviceID, name, stack) = (job.service.id, spec.name, spec.labels?[StackLabel.namespace])
         (schedule, timeZone, after) = (options.cronSchedule, options.cronTimezone, spec.parentJobNames)
         (overlap, isSuspended, nextRun) = (options.cronOverlap.rawValue, options.cronSuspend, job.nextRun)
+        acceptsAlerts = options.cronAlerts ? true : nil
         problem = after.compactMap { JobSpecCheck.problem(withParent: $0, findService($0)?.spec) }.first
         if schedule != nil, !isSuspended, nextRun == nil {
             problem = "its time always falls into the hour that \(timeZone) skips. Choose another time"
@@ -58,8 +64,8 @@ package struct JobReport: Sendable, Equatable, Codable {
         runs = job.log.runs.reversed().filter { $0.finishOrder ?? .max > shown }.map { run in
             Run(
                 number: run.number, scheduledAt: run.scheduledAt, trigger: run.trigger.rawValue,
-                state: run.state.rawValue, startedAt: run.startedAt, endedAt: run.endedAt, reason: run.reason,
-                missedSince: run.missedSince, tasks: byRun[run.number]?.map(\.id) ?? [])
+                alert: run.alert?.name, state: run.state.rawValue, startedAt: run.startedAt, endedAt: run.endedAt,
+                reason: run.reason, missedSince: run.missedSince, tasks: byRun[run.number]?.map(\.id) ?? [])
         }
     }
 
@@ -70,12 +76,22 @@ package struct JobReport: Sendable, Equatable, Codable {
         case schedule = "Schedule"
         case timeZone = "TimeZone"
         case after = "After"
+        case acceptsAlerts = "Alerts"
         case overlap = "Overlap"
         case isSuspended = "Suspended"
         case nextRun = "NextRun"
         case problem = "Problem"
         case runs = "Runs"
     }
+}
+
+/// The runs that a notification has queued, or that a request has cancelled.
+package struct AffectedRuns: Sendable, Codable {
+    package var numbers: [UInt64]
+
+    package init(numbers: [UInt64]) { self.numbers = numbers }
+
+    enum CodingKeys: String, CodingKey { case numbers = "Numbers" }
 }
 
 /// The answer to a trigger or a retry.

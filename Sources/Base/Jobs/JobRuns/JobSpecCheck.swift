@@ -18,7 +18,13 @@ package enum JobSpecCheck {
                 "\(first) cannot be used: service \(spec.name) is not a job. Use the mode replicated-job or global-job")
         }
         guard spec.isScheduledJob else {
-            throw invalid("\(first) has no effect by itself: set \(prefix)schedule or \(prefix)after, or remove it")
+            throw invalid(
+                "\(first) has no effect by itself: set \(prefix)schedule, \(prefix)after or \(prefix)alerts=true, "
+                    + "or remove it")
+        }
+        guard !options.cronAlerts || options.cronOverlap != .replace else {
+            throw invalid(
+                value: "replace", of: "overlap", "each alert would stop the run of the one before. Use forbid or allow")
         }
         guard spec.isGlobal || spec.maxConcurrent > 0 && spec.totalCompletions > 0 else {
             throw invalid(
@@ -64,7 +70,7 @@ package enum JobSpecCheck {
         guard let spec else { return "its parent \(name) does not exist. Create that job, or correct the name" }
         guard !spec.isScheduledJob else { return nil }
         return spec.isJob
-            ? "its parent \(name) is not scheduled. Give that job a cron.schedule or cron.after"
+            ? "its parent \(name) is not scheduled. Give that job cron.schedule, cron.after or cron.alerts"
             : "its parent \(name) is not a job. Name a scheduled job"
     }
 

@@ -37,7 +37,11 @@ struct ParentRuns {
         }
         job.log.seenOfParents = seen
         for instant in instants.sorted() { decide(instant, of: &job, at: now) }
-        for run in job.log.runs(.waiting).filter(\.lacksParents).dropLast(RunLog.maximumWaiting) {
+        let waiting: [JobRun] = job.log.runs(.waiting)
+        for run in waiting.filter({ $0.trigger == .parents && $0.alert != nil }).dropLast(RunLog.maximumWaitingAlerts) {
+            job.log.finish(run.number, as: .skipped, "more than \(RunLog.maximumWaitingAlerts) alerts waited", at: now)
+        }
+        for run in waiting.filter({ $0.lacksParents && $0.alert == nil }).dropLast(RunLog.maximumWaiting) {
             let reason = "more than \(RunLog.maximumWaiting) runs waited for their parents"
             job.log.finish(run.number, as: .skipped, reason, at: now)
         }
@@ -45,11 +49,13 @@ struct ParentRuns {
 
     private mutating func decide(_ instant: Timestamp, of job: inout ScheduledJob, at now: Timestamp) {
         let existing = job.log.run(scheduledAt: instant)
-        guard existing?.lacksParents != false else { return }
+        guard existing?.lacksParents != false, existing?.state != .cancelled else { return }
         var (succeeded, pending): ([String], [String]) = ([], [])
         var obstacle = job.options.cronAfter.isEmpty ? "cron.after was removed" : nil
         var isAbsent = false
+        var alert: AlertInput? = existing?.alert
         for name in job.service.spec.parentJobNames {
+            if alert == nil { alert = find(name)?.log.run(scheduledAt: instant)?.alert }
             let isKnown = existing?.succeededParents?.contains(name.lowercased()) == true
             switch isKnown ? .succeeded : outlook(of: name, for: instant, depth: 0) {
             case .succeeded: succeeded.append(name.lowercased())
@@ -63,7 +69,7 @@ struct ParentRuns {
         let isOpen = existing?.state == .waiting
         // A skipped run gets a successor once a parent's retry has removed the obstacle.
         let needsRun = existing == nil || !isOpen && obstacle == nil
-        let number = needsRun ? job.log.add(.parents, scheduledAt: instant) : existing?.number ?? 0
+        let number = needsRun ? job.log.add(.parents, scheduledAt: instant, alert: alert) : existing?.number ?? 0
         job.log.change(number) { $0.succeededParents = obstacle == nil && pending.isEmpty ? nil : succeeded }
         guard needsRun || isOpen else { return }
         if let obstacle { return job.log.finish(number, as: .skipped, obstacle, at: now) }

@@ -4,6 +4,8 @@ package import SwarmCore
 package struct RunLog: Sendable, Equatable, Codable {
     /// Runs that wait for their parents, and again runs on request that wait for their turn.
     package static let maximumWaiting = 10
+    /// Runs that wait with an alert.
+    package static let maximumWaitingAlerts = 100
 
     /// By number.
     package private(set) var runs: [JobRun] = []
@@ -18,6 +20,8 @@ package struct RunLog: Sendable, Equatable, Codable {
     var seenOfParents: [String: UInt64] = [:]
     /// Every version of the service above this index has the present specification.
     var specIndex: UInt64 = 0
+    /// Nil before the first alert.
+    var firings: FiringHistory?
 
     init(lastNumber: UInt64, at now: Timestamp) { (self.lastNumber, cursor) = (lastNumber, ScheduleCursor(at: now)) }
 
@@ -35,9 +39,9 @@ package struct RunLog: Sendable, Equatable, Codable {
     }
 
     /// Returns the number of the new run, which waits.
-    mutating func add(_ trigger: JobRun.Trigger, scheduledAt: Timestamp) -> UInt64 {
+    mutating func add(_ trigger: JobRun.Trigger, scheduledAt: Timestamp, alert: AlertInput? = nil) -> UInt64 {
         lastNumber += 1
-        runs.append(JobRun(number: lastNumber, scheduledAt: scheduledAt, trigger: trigger))
+        runs.append(JobRun(number: lastNumber, scheduledAt: scheduledAt, trigger: trigger, alert: alert))
         return lastNumber
     }
 
@@ -67,5 +71,6 @@ package struct RunLog: Sendable, Equatable, Codable {
         case zone = "Zone"
         case seenOfParents = "SeenOfParents"
         case specIndex = "SpecIndex"
+        case firings = "Firings"
     }
 }

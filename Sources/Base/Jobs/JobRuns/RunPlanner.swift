@@ -76,7 +76,9 @@ package struct RunPlanner {
             job.service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: run.number), lastExecution: now)
         }
         guard let active = job.log.runs(.running).first?.number else { return }
-        let queued = readyRuns.filter { !$0.trigger.isRequested }.sorted { $0.scheduledAt < $1.scheduledAt }
+        // Each alert is different work, so a later run cannot stand in for its run.
+        let queued = readyRuns.filter { !$0.trigger.isRequested && $0.alert == nil }
+            .sorted { $0.scheduledAt < $1.scheduledAt }
         for run in queued.dropLast() { finish(run, .skipped, "run \(active) was still active") }
         for run in readyRuns { job.log.change(run.number) { $0.reason = "run \(active) is still active" } }
     }

@@ -31,7 +31,7 @@ package struct ScheduledJob: Sendable {
         return limit == 0 ? Self.defaultRetries : min(limit, Self.maximumRetries)
     }
 
-    /// Nil for a job that its parents start.
+    /// Nil for a job that only its parents or alerts start.
     var schedule: Schedule? { options.cronSchedule.flatMap { try? Schedule($0, in: log.zone ?? .utc) } }
 
     package var nextRun: Timestamp? { options.cronSuspend ? nil : schedule.flatMap(log.cursor.next(of:)) }

@@ -32,8 +32,10 @@ package struct JobParent: Sendable, Equatable, LosslessStringConvertible {
 }
 
 extension ServiceSpec {
-    /// Whether this is a job that a schedule or its parents start, and not a deployment.
-    package var isScheduledJob: Bool { isJob && (options.cronSchedule != nil || !options.cronAfter.isEmpty) }
+    /// Whether this is a job that a schedule, its parents or alerts start, and not a deployment.
+    package var isScheduledJob: Bool {
+        isJob && (options.cronSchedule != nil || !options.cronAfter.isEmpty || options.cronAlerts)
+    }
 
     /// The full names of the jobs in `cron.after`.
     package var parentJobNames: [String] {

@@ -174,7 +174,7 @@ package struct ServiceOptionTable: Sendable {
     package let apiRole = ServiceOption<Role?>(
         "api.role", .optional(.choice()), default: nil, since: .security,
         scope: .protection("its API socket now has the role admin"), replacesTasks: true,
-        help: "Role of the tasks on a mounted API socket: viewer, deployer, operator or admin (default admin)")
+        help: "Role of the tasks on a mounted API socket: viewer, deployer, operator, admin or alerter (default admin)")
 
     package let apiStacks = ServiceOption<[String]>(
         "api.stacks", .stackNames, default: [], since: .security,
@@ -216,6 +216,10 @@ package struct ServiceOptionTable: Sendable {
         "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], since: .automation,
         scope: .policy,
         help: "Run the job when all of these jobs have succeeded for the same scheduled time")
+
+    package let cronAlerts = ServiceOption(
+        "cron.alerts", .bool, default: false, since: .operations, scope: .policy,
+        help: "Run the job once for each firing alert that Alertmanager sends to it")
 
     package let cronOverlap = ServiceOption<OverlapPolicy>(
         "cron.overlap", .choice(), default: .forbid, since: .automation, scope: .policy,

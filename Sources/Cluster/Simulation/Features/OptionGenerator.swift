@@ -64,6 +64,7 @@ package struct OptionGenerator: Sendable {
         "cron.schedule": .init("@every 3s"),
         "cron.timezone": .init("UTC", needs: schedule),
         "cron.after": .init("OTHER"),
+        "cron.alerts": .init("true", needs: schedule),
         "cron.overlap": .init("allow", "replace", needs: schedule),
         "cron.deadline": .init("2s", needs: schedule),
         "cron.timeout": .init("4s", needs: schedule),

@@ -1,4 +1,4 @@
-import Jobs
+package import Jobs
 import Store
 package import SwarmCore
 package import SwarmModel
@@ -8,6 +8,8 @@ package struct JobCommand: ResourcePayload {
     package enum Action: String, Sendable, Codable {
         case trigger
         case retry
+        case cancel
+        case alert
         /// Takes the time zone rules that come with the request, if they are newer.
         case refreshZone = "refresh-zone"
     }
@@ -17,8 +19,10 @@ package struct JobCommand: ResourcePayload {
 
     package var action: Action
     package var serviceIDs: [ObjectID]
-    /// The run to retry; nil for the last that failed.
+    /// The run to retry or cancel; nil lets `JobEdit` choose.
     package var run: UInt64?
+    package var cancelsAll: Bool?
+    package var alerts: [Alert]?
 
     package init(_ action: Action, serviceIDs: [ObjectID], run: UInt64? = nil) {
         (self.action, self.serviceIDs, self.run) = (action, serviceIDs, run)
@@ -38,6 +42,15 @@ package struct JobCommand: ResourcePayload {
         }
     }
 
+    /// Set if an older manager could not read the runs that the command writes.
+    var feature: Feature? {
+        switch action {
+        case .cancel: Feature("cancelling a run", level: .operations)
+        case .alert: Feature("running a job on an alert", level: .operations)
+        case .trigger, .retry, .refreshZone: nil
+        }
+    }
+
     package func request() throws(SwarmError) -> ControlRequest {
         .resource(.create(try CustomResourceSpec(name: action.rawValue, self)))
     }
@@ -45,7 +58,7 @@ package struct JobCommand: ResourcePayload {
     package static func notScheduled(_ name: String) -> SwarmError {
         SwarmError(
             .invalidArgument,
-            "service \(name) is not a scheduled job: that is a job with the label \(JobSpecCheck.prefix)schedule or "
-                + "\(JobSpecCheck.prefix)after")
+            "service \(name) is not a scheduled job: that is a job with the label \(JobSpecCheck.prefix)schedule, "
+                + "\(JobSpecCheck.prefix)after or \(JobSpecCheck.prefix)alerts")
     }
 }

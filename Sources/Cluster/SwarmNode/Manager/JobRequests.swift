@@ -11,31 +11,52 @@ struct JobRequests {
 
     private var edit: JobEdit { JobEdit(at: time, index: store.index, zone: principal.timeZone) }
 
-    /// Returns nil unless the request is a ``JobCommand``. The response names the first job's new run.
+    /// Returns nil unless the request is a ``JobCommand``. The response lists the first job's affected runs, with
+    /// commas between them. It has a warning if alerts must be sent again.
     func outcome(of request: ControlRequest) throws(SwarmError) -> RequestHandler.Outcome? {
         guard case .resource(.create(let spec)) = request, spec.kind == JobCommand.kind else { return nil }
         let command = try spec.payload(as: JobCommand.self)
         try command.validate()
+        if let feature = command.feature { try store.require(feature) }
         var jobs = try command.serviceIDs.map { id throws(SwarmError) in
             guard let service = visible(store.services[id]) else {
                 throw SwarmError(.notFound, "service \(id) not found")
             }
-            guard let job = ScheduledJob(service) else { throw JobCommand.notScheduled(service.spec.name) }
+            guard let job = ScheduledJob(service) else {
+                let name: String = service.spec.name
+                throw command.action == .alert ? JobEdit.acceptsNoAlerts(name) : JobCommand.notScheduled(name)
+            }
             return job
         }
-        var numbers: [UInt64] = []
+        var (numbers, warnings): ([UInt64], [String]) = ([], [])
         switch command.action {
-        case .trigger: numbers = try edit.trigger(&jobs)
+        case .trigger: numbers = Array(try edit.trigger(&jobs).prefix(1))
         case .retry: for index in jobs.indices { numbers.append(try edit.retry(&jobs[index], run: command.run)) }
+        case .cancel where command.cancelsAll == true: numbers = edit.cancelAll(of: &jobs[0])
+        case .cancel: numbers = [try edit.cancel(&jobs[0], run: command.run)]
+        case .alert:
+            let before: RunLog = jobs[0].log
+            let received = try edit.receive(command.alerts ?? [], for: &jobs[0])
+            numbers = received.numbers
+            if received.deferred > 0 {
+                warnings.append(
+                    "job \(jobs[0].name) has no room for \(received.deferred) of the alerts: "
+                        + "\(RunLog.maximumWaitingAlerts) are waiting already. Send the notification again later")
+            }
+            if jobs[0].log == before { jobs = [] }
         case .refreshZone:
             jobs = jobs.compactMap { job in
                 var job = job
                 return edit.refreshZone(of: &job) ? job : nil
             }
         }
+        var actions: [StoreAction] = try jobs.map { job throws(SwarmError) in .update(.service(try job.packed())) }
+        if let level = command.feature?.level, let record = try store.recordingUse(of: level) {
+            actions.insert(record, at: 0)
+        }
+        let list: String = numbers.map { String($0) }.joined(separator: ",")
         return RequestHandler.Outcome(
-            actions: try jobs.map { job throws(SwarmError) in .update(.service(try job.packed())) },
-            response: numbers.first.map { .created(String($0)) } ?? .done)
+            actions: actions, response: command.action == .refreshZone ? .done : .created(list, warnings: warnings))
     }
 
     /// Completes the creation, update or rollback of a service with what it means for the service's runs.

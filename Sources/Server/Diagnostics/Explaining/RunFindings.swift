@@ -35,18 +35,19 @@ struct RunFindings {
         guard let run = job.log.lastFinished, run.state != .succeeded,
             job.log.run(scheduledAt: run.scheduledAt)?.number == run.number
         else { return nil }
-        let isProblem = run.state == .failed || run.state == .missed || run.lacksParents
+        let isHeldUp: Bool = run.lacksParents && run.state != .cancelled
+        let isProblem = run.state == .failed || run.state == .missed || isHeldUp
         let verb = run.state == .failed ? "failed" : "was \(run.state.rawValue)"
         let when = run.endedAt.map { " " + context.ago($0) } ?? ""
         var finding = context.finding(
             isProblem ? .problem : .info, .runs, "run-\(run.state.rawValue)",
-            "run \(run.number) \(verb)\(when): \(run.reason ?? "")")
-        if run.lacksParents {
+            "run \(run.number) \(verb)\(when)" + (run.reason.map { ": " + $0 } ?? ""))
+        if isHeldUp {
             finding.remedies = [
                 "Retry a parent that failed with `swarmctl service retry`, or run one with `swarmctl service trigger`. "
                     + "This job then follows."
             ]
-        } else if isProblem {
+        } else if isProblem || run.state == .cancelled {
             finding.remedies = ["Run it again with `swarmctl service retry \(name)`."]
             if run.state == .failed {
                 finding.remedies.insert(
@@ -73,6 +74,8 @@ struct RunFindings {
             let message = "the next run is due at \(time), in \(context.left(until: max(time, context.now)))"
             finding = context.finding(.info, .runs, "next-run", message)
             (finding.until, finding.remedies) = (time, ["Run it now with `swarmctl service trigger \(name)`."])
+        } else if job.options.cronAlerts, job.options.cronAfter.isEmpty {
+            finding = context.finding(.info, .runs, "on-alerts", "the job runs for each firing alert that it receives")
         } else {
             guard problem == nil else { return nil }
             let parents = job.service.spec.parentJobNames.joined(separator: ", ")

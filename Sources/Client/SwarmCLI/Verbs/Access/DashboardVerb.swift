@@ -8,7 +8,7 @@ enum DashboardVerb {
     private static let tokens = "/swarmd/tokens"
     private static let namePrefix = "dashboard-link-"
     private static let (defaultRole, defaultLifetime) = ("admin", "12h")
-    private static let roles: [String] = Role.allCases.map(\.rawValue)
+    private static let roles: [String] = Role.allCases.filter { $0 >= .viewer }.map(\.rawValue)
 
     static let command = Command(
         "dashboard", "Print a link that signs in to the daemon's dashboard",

@@ -13,7 +13,7 @@ extension RoleGrant {
 
     init(_ invocation: Invocation) throws(CommandFailure) {
         guard let role = invocation.flag("role") else {
-            throw CommandFailure("--role is required: viewer, deployer, operator or admin")
+            throw CommandFailure("--role is required: viewer, deployer, operator, admin or alerter")
         }
         self.init(name: invocation.arguments[0], role: role, invocation)
     }

@@ -3,7 +3,7 @@ import SwarmClient
 import SwarmCore
 import SwarmModel
 
-/// `swarmctl service runs`, `trigger` and `retry`.
+/// `swarmctl service runs`, `trigger`, `retry` and `cancel`.
 enum JobVerbs {
     private static let pollInterval: Duration = .milliseconds(250)
     private static let wait = Flag("wait", .bool, "Wait for the run to end, and fail unless it succeeds")
@@ -40,10 +40,29 @@ enum JobVerbs {
     static let retry = Command(
         "retry", "Retry a failed run of a scheduled job, and then the jobs that it held up", usage: "[OPTIONS] SERVICE",
         arguments: .exactly(1),
-        flags: [Flag("run", .string, "Number of the run (default: the last one that failed or was missed)"), wait]
+        flags: [Flag("run", .string, "Number of the run (default: the last failed, missed or cancelled one)"), wait]
     ) { invocation in
         let service = try await invocation.client.service(invocation.arguments[0])
         try await queue("retry", [service], invocation.flag("run").map { ["run": $0] } ?? [:], invocation)
+    }
+
+    static let cancel = Command(
+        "cancel", "Cancel a run of a scheduled job, and skip the jobs that follow it", usage: "[OPTIONS] SERVICE",
+        arguments: .exactly(1),
+        flags: [
+            Flag("all", .bool, "Cancel every run that is active or waiting"),
+            Flag("run", .string, "Number of the run (default: the active one)"),
+        ]
+    ) { invocation in
+        let service = try await invocation.client.service(invocation.arguments[0])
+        var query: Query = invocation.isOn("all") ? ["all": "1"] : [:]
+        if let run = invocation.flag("run") { query.append("run", run) }
+        let answer = try await request(needing: "cancelling runs") { () throws(SwarmError) in
+            try await invocation.client.bytes(.post, "/swarmd/services/\(service.id)/cancel", query)
+        }
+        let numbers: [Int64] = try JSONValue(parsing: answer)["Numbers"]?.elements.compactMap(\.integer) ?? []
+        for number in numbers { invocation.console.print("\(service.spec.name): run \(number) cancelled") }
+        if numbers.isEmpty { invocation.console.print("\(service.spec.name): no run is active or waiting") }
     }
 
     private static func queue(
@@ -114,10 +133,12 @@ enum JobVerbs {
         try await request { () throws(SwarmError) in try await client.get("/swarmd/services/\(service.id)/runs") }
     }
 
-    private static func request<Answer>(_ send: () async throws(SwarmError) -> Answer) async throws -> Answer {
+    private static func request<Answer>(
+        needing feature: String = "scheduled jobs", _ send: () async throws(SwarmError) -> Answer
+    ) async throws -> Answer {
         do { return try await send() } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("this daemon does not support scheduled jobs: connect to a current release of swarmd")
+            throw CommandFailure("this daemon does not support \(feature): connect to a current release of swarmd")
         }
     }
 }
