@@ -10,6 +10,7 @@ package import SwarmModel
 ///
 /// A flag comes before `SWARMD_*` in the environment, that before `/etc/swarmd/swarmd.env`, that before the default.
 package struct DaemonConfiguration: Sendable, Equatable {
+    package var version: DaemonVersion = DaemonVersion(build: "")
     package var dataDirectory = "/var/lib/swarmd"
     package var runDirectory = "/run/swarmd"
     /// Where the API is served, as they were given.

@@ -1,7 +1,17 @@
-/// The output of `swarmd --version`. Scripts/package reads the package's version from it.
-package enum DaemonVersion {
-    /// `commit` is empty unless the program was packaged.
-    package static func line(commit: String) -> String {
-        "swarmd version \(MachineFacts.version), commit \(commit.isEmpty ? "unknown (not packaged)" : commit)"
+/// The daemon's version, which equals that of its package.
+package struct DaemonVersion: Sendable, Equatable {
+    private static let release: String = "0.1.0"
+
+    /// `gitTIME.COMMIT`, or empty unless the program was packaged.
+    private let build: String
+
+    package init(build: String) { self.build = build }
+
+    var text: String { build.isEmpty ? Self.release : "\(Self.release)+\(build)" }
+    var commit: String { String(build.drop { $0 != "." }.dropFirst()) }
+
+    /// The output of `swarmd --version`. Scripts/package reads the release from it.
+    package var line: String {
+        "swarmd version \(Self.release), commit \(commit.isEmpty ? "unknown (not packaged)" : commit)"
     }
 }

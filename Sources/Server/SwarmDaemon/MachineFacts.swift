@@ -9,11 +9,9 @@ import SwarmNode
 
 /// What this machine says about itself.
 enum MachineFacts {
-    static let version = "0.1.0"
-
     static func read(_ configuration: DaemonConfiguration) -> NodeFacts {
         var facts = NodeFacts()
-        facts.version = version
+        (facts.version, facts.gitCommit) = (configuration.version.text, configuration.version.commit)
         facts.hostname = text("/proc/sys/kernel/hostname")
         facts.kernelVersion = text("/proc/sys/kernel/osrelease")
         facts.operatingSystem = "Linux"

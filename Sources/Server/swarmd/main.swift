@@ -13,16 +13,18 @@ if arguments.contains("--help") || arguments.contains("-h") {
     print(SettingsHelp.usage)
     exit(0)
 }
+let version: DaemonVersion = DaemonVersion(build: unsafe String(cString: build_info_commit()))
 if arguments == ["--version"] {
-    print(DaemonVersion.line(commit: unsafe String(cString: build_info_commit())))
+    print(version.line)
     exit(0)
 }
 unsafe clinux_widen_heap_caches(CommandLine.unsafeArgv)
 // Containers read files that the daemon writes, so their modes must not depend on how it was started.
 umask(0o022)
 do {
-    let configuration = try DaemonConfiguration.load(
+    var configuration = try DaemonConfiguration.load(
         arguments: arguments, environment: ProcessInfo.processInfo.environment)
+    configuration.version = version
     let logger = ProcessLog.start(configuration)
     for warning in configuration.warnings { logger.warning("\(warning)") }
     PrometheusRegistry.bootstrap()

@@ -19,7 +19,7 @@ struct DaemonTracing: Sendable {
         }
         guard let url = settings.url else { return nil }
         let resource = [
-            "service.name": "swarmd", "service.version": MachineFacts.version,
+            "service.name": "swarmd", "service.version": configuration.version.text,
             "host.name": MachineFacts.read(configuration).hostname,
         ]
         let exporter = try SpanExporter(settings, url: url, resource: resource, logger: logger)
