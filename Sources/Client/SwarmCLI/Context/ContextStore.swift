@@ -85,7 +85,9 @@ package struct ContextStore: Sendable {
             key: path("key.pem"))
         security.usesSystemRoots = !context.skipsVerification
         let usesTLS = (context.skipsVerification || !context.tlsFiles.isEmpty) && !context.host.hasPrefix("unix:")
-        return try EngineHost(context.host, security: usesTLS ? security : nil)
+        var host: EngineHost = try EngineHost(context.host, security: usesTLS ? security : nil)
+        if context.usesSudo { host.configureSSH { ($0.usesSudo, $0.preference) = (true, .onlySwarmd) } }
+        return host
     }
 
     package func current() throws(SwarmError) -> Current? {

@@ -21,6 +21,12 @@ package struct DockerContext: Sendable, Equatable {
         set { metadata = metadata.setting("Description", to: newValue.isEmpty ? nil : .string(newValue)) }
     }
 
+    /// Whether swarmctl reaches the socket behind an ssh address through `sudo`. `node add` sets it.
+    package var usesSudo: Bool {
+        get { metadata["SwarmctlSudo"]?.isTrue ?? false }
+        set { metadata = metadata.setting("SwarmctlSudo", to: newValue ? .bool(true) : nil) }
+    }
+
     package init(name: String, host: String) { (self.name, self.host) = (name, host) }
 
     /// Reads a `meta.json`.

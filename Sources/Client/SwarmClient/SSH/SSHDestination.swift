@@ -3,9 +3,10 @@ package import SwarmCore
 /// The parts of `ssh://[user@]host[:port][/socket]`, and the `ssh` arguments that reach the daemon there.
 package struct SSHDestination: Sendable, Equatable {
     /// The daemon to reach on a host that has both.
-    package enum Preference: Sendable { case swarmd, docker }
+    package enum Preference: Sendable { case swarmd, docker, onlySwarmd }
 
     static let connectTimeoutSeconds = 30
+    static let noSudoMessage: String = "cannot become root"
 
     package private(set) var user: String?
     package private(set) var host: String
@@ -15,6 +16,10 @@ package struct SSHDestination: Sendable, Equatable {
     package var preference = Preference.swarmd
     /// Whether `ssh` may prompt for a password or to confirm a host key.
     package var allowsPrompts = true
+    /// Whether a user other than root runs the remote command through `sudo`.
+    package var usesSudo: Bool = false
+    /// More of ssh's `-o` options.
+    var options: [String] = []
 
     /// Parses the text after `ssh://`.
     package init(_ text: String) throws(SwarmError) {
@@ -64,18 +69,30 @@ package struct SSHDestination: Sendable, Equatable {
         socket = String(path)
     }
 
-    /// The arguments of `ssh`. The host follows `--`, so it is never read as an option.
-    package var arguments: [String] {
+    /// The arguments of `ssh`.
+    package var arguments: [String] { connectionArguments + [usesSudo ? Self.asRoot(remoteCommand) : remoteCommand] }
+
+    static func asRoot(_ command: String) -> String {
+        #"sh -c '[ "$(id -u)" = 0 ] && exec "$@"; sudo -n sh -c : </dev/null && exec sudo -n "$@"; "#
+            + "echo \(noSudoMessage) >&2; exit 1' sh \(command)"
+    }
+
+    /// The host follows `--`, so it is never read as an option.
+    var connectionArguments: [String] {
         var words = ["-T", "-o", "ConnectTimeout=\(Self.connectTimeoutSeconds)"]
         if !allowsPrompts { words += ["-o", "BatchMode=yes"] }
         if let user { words += ["-l", user] }
         if let port { words += ["-p", String(port)] }
-        return words + ["--", host, remoteCommand]
+        return words + options.flatMap { ["-o", $0] } + ["--", host]
     }
 
     /// Chooses by which client is installed, not by which daemon answers: while one daemon restarts, commands must
     /// not go to the other. The script runs in `sh`, because the login shell may be fish or csh.
     private var remoteCommand: String {
+        // The explicit address keeps root's own current context from leading elsewhere.
+        if preference == .onlySwarmd {
+            return "swarmctl --host \(socket.map { "unix://" + $0 } ?? EngineHost.standard) system dial-stdio"
+        }
         let (first, second) = preference == .swarmd ? ("swarmctl", "docker") : ("docker", "swarmctl")
         let words = (socket.map { "--host unix://\($0) " } ?? "") + "system dial-stdio"
         return "sh -c 'if command -v \(first) >/dev/null; then exec \(first) \(words); "

@@ -81,31 +81,37 @@ final class SSHRelay: Sendable {
         }
     }
 
-    private static func listen() throws(SwarmError) -> (listener: CInt, file: CInt) {
-        var reason = ""
+    /// A new directory for a socket, which other users cannot enter.
+    static func makePrivateDirectory() throws(SwarmError) -> String {
         // CI containers often have a read-only /tmp.
         for parent in ["/tmp", "/dev/shm"] {
             var template = Array("\(parent)/swarmctl-XXXXXX".utf8CString)
-            guard unsafe mkdtemp(&template) != nil else {
-                reason = unsafe String(cString: strerror(errno))
-                continue
-            }
-            let directory = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-            let path = directory + "/socket"
-            defer {
-                unsafe unlink(path)
-                unsafe rmdir(directory)
-            }
-            let listener = socket(AF_UNIX, socketType, 0)
-            let address = try? SocketAddress(unixDomainSocketPath: path)
-            let isBound = unsafe address?.withSockAddr { unsafe bind(listener, $0, socklen_t($1)) } == 0
-            if isBound, Glibc.listen(listener, SOMAXCONN) == 0 {
-                let file = unsafe open(path, pathOnly | O_CLOEXEC)
-                if file >= 0 { return (listener, file) }
-            }
-            reason = unsafe String(cString: strerror(errno))
-            close(listener)
+            guard unsafe mkdtemp(&template) != nil else { continue }
+            return String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
         }
-        throw SwarmError(.unavailable, "failed to create a socket for ssh in /tmp or /dev/shm: \(reason)")
+        throw socketFailure()
+    }
+
+    private static func listen() throws(SwarmError) -> (listener: CInt, file: CInt) {
+        let directory = try makePrivateDirectory()
+        let path = directory + "/socket"
+        defer {
+            unsafe unlink(path)
+            unsafe rmdir(directory)
+        }
+        let listener = socket(AF_UNIX, socketType, 0)
+        let address = try? SocketAddress(unixDomainSocketPath: path)
+        let isBound = unsafe address?.withSockAddr { unsafe bind(listener, $0, socklen_t($1)) } == 0
+        if isBound, Glibc.listen(listener, SOMAXCONN) == 0 {
+            let file = unsafe open(path, pathOnly | O_CLOEXEC)
+            if file >= 0 { return (listener, file) }
+        }
+        defer { close(listener) }
+        throw socketFailure()
+    }
+
+    private static func socketFailure() -> SwarmError {
+        let reason = unsafe String(cString: strerror(errno))
+        return SwarmError(.unavailable, "failed to create a socket for ssh in /tmp or /dev/shm: \(reason)")
     }
 }

@@ -5,7 +5,8 @@ package import SwarmModel
 /// `swarmctl node …`.
 enum NodeVerbs {
     static let command = Command(
-        "node", "Manage Swarm nodes", children: [demote, inspect, list, processes, promote, remove, update])
+        "node", "Manage Swarm nodes",
+        children: [NodeAdd.command, demote, inspect, list, processes, promote, remove, update])
 
     static let list = Command(
         "ls", "List nodes in the swarm", flags: [ListFlags.filter, ListFlags.format, ListFlags.quiet]

@@ -95,7 +95,7 @@ enum SwarmBackup {
         return count == 0 || start == magic
     }
 
-    private static func passphrase(_ invocation: Invocation) throws -> [UInt8] {
+    static func passphrase(_ invocation: Invocation) throws -> [UInt8] {
         guard let path = invocation.flag("passphrase-file"), !path.isEmpty else {
             throw CommandFailure("--passphrase-file is required: backups hold secrets and are always encrypted")
         }

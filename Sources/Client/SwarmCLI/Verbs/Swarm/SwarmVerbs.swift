@@ -9,7 +9,7 @@ enum SwarmVerbs {
         "swarm", "Manage Swarm",
         children: [
             SwarmBackup.backup, authority, SwarmFeatures.command, initialize, join, joinToken, leave,
-            SwarmBackup.restore, unlock, unlockKey, update,
+            SwarmBackup.restore, unlock, unlockKey, update, SwarmUpgrade.command,
         ])
 
     static let listenFlag = Flag(

@@ -27,7 +27,9 @@ final class ClusterDoctor: Sendable {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let doctor = ClusterDoctor(api)
         router.on(.GET, "/swarmd/doctor/cluster", access: .operator) { request in
-            let report = try await doctor.run(wait: wait(request.value("wait")))
+            let report = try await doctor.run(
+                wait: wait(request.value("wait")), node: request.value("node"),
+                asManager: request.value("role") == "manager")
             return try .report(report)
         }
     }
@@ -39,7 +41,8 @@ final class ClusterDoctor: Sendable {
         return wait
     }
 
-    private func run(wait: Duration) async throws -> DoctorReport {
+    /// With `node`, probes only its paths. `asManager` then also requires the port that it would need as a manager.
+    private func run(wait: Duration, node: ObjectID?, asManager: Bool) async throws -> DoctorReport {
         try await api.node.driver.requireManager()
         defer { runs.subtract(1, ordering: .relaxed) }
         guard runs.add(1, ordering: .relaxed).newValue <= Self.maximumRuns else {
@@ -49,7 +52,9 @@ final class ClusterDoctor: Sendable {
         // Without a leader the check is needed most. The rounds report that.
         var store = await api.snapshot()
         if let current = try? await api.read() { store = current }
-        async let paths = checkPaths(of: store, wait: wait)
+        if let node, !store.nodes.contains(node) { throw SwarmError(.notFound, "node \(node) not found") }
+        let check = PathCheck(calls: api.node.nodeCalls, store: store, futureManager: asManager ? node : nil)
+        async let paths = checkPaths(check, of: node, wait: wait)
         let nodes = try await checkNodes(store.nodes.ids, wait: wait)
         return try await ClusterReport(api.snapshot(), nodes: nodes, paths: paths).report(hostname: api.facts.hostname)
     }
@@ -87,13 +92,16 @@ final class ClusterDoctor: Sendable {
         return result.map { expectation.compare($0, of: node, roundTrip: (start, end)) }
     }
 
-    private func checkPaths(of store: ObjectStore, wait: Duration) async throws -> DifferenceTracker<NodePath> {
-        let nodes = store.nodes.sorted.filter { $0.status.state != "down" && $0.description.featureLevel >= .balancing }
-        let managers = nodes.filter { $0.spec.role == "manager" }
-        let check = PathCheck(calls: api.node.nodeCalls, store: store)
-        return try await repeatRounds(NodePath.sample(of: nodes.map(\.id), managers: managers.map(\.id)), wait: wait) {
-            await check.run($0)
+    private func checkPaths(_ check: PathCheck, of node: ObjectID?, wait: Duration) async throws -> DifferenceTracker<
+        NodePath
+    > {
+        let nodes = check.store.nodes.sorted.filter {
+            $0.status.state != "down" && $0.description.featureLevel >= .balancing
         }
+        let managers = nodes.filter { $0.spec.role == "manager" || $0.id == check.futureManager }
+        let paths = NodePath.sample(of: nodes.map(\.id), managers: managers.map(\.id))
+            .filter { node == nil || $0.source == node || $0.target == node }
+        return try await repeatRounds(paths, wait: wait) { await check.run($0) }
     }
 
     /// Checks the subjects until each one's result is final. One for which `round` has no result no longer exists.

@@ -10,6 +10,8 @@ struct PathCheck {
 
     let calls: NodeCalls
     let store: ObjectStore
+    /// A worker that is checked as if it had been promoted.
+    var futureManager: ObjectID?
 
     func run(_ paths: [NodePath]) async -> [NodePath: Result<Observation, SwarmError>] {
         let token = UInt64.random(in: .min ... .max)
@@ -29,9 +31,10 @@ struct PathCheck {
         var observations: [NodePath: Result<Observation, SwarmError>] = [:]
         for path in paths {
             do throws(SwarmError) {
-                guard let target = try listening[path.target]?.get(), let node = store.nodes[path.target],
+                guard let target = try listening[path.target]?.get(), var node = store.nodes[path.target],
                     let result = try results[path.source]?.get()[path.target], let sender = probes[path.source]?.sender
                 else { throw SwarmError(.notFound, "the node sent no result") }
+                if node.id == futureManager { node.spec.role = "manager" }
                 let largest = try frames[path.target]?.get()[sender]
                 observations[path] = .success(result.observation(to: target, node, largestFrame: largest))
             } catch { observations[path] = .failure(error) }

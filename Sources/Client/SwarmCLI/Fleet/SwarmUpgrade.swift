@@ -1,0 +1,154 @@
+import APITypes
+import Reports
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// `swarmctl swarm upgrade`. Its progress is the nodes' own state, so any machine can resume it.
+struct SwarmUpgrade: Sendable {
+    static let command: Command = Command(
+        "upgrade", "Back up the swarm, and install a package on one node after another over ssh",
+        usage: "[OPTIONS] [NODE...]", arguments: .any,
+        flags: UpgradeBackup.flags + [
+            DebianPackage.flag, FleetWait.flag, Flag("dry-run", .bool, "Check the nodes, and change nothing"),
+            Flag("ssh-user", .string, "Log in to all nodes as this user"),
+        ]
+    ) { invocation in
+        try await SwarmUpgrade(
+            invocation: invocation, package: try DebianPackage(invocation), wait: try FleetWait(invocation)
+        ).run()
+    }
+
+    let invocation: Invocation
+    let package: DebianPackage
+    let wait: FleetWait
+
+    private var client: EngineClient { invocation.client }
+
+    private func run() async throws {
+        let all: [Node] = try await client.nodes()
+        var chosen: Set<ObjectID> = []
+        for argument in invocation.arguments { chosen.insert(try await client.node(argument).id) }
+        let nodes: [Node] = all.filter { chosen.isEmpty || chosen.contains($0.id) }
+        var (remaining, unfinished): (Set<ObjectID>, Set<ObjectID>) = try await check(nodes)
+        guard !remaining.isEmpty else { return invocation.console.print("Nothing to upgrade.") }
+        if all.count(where: { $0.managerStatus != nil }) < 3 {
+            invocation.console.complain(
+                "Warning: with fewer than three managers, the API pauses while one restarts. Containers keep running.")
+        }
+        guard !invocation.isOn("dry-run") else { return }
+        let cluster: Cluster = try await client.cluster()
+        let unlockKey: String? = cluster.isAutolocked ? try await client.unlockKey() : nil
+        do { try await UpgradeBackup.write(of: cluster, invocation) } catch {
+            throw CommandFailure("cannot back up the swarm: \(FleetWait.text(of: error))\nNothing was changed.")
+        }
+        while true {
+            // The leader may have changed.
+            let current: [Node] = try await wait.retry { try await client.nodes() }
+            let open: [Node] = current.filter { remaining.contains($0.id) }
+            guard let node = UpgradeOrder.next(of: open, unfinished: unfinished) else {
+                let count: Int = current.count { UpgradeOrder.version(of: $0) == package.version }
+                return invocation.console.print("\(count) of \(current.count) nodes run \(package.version).")
+            }
+            remaining.remove(node.id)
+            do { try await connect(to: node) { try await upgrade(node, on: $0, unlockKey: unlockKey) } } catch {
+                throw CommandFailure(
+                    "the upgrade stopped at \(UpgradeOrder.name(of: node)): \(FleetWait.text(of: error))\n"
+                        + "Nodes left unchanged: \(remaining.count). Fix the cause, and repeat the command to resume.")
+            }
+        }
+    }
+
+    /// Visits every node before anything changes, and returns those to upgrade.
+    private func check(_ nodes: [Node]) async throws -> (remaining: Set<ObjectID>, unfinished: Set<ObjectID>) {
+        var (remaining, unfinished, failures): (Set<ObjectID>, Set<ObjectID>, [String]) = ([], [], [])
+        for node in nodes.sorted(by: { UpgradeOrder.name(of: $0) < UpgradeOrder.name(of: $1) }) {
+            let (name, version): (String, String) = (UpgradeOrder.name(of: node), UpgradeOrder.version(of: node))
+            do {
+                try await connect(to: node) { server in
+                    let state: ServerState = try await inspect(node, on: server)
+                    if state.pending == node.id { unfinished.insert(node.id) }
+                    guard state.pending == node.id || version != package.version else {
+                        return server.report("\(name) is up to date")
+                    }
+                    if let obstacle = state.obstacle(to: package) { throw CommandFailure(obstacle) }
+                    remaining.insert(node.id)
+                    server.report("\(name) will be upgraded from \(version)")
+                }
+            } catch { failures.append("cannot upgrade \(name) at \(address(of: node)): \(FleetWait.text(of: error))") }
+        }
+        guard failures.isEmpty else {
+            throw CommandFailure(
+                failures.joined(separator: "\n")
+                    + "\nNothing was changed. To leave a node out, name the others. To set "
+                    + "its address, run `swarmctl node update --label-add \(Server.addressLabel)=USER@HOST NODE`.")
+        }
+        return (remaining, unfinished)
+    }
+
+    /// Throws unless the server is that node. A private address may lead the client to another machine.
+    private func inspect(_ node: Node, on server: Server) async throws -> ServerState {
+        let state: ServerState = try await server.inspect(for: package)
+        if state.pending == node.id { return state }
+        guard let membership = await server.membership(), membership.state != "locked" else {
+            throw CommandFailure("swarmd does not answer there, or is locked. Start or unlock it.")
+        }
+        guard membership.nodeID == node.id else { throw CommandFailure("that is another machine, \(state.hostname).") }
+        return state
+    }
+
+    private func upgrade(_ node: Node, on server: Server, unlockKey: String?) async throws {
+        let state: ServerState = try await inspect(node, on: server)
+        let running: String? = try? await server.client.json("/version")["SwarmdVersion"]?.text
+        if state.version != package.version || running != package.version {
+            try await server.install(package) {
+                try await awaitQuorum(without: node.id, on: server)
+                try await server.setPending(node.id)
+            }
+        }
+        server.report("waiting for \(UpgradeOrder.name(of: node))")
+        try await wait.retry { try await requireReady(node, on: server, unlockKey: unlockKey) }
+        // An unfinished `node add` keeps its marker.
+        try await server.setPending(state.pending == node.id ? nil : state.pending)
+        server.report("\(UpgradeOrder.name(of: node)) is ready")
+    }
+
+    private func awaitQuorum(without id: ObjectID, on server: Server) async throws {
+        server.report("checking the quorum")
+        try await wait.retry {
+            let obstacle: String? = UpgradeOrder.obstacle(toRestarting: id, among: try await client.nodes())
+            if let obstacle { throw CommandFailure(obstacle) }
+        }
+    }
+
+    private func requireReady(_ old: Node, on server: Server, unlockKey: String?) async throws {
+        let isManager: Bool = old.managerStatus != nil
+        guard let membership = await server.membership() else {
+            throw CommandFailure("swarmd does not answer. See `journalctl -u swarmd` there.")
+        }
+        if membership.state == "locked", isManager, let unlockKey {
+            try await server.client.post("/swarm/unlock", body: SwarmUnlockBody(key: unlockKey))
+        }
+        // Reads are linearizable, so a manager that answers one has a current log.
+        let node: Node = try await (isManager ? server.client : client).node(old.id)
+        guard UpgradeOrder.version(of: node) == package.version else {
+            throw CommandFailure(
+                "it still reports version \(UpgradeOrder.version(of: node)). See `systemctl status swarmd` there.")
+        }
+        guard UpgradeOrder.isReachable(node) else { throw CommandFailure("it is not ready. See `swarmctl node ls`.") }
+        let report: DoctorReport = try await server.client.get("/swarmd/doctor")
+        if let problem = report.problems.first(where: { [.daemon, .runtime].contains($0.check) }) {
+            throw CommandFailure(problem.line)
+        }
+    }
+
+    private func address(of node: Node) -> String {
+        let contextUser: String? =
+            if case .ssh(let destination) = client.host.transport { destination.user } else { nil }
+        return UpgradeOrder.sshAddress(of: node, user: invocation.flag("ssh-user"), defaultUser: contextUser)
+    }
+
+    private func connect(to node: Node, _ body: (Server) async throws -> Void) async throws {
+        try await Server.with(address(of: node), invocation.console, body)
+    }
+}
