@@ -11,7 +11,8 @@ import Testing
 
     /// These start first, so that none of them runs alone at the end.
     private static let longest = [
-        "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh", "containers.sh",
+        "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh",
+        "containers.sh",
     ]
 
     static let scenarios: [String] = {

@@ -61,3 +61,13 @@ run_parts() {
   done
   echo "== done (at $SECONDS s)"
 }
+
+# blocks PAGE SECTION LANGUAGE: writes the code blocks under the heading "## SECTION" to $work/LANGUAGE/1, 2 and so on.
+blocks() {
+  mkdir -p "${work:?}/$3"
+  awk -v heading="## $2" -v fence='```'"$3" -v folder="$work/$3" '
+    /^## / { selected = ($0 == heading) }
+    /^```/ { inside = (selected && $0 == fence); count += inside; next }
+    inside { print >(folder "/" count) }' "$root/Sources/Documentation/$1"
+  [ -e "$work/$3/1" ] || fail "$1 has no $3 block under '$2'"
+}

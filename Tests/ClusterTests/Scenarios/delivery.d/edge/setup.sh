@@ -1,7 +1,6 @@
 # What the tutorial and the edge's part share: an ACME server on the outside client, and a copy of Compose/ that uses it.
 # shellcheck shell=bash disable=SC2154  # common.sh sets $root
 helpers=$root/Tests/ClusterTests/Scenarios/delivery.d/edge
-manual=$root/Sources/Documentation
 work=$(mktemp -d "$CLUSTER_DIR/edge-XXXXXX")
 servers=()
 trap '[ $? = 0 ] || show_edge_logs; kill -KILL "${servers[@]}" 2>/dev/null || true' EXIT
@@ -81,13 +80,3 @@ export EDGE_FLAGS="--quiet --no-resolve-image --acme-cacert $work/pebble.pem --m
 swarmctl() { if [ "$1 ${2:-}" = "edge enable" ]; then command swarmctl "$@" $EDGE_FLAGS; else command swarmctl "$@"; fi; }
 export -f swarmctl
 enable_edge() { DOCKER_HOST=$(cluster sock 1) swarmctl edge enable "$@" >/dev/null; }
-
-# blocks PAGE SECTION LANGUAGE: writes the code blocks under the heading "## SECTION" to $work/LANGUAGE/1, 2 and so on.
-blocks() {
-  mkdir -p "$work/$3"
-  awk -v heading="## $2" -v fence='```'"$3" -v folder="$work/$3" '
-    /^## / { selected = ($0 == heading) }
-    /^```/ { inside = (selected && $0 == fence); count += inside; next }
-    inside { print >(folder "/" count) }' "$manual/$1"
-  [ -e "$work/$3/1" ] || fail "$1 has no $3 block under '$2'"
-}

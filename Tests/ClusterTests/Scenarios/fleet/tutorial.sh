@@ -1,20 +1,11 @@
-# Runs the `sh` blocks of "From source to HTTPS" on the outside client, with real Traefik and an ACME test server.
+# Runs the tutorial's blocks after the first, with real Traefik and an ACME test server.
 # shellcheck shell=bash disable=SC2154  # common.sh sets $root
 command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no Traefik"; exit 0; }
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh
 source "$root/Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh"
-blocks getting-started.md "From source to HTTPS" sh
-is "the section's blocks" 6 "$(find "$work/sh" -type f | wc -l)"
-
-# step NUMBER: runs that block in the directory and the environment that the one before left.
-step() {
-  # shellcheck disable=SC2016
-  HOME=$work DOCKER_HOST=$(cluster sock 1) cluster client timeout 300 bash -ec \
-    'cd; [ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1" </dev/null
-}
+is "the section's blocks" 6 "$(find "$home/sh" -type f | wc -l)"
 answers() { [ "$(step 5)" = "$1" ]; }
 
-step 1 >/dev/null
 step 2 >"$work/output" 2>&1 || fail "the first deployment: $(cat "$work/output")"
 is "the first answer" "Hello, 198.18.0.200" "$(step 3)"
 is "the nodes that run the application" 2 "$(ctl service ps --format '{{.Node}}' hello_web | sort -u | wc -l)"

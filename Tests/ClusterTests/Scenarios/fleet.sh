@@ -1,0 +1,115 @@
+#!/usr/bin/env bash
+# From bare servers to HTTPS as in the tutorial, then a fourth node and an upgrade, all through sshd.
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/parts.sh
+source "$(dirname "$0")/lib/parts.sh"
+# shellcheck source=Tests/ClusterTests/Scenarios/fleet/servers.sh
+source "$root/Tests/ClusterTests/Scenarios/fleet/servers.sh"
+start_servers 4
+make_packages "$SWARM_BIN" swarmd=git1.old next=git2.new
+add() { client swarmctl node add --package swarmd.deb "$@"; }
+upgrade() { client swarmctl swarm upgrade --package next.deb "$@"; }
+nodes() { ctl node ls --format "$1" | xargs; }
+# before_dpkg SERVER COMMAND: apt runs COMMAND first, and gives up if it fails.
+before_dpkg() { echo "DPkg::Pre-Invoke { \"$2\"; };" | on_server "$1" tee /etc/apt/apt.conf.d/hook >/dev/null; }
+
+echo "== refusals leave the server unchanged (at $SECONDS s)"
+mkdir -p "$home/foreign/DEBIAN"
+printf '%s\n' 'Package: swarmd' 'Version: 1' 'Architecture: s390x' 'Maintainer: none' 'Description: empty' \
+  >"$home/foreign/DEBIAN/control"
+dpkg-deb --build "$home/foreign" >/dev/null
+head -c 100000 "$home/swarmd.deb" >"$home/cut.deb"
+printf 'Host stranger\nHostName 198.18.0.11\nHostKeyAlias stranger\n' >>"$home/ssh_config"
+refused 'host key is unknown' add root@stranger
+refused 'needs sudo' add guest@server1
+refused 'the package is for s390x' add --package foreign.deb root@server1
+refused 'damaged' add --package cut.deb root@server1
+refused 'start another swarm with --new-swarm' \
+  client swarmctl --host tcp://198.18.0.12:2375 node add --package swarmd.deb root@server1
+on_server 1 test ! -e /var/lib/swarmd-install || fail "a refused command changed the server"
+
+echo "== the tutorial (at $SECONDS s)"
+work=$home blocks getting-started.md "Three servers to HTTPS" sh
+# step NUMBER: runs that block in the directory and the environment that the one before left.
+step() {
+  # shellcheck disable=SC2016
+  client bash -ec '[ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1"
+}
+step 1
+is "the managers" "Leader Reachable Reachable" "$(ctl node ls --format '{{.ManagerStatus}}' | sort | xargs)"
+node_count=3
+for node in 1 2 3; do
+  cluster ctl $node image import -c 'CMD ["sh"]' -c 'ENV PATH=/bin' - busybox:latest <"$CLUSTER_DIR/busybox.tar" >/dev/null
+done
+# shellcheck source=Tests/ClusterTests/Scenarios/fleet/tutorial.sh
+(source "$root/Tests/ClusterTests/Scenarios/fleet/tutorial.sh")
+
+echo "== a repeated command changes nothing (at $SECONDS s)"
+state() {
+  on_server 1 systemctl show --property MainPID swarmd
+  ctl node inspect --format '{{json .Spec}}' server1
+  client swarmctl context ls --quiet
+}
+before=$(state)
+add deploy@server1 | finds 'already in this swarm'
+is "the state after the second run" "$before" "$(state)"
+
+echo "== a lost connection, another swarm and a blocked port (at $SECONDS s)"
+before_dpkg 4 'systemctl stop ssh'
+refused 'connection failed or was lost' add root@server4
+eventually 60 "the installation finishes by itself" on_server 4 test -e /var/lib/swarmd-install/succeeded
+before_dpkg 4 true
+on_server 4 systemctl start ssh
+cluster ctl 4 swarm init >/dev/null
+refused 'a node of another swarm' add root@server4
+cluster ctl 4 swarm leave --force >/dev/null
+cluster run 4 nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }
+  add rule inet wall in tcp dport 2377 reject with tcp reset'
+refused 'control traffic does not reach server4' add --manager root@server4
+fourth() { ctl node inspect --format '{{.Spec.Role}} {{.Spec.Availability}}' server4; }
+is "the node behind the firewall" "worker pause" "$(fourth)"
+cluster run 4 nft delete table inet wall
+add root@server4
+is "the resumed node" "worker active" "$(fourth)"
+journal=$(on_server 2 journalctl --no-pager)
+[[ $journal == *COMMAND=*dial-stdio* && $journal != *SWMTKN* ]] || fail "sudo's log is missing, or holds a token"
+
+echo "== an upgrade keeps the quorum (at $SECONDS s)"
+create web --replicas 3 --constraint node.role==manager --publish 8080:80 busybox:latest httpd -f -h /www
+eventually 30 "the service" runs web 3
+on_server 3 systemctl stop swarmd
+is_unreachable() { [[ $(nodes '{{.ManagerStatus}}') == *Unreachable* ]]; }
+eventually 30 "the stopped manager is unreachable" is_unreachable
+refused 'would lose the quorum' upgrade --timeout 0s server2
+on_server 3 systemctl start swarmd
+node_count=4
+await_healthy
+
+echo "== it stops at a failure, resumes, and unlocks managers (at $SECONDS s)"
+ctl swarm update --autolock >/dev/null
+eventually 30 "the service" runs web 3
+tasks=$(ctl service ps --quiet web) failing=$(leader 1)
+# shellcheck disable=SC2016
+cluster client sh -c 'until [ -e "$0" ]; do
+  curl -s -m 20 -w "%{stderr}%{http_code}\n" "http://198.18.0.1[1-4]:8080" >/dev/null; sleep 0.2; done' \
+  "$home/stop" 2>"$home/requests" &
+load=$!
+before_dpkg "$failing" false
+refused "stopped at server$failing" upgrade
+is "the failed node and the worker" "0.1.0+git1.old 0.1.0+git1.old" \
+  "$(ctl node inspect --format '{{.Description.Engine.SwarmdVersion}}' "server$failing" server4 | xargs)"
+before_dpkg "$failing" true
+upgrade | tee "$home/output"
+touch "$home/stop"
+wait $load
+is "the versions" 0.1.0+git2.new "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
+is "the results at the published port" 200 "$(sort -u "$home/requests")"
+is "the tasks" "$tasks" "$(ctl service ps --quiet web)"
+is "a third run" "Nothing to upgrade." "$(upgrade | tail -1)"
+refused 'newer than' upgrade --package swarmd.deb server4
+
+echo "== the backup opens with its passphrase (at $SECONDS s)"
+backup=$(grep -o '/[^ ]*\.backup' "$home/output")
+cluster ctl 4 swarm leave >/dev/null
+cluster cut 4
+cluster ctl 4 swarm restore --passphrase-file "${backup%.backup}.passphrase" "$backup" >/dev/null
+is "the restored service" web "$(cluster ctl 4 service ls --format '{{.Name}}')"
