@@ -180,6 +180,7 @@ def document(rng, method, pattern):
         "/swarmd/admission/review": lambda: {"Networks": [document(rng, method, "/networks/create")], "Secrets": [FILE], "Configs": [FILE], "Services": [in_stack()]},
         "/swarmd/image-policies": lambda: IMAGE_POLICY, "/swarmd/image-policies/{stack}": lambda: {**IMAGE_POLICY, "Scanner": SCANNER},
         "/swarmd/image-review": in_stack,
+        "/swarmd/secrets/{id}/rotate": lambda: FILE,
         # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
         "/swarmd/volume-settings": lambda: {"OnLoss": "wait"},
         "/swarmd/volumes/{name}/move": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/adopt": lambda: {"Node": "node1"},

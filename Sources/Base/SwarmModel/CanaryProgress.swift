@@ -32,7 +32,12 @@ extension Service {
     /// The version that serves beside a canary; nil without one, and after its promotion.
     package var stableSpec: ServiceSpec? { canary?.isPromoted == false ? previousSpec : nil }
     /// The settings of the update or rollback that is under way.
-    package var rolloutConfig: UpdateConfig { updateStatus?.isRollback == true ? spec.rollback : spec.update }
+    package var rolloutConfig: UpdateConfig {
+        var config: UpdateConfig = updateStatus?.isRollback == true ? spec.rollback : spec.update
+        // The previous spec would get the same secrets, so a rollback would only add an unwanted downgrade.
+        if isRotationUpdate == true, config.action == "rollback" { config.failureAction = "pause" }
+        return config
+    }
 }
 
 extension SwarmTask {

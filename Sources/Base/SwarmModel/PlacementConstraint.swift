@@ -114,6 +114,8 @@ extension SwarmTask {
         let (own, wanted) = (endpoint?.spec ?? EndpointSpec(), service.spec.endpointSpec ?? EndpointSpec())
         guard own == wanted || own.isSummary && own == (taskCopy ?? wanted.taskCopy) else { return false }
         guard !options.needsNewTasks(for: service.spec.options) else { return false }
+        // A rotation does not run finished work again.
+        guard secretGeneration == service.secretGeneration || status.state == .complete else { return false }
         if spec == template { return true }
         guard differsOnlyInPlacement(from: template), let node = node() else { return false }
         return node.satisfies(template.placement)

@@ -34,6 +34,8 @@ package struct Secret: Sendable, Codable, Equatable, SwarmObject {
     package var updatedAt: Timestamp
     package var unknownFields = UnknownFields()
     package var spec: SecretSpec
+    /// Fingerprints of the values that rotations have replaced, oldest first.
+    package var retiredValues: [String]?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -48,7 +50,7 @@ package struct Secret: Sendable, Codable, Equatable, SwarmObject {
 
     enum CodingKeys: String, CodingKey {
         case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
-            spec = "Spec"
+            spec = "Spec", retiredValues = "RetiredValues"
     }
 
     package var uniqueName: String? { spec.name }

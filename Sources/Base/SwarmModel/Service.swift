@@ -302,6 +302,10 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var creator: String?
     /// True if admission has found the level `restricted` in force. New tasks then run with `no_new_privs`.
     package var isRestricted: Bool?
+    /// Counts the rotations of its secrets. Tasks from before the last one are outdated, whatever the spec says.
+    package var secretGeneration: UInt64?
+    /// True if a rotation, and no change of the spec, started the latest update.
+    package var isRotationUpdate: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -335,7 +339,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog",
             placementState = "PlacementState",
             scalingDecisions = "ScalingDecisions",
-            volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator"
+            volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
+            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate"
     }
 
     package var uniqueName: String? { spec.name }

@@ -1,4 +1,4 @@
-/// Labels that make single objects a stack; the daemon reads only `revision`.
+/// Labels that make single objects a stack; the daemon reads `namespace`, `revision` and `versionOf`.
 package enum StackLabel {
     /// On every object of a stack: its name.
     package static let namespace = "com.docker.stack.namespace"

@@ -176,6 +176,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var imageRule: ImageRule?
     /// As ``Service/isRestricted`` when the task was created.
     package var isRestricted: Bool?
+    /// As ``Service/secretGeneration`` when the task was created.
+    package var secretGeneration: UInt64?
     /// The node that had the slot's named local volumes when the task was created.
     package var volumeNode: ObjectID?
     package var replacement: TaskReplacement?
@@ -234,6 +236,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
             imageRule = "ImageRule",
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
+            secretGeneration = "SecretGeneration",
             volumeWait = "VolumeWait", devices = "Devices"
     }
 

@@ -132,9 +132,9 @@ extension EngineClient {
     }
 
     /// Whether a secret holds this data, in base 64; our engine's own question.
-    package func secret(_ id: String, holds data: String) async throws(SwarmError) -> Bool {
-        let answer = try await post("/secrets/\(id)/matches", body: SecretSpec(data: data))
-        return try JSONValue(parsing: answer)["Matches"]?.isTrue ?? false
+    package func secret(_ id: String, holds data: String) async throws(SwarmError) -> (now: Bool, formerly: Bool) {
+        let answer = try JSONValue(parsing: try await post("/secrets/\(id)/matches", body: SecretSpec(data: data)))
+        return (answer["Matches"]?.isTrue ?? false, answer["Retired"]?.isTrue ?? false)
     }
 
     /// Writes a secret's labels over the version that the caller has seen.

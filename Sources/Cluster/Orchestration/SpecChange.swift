@@ -19,6 +19,7 @@ extension Service {
             faultExpiry = time + spec.options.faultFor
         }
         guard let old else { return creator = author }
+        if !old.spec.hasSameTasks(as: spec) { isRotationUpdate = nil }
         // A damaged log must not stop a deployment. The history then starts again.
         revisionLog = try? RevisionLog.recording(
             self, after: old, by: author, isRollback: isRollback, target: revision, at: time)

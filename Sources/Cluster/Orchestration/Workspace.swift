@@ -95,6 +95,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.quarantine = service.quarantine?.inherited
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = service.registryAuth
+        task.secretGeneration = service.secretGeneration
         task.imageRule = service.imageRule
         (task.volumeRule, task.isRestricted) = (service.volumeRule, service.isRestricted)
         if service.spec.taskTemplate.logDriver == nil {

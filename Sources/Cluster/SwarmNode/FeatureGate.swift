@@ -17,6 +17,7 @@ extension ControlRequest {
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
         case .resource(let request): [JobCommand(self)?.feature ?? request.feature]
+        case .updateSecret(_, _, let spec) where spec.isRotation: [SecretRotation.feature]
         default: []
         }
     }

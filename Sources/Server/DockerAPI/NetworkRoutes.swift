@@ -258,7 +258,21 @@ extension EngineRoutes {
         router.on(.POST, "/secrets/{id}/matches", access: .deployer, stacks: .filtered) { request in
             let found = try await ownSecret(request)
             let asked = try await request.decode(SecretSpec.self)
+            guard !found.hasRetired(asked.data) else {
+                return try Self.json(["Matches": .bool(false), "Retired": .bool(true)] as JSONValue)
+            }
             return try Self.json(["Matches": .bool(found.spec.data == asked.data)] as JSONValue)
+        }
+        router.on(.POST, "/swarmd/secrets/{id}/rotate", access: .deployer, stacks: .filtered) { request in
+            let found = try await ownSecret(request)
+            let data = try await request.decode(SecretSpec.self).data ?? ""
+            _ = try await node.submit(SecretRotation.request(for: found, data: data), as: request.principal)
+            return Response(.noContent)
+        }
+        router.on(.GET, "/swarmd/secrets/{id}/users", access: .viewer, stacks: .filtered) { request in
+            let visible = try await visible(to: request)
+            let rotation = SecretRotation(of: try visible.secret(request.capture("id")), in: visible.store)
+            return try .report(rotation.users(shownTo: request.principal))
         }
         addConfigs(&router)
     }

@@ -107,6 +107,7 @@ import Testing
         }
         for path in [
             "/secrets/theirs_secret/update", "/secrets/theirs_secret/matches", "/configs/theirs_config/update",
+            "/swarmd/secrets/theirs_secret/rotate",
         ] {
             #expect(await api.call(.POST, path).status == 403, "\(path)")
         }

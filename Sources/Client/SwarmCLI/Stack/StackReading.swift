@@ -106,12 +106,21 @@ enum SecretComparison {
         _ specs: StackSpecs, _ state: StackState, _ invocation: Invocation
     ) async throws -> Set<ObjectID> {
         var same: Set<ObjectID> = []
+        let used = Set(state.services.flatMap { $0.spec.taskTemplate.containerSpec?.secrets ?? [] }.map(\.secretID))
         for spec in specs.secrets {
             guard let data = spec.data else { continue }
-            for version in StackVersions.secrets(of: spec.name, specs.namespace, state).reversed() {
+            // After a rotation all versions are equal, and a change to another one would restart tasks for nothing.
+            let versions: [Secret] = StackVersions.secrets(of: spec.name, specs.namespace, state).reversed()
+            for version in versions.filter({ used.contains($0.id) }) + versions.filter({ !used.contains($0.id) }) {
                 guard version.spec.templating == spec.templating, version.spec.driver == nil else { continue }
                 do throws(SwarmError) {
-                    guard try await invocation.client.secret(version.id, holds: data) else { continue }
+                    let holds = try await invocation.client.secret(version.id, holds: data)
+                    guard holds.now || holds.formerly else { continue }
+                    if holds.formerly {
+                        invocation.console.complain(
+                            "WARNING: secret \(spec.name) keeps its current value, because a rotation has replaced the "
+                                + "one in the stack's files. Update them, or restore it with `swarmctl secret rotate`.")
+                    }
                 } catch {
                     guard error.code == .notFound else { throw error }
                     // Any other engine than ours: what is there counts, as it does for the Docker client.

@@ -15,10 +15,13 @@ extension RequestHandler {
             }
             var secret = Secret(id: Identifier.random(using: &generator))
             secret.spec = spec
+            secret.retiredValues = SecretRotation(of: secret, in: store).retiredValues
+            try secret.refuseRetired(spec.data)
             return Outcome(actions: [.create(.secret(secret))], response: .created(secret.id))
         case .updateSecret(let id, let version, let spec):
             guard var secret = store.secrets[id] else { throw notFound("secret", id) }
             try requireVersion(version, secret.version)
+            try secret.refuseRetired(spec.data)
             let sameData = spec.data == nil || spec.data == secret.spec.data
             guard spec.name == secret.spec.name && sameData else {
                 throw Self.rpc(.invalidArgument, "only updates to Labels are allowed")

@@ -53,6 +53,12 @@ package struct RequestHandler {
         if let actions = try ScalingChange(store: store, principal: principal).actions(for: request) {
             return Outcome(actions: actions, response: .done)
         }
+        if case .updateSecret(let id, let version, let spec) = request, spec.isRotation {
+            guard let secret = store.secrets[id] else { throw notFound("secret", id) }
+            try requireVersion(version, secret.version)
+            let actions = try SecretRotation(of: secret, in: store).actions(setting: spec.data ?? "", as: principal)
+            return Outcome(actions: actions, response: .done)
+        }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
         let features = request.requiredFeatures(in: store)

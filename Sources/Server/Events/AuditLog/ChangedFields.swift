@@ -11,7 +11,8 @@ enum ChangedFields {
         case (.service(let old), .service(let new)):
             paths(old.spec, new.spec) + (old.registryAuth == new.registryAuth ? [] : ["RegistryAuth"])
         case (.node(let old), .node(let new)): paths(old.spec, new.spec)
-        case (.secret(let old), .secret(let new)): labels(old.spec.labels, new.spec.labels)
+        case (.secret(let old), .secret(let new)):
+            labels(old.spec.labels, new.spec.labels) + (old.spec.data == new.spec.data ? [] : ["Data"])
         case (.config(let old), .config(let new)): labels(old.spec.labels, new.spec.labels)
         case (.resource(let old), .resource(let new)) where new.spec.kind == BackupTarget.kind:
             // The keys of its maps are a user's text too.
