@@ -171,7 +171,8 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Compose", .pure, ["BuildPlanning", "YAML"]),
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
         Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP]),
-        Module("swarmctl", .executable, ["SwarmCLI"]),
+        Module("CTemplates", .c),
+        Module("swarmctl", .executable, ["SwarmCLI", "CTemplates"]),
     ],
 ]
 

@@ -1,6 +1,6 @@
 # Prometheus, Alertmanager and Grafana for a swarm. Start swarmd on every node with --metrics-addr 0.0.0.0:9323, then:
 #
-#   ALERT_URL=https://example.com/hook swarmctl stack deploy -c Compose/monitoring/stack.yml --wait monitoring
+#   ALERT_URL=https://example.com/hook swarmctl stack deploy -c stack.yml --wait monitoring
 #
 # Prometheus asks the swarm for its nodes, so nodes come and go without a change to any file. By default, Prometheus and
 # Grafana are published only on the nodes' loopback. See Sources/Documentation/monitoring.md.

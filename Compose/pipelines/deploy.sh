@@ -2,8 +2,8 @@
 # Builds, plans and deploys a stack, waits for it, and rolls it back if it fails.
 #   deploy.sh [--plan] STACK FILE...      --plan stops after the plan, and changes no service
 # Environment:
-#   SWARM_HOST       a manager: tcp://HOST:2376 or ssh://USER@HOST
-#   SWARMCTL_TOKEN   a deployer's token for STACK
+#   SWARM_HOST       a manager: tcp://HOST:2376, ssh://USER@HOST or unix://PATH
+#   SWARMCTL_TOKEN   a deployer's token for STACK; optional with unix://
 #   SWARM_CA         for tcp://, the certificate of the manager's CA: its text, or its file's path
 #   DEPLOY_TIMEOUT   for the deployment, and again for a rollback (10m)
 #   DEPLOY_REGISTRY, DEPLOY_REGISTRY_USER, DEPLOY_REGISTRY_PASSWORD
@@ -21,7 +21,7 @@ stack=$1 timeout=${DEPLOY_TIMEOUT:-10m}
 shift
 for file; do set -- "$@" --compose-file "$file"; shift; done
 [ -n "${SWARM_HOST:-}" ] || stop 2 "SWARM_HOST is not set. Set it to a manager's address, such as tcp://manager1:2376."
-[ -n "${SWARMCTL_TOKEN:-}" ] ||
+[ -n "${SWARMCTL_TOKEN:-}" ] || [ "${SWARM_HOST%%:*}" = unix ] ||
   stop 2 "SWARMCTL_TOKEN is not set. Make one with 'swarmctl token create --role deployer --stack $stack NAME'."
 
 case $timeout in *[0-9][hms] | *[0-9]ms) ;; *) stop 2 "DEPLOY_TIMEOUT is $timeout. Give it a unit, as in 10m or 90s." ;; esac

@@ -55,21 +55,24 @@ package enum SwarmCommand {
         return root
     }()
 
-    package static func main() async -> Never {
+    package static func main(templateFiles: @escaping @Sendable () -> [String: String]) async -> Never {
         // A reader that goes away (`| head`) is no crash: writing fails and the program ends.
         _ = signal(SIGPIPE, SIG_IGN)
         let console = Console.standard()
         let words = Array(CommandLine.arguments.dropFirst())
-        let status = await run(words, console: console, environment: ProcessEnvironment.current)
+        let status = await run(
+            words, console: console, environment: ProcessEnvironment.current, templateFiles: templateFiles)
         console.flush()
         exit(status)
     }
 
     /// Runs one command line and returns its exit status.
-    package static func run(_ words: [String], console: Console, environment: [String: String]) async -> Int32
-    {
+    package static func run(
+        _ words: [String], console: Console, environment: [String: String],
+        templateFiles: @escaping @Sendable () -> [String: String] = { [:] }
+    ) async -> Int32 {
         do {
-            try await dispatch(words, console, environment)
+            try await dispatch(words, console, environment, templateFiles)
             return 0
         } catch let failure as CommandFailure {
             if !failure.message.isEmpty { console.complain(failure.message) }
@@ -84,7 +87,8 @@ package enum SwarmCommand {
     }
 
     private static func dispatch(
-        _ words: [String], _ console: Console, _ environment: [String: String]
+        _ words: [String], _ console: Console, _ environment: [String: String],
+        _ templateFiles: @escaping @Sendable () -> [String: String]
     ) async throws {
         var (command, path) = (root, root.name)
         let global = try parse(words, command, path, console)
@@ -129,7 +133,7 @@ package enum SwarmCommand {
         console.use(format: parsed.text("format"))
         let invocation = Invocation(
             path: path, flags: parsed, arguments: parsed.arguments, client: client, console: console,
-            environment: environment, globals: global)
+            environment: environment, globals: global, templateFiles: templateFiles)
         do {
             try await action(invocation)
         } catch is HelpRequest {

@@ -1,4 +1,4 @@
 import Foundation  // all of it: see `selfContained` in Package.swift
 import SwarmCLI
 
-await SwarmCommand.main()
+await SwarmCommand.main(templateFiles: templateFiles)

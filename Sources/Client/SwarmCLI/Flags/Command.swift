@@ -114,6 +114,8 @@ package struct Invocation: Sendable {
     package var environment: [String: String]
     /// The flags before the verb.
     package var globals = ParsedFlags()
+    /// The texts that the executable embeds for `stack init`, by their path under `Compose/`.
+    package var templateFiles: @Sendable () -> [String: String] = { [:] }
 
     package func flag(_ name: String) -> String? { flags.text(name) }
     package func isOn(_ name: String) -> Bool { flags.isOn(name) }

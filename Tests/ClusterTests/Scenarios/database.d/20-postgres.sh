@@ -18,10 +18,17 @@ await_rows() { eventually 60 "the database to take rows" has_more_rows "$(wc -l 
 # has_rows FILE
 has_rows() { cluster client python3 "$shared/rows.py" check postgres 198.18.0.11 "$1" || fail "rows of $1 are lost"; }
 
+[[ $address != s3:* ]] || eventually 30 "S3" cluster client curl -s -m 2 http://198.18.0.200:8333
+add_target offsite "$address"
+head -c 24 /dev/urandom | base64 -w 0 | ctl secret create postgres_password - >/dev/null
+# The second file has Debian's image and a port for the client. No scheduled backup may come between the steps.
+echo 'services: {db: {deploy: {labels: {com.swarmd.backup.schedule: "0 0 29 2 *"}}}}' >"$CLUSTER_DIR/schedule.yml"
+files=(-c "$(template postgres)/stack.yml" -c "$shared/database.yml" -c "$CLUSTER_DIR/schedule.yml")
+
 # Only the nodes' availability decides where the tasks start, and where they go.
 availability pause node1
 availability pause node3
-succeeds stack deploy -c "$shared/database.yml" --resolve-image never shop
+succeeds stack deploy "${files[@]}" --resolve-image never shop
 : >"$acknowledged"
 serve_in_background client python3 "$shared/rows.py" write postgres 198.18.0.11 "$acknowledged"
 await_rows
@@ -41,8 +48,6 @@ availability active node1
 availability active node2
 
 echo "a backup under writes"
-[[ $address != s3:* ]] || eventually 30 "S3" cluster client curl -s -m 2 http://198.18.0.200:8333
-add_target offsite "$address"
 server=$(task shop_db .ID)
 cp "$acknowledged" "$CLUSTER_DIR/before-backup"
 succeeds volume backup --target offsite shop_data
@@ -95,3 +100,4 @@ if [[ $address == s3:* ]]; then
 fi
 ctl service rm cache scratch >/dev/null
 succeeds stack rm shop
+succeeds secret rm postgres_password

@@ -44,6 +44,10 @@ restart() {
 }
 # create NAME [FLAGS...] IMAGE [COMMAND...]: creates a service whose tasks stop quickly, without waiting for it.
 create() { ctl service create --detach --no-resolve-image --stop-grace-period 1s --name "$@" >/dev/null; }
+# template NAME: runs `stack init` in a new directory, and prints its path.
+template() (
+  cd "$(mktemp -d "$CLUSTER_DIR/template-XXXXXX")" && "$SWARM_BIN/swarmctl" stack init "$1" >/dev/null && pwd
+)
 
 # run_parts FOLDER NODES: starts a cluster in which nodes 1 to 3 are managers, and runs the parts in FOLDER.
 run_parts() {

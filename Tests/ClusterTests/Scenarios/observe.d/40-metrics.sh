@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # Each node's metrics, and Compose/monitoring with Debian's Prometheus and Alertmanager as its tasks.
-shipped=$root/Compose/monitoring
+shipped=$(template monitoring)
 promtool test rules "$parts/metrics/rules-test.yml" >"$CLUSTER_DIR/rules.log" 2>&1 ||
   fail "the alert rules: $(cat "$CLUSTER_DIR/rules.log")"
 

@@ -8,7 +8,7 @@ enum StackVerbs {
     static let command = Command(
         "stack", "Manage Swarm stacks",
         children: [
-            StackBaselineVerb.command,
+            StackBaselineVerb.command, StackInit.command,
             config, deploy, diff, history, list, logs, plan, processes, remove, rollback, services,
         ])
 

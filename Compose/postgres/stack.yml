@@ -1,0 +1,32 @@
+# PostgreSQL with nightly backups. Install restic on the nodes, and keep a copy of the target's password.
+#
+#   swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET
+#   head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create postgres_password -
+#   swarmctl stack deploy --wait -c stack.yml postgres
+#
+# Clients join the network postgres_default, mount the same secret, and connect to postgres_db:5432 as postgres.
+# The data moves with the task when its node is drained. If the node is lost: swarmctl volume restore postgres_data
+name: postgres
+
+services:
+  db:
+    image: postgres:17
+    environment:
+      # Only a new database reads it. Later, run ALTER ROLE before `swarmctl secret rotate`.
+      POSTGRES_PASSWORD_FILE: /run/secrets/postgres_password
+    secrets: [postgres_password]
+    volumes: ["data:/var/lib/postgresql/data"]
+    stop_grace_period: 1m
+    deploy:
+      labels:
+        com.swarmd.ready.tcp: 5432
+        com.swarmd.backup.target: "${BACKUP_TARGET:-offsite}"
+        # In UTC. The server is frozen during the last part of the copy.
+        com.swarmd.backup.schedule: "0 3 * * *"
+        com.swarmd.backup.keep: 7d,4w
+
+volumes:
+  data:
+
+secrets:
+  postgres_password: {external: true}

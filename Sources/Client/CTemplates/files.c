@@ -1,0 +1,62 @@
+// The files of `swarmctl stack init`. Each file in a template's folder needs an entry, and must be UTF-8 text.
+#include "templates.h"
+#include <stddef.h>
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+#define BEGIN(name) {name, (const unsigned char[]){
+#define END , 0}},
+
+static const struct {
+    const char *name;
+    const unsigned char *text;
+} files[] = {
+BEGIN("cron/stack.yml")
+#embed "../../../Compose/cron/stack.yml"
+END
+BEGIN("git/deploy.sh")
+#embed "../../../Compose/git/deploy.sh"
+END
+BEGIN("git/private.yml")
+#embed "../../../Compose/git/private.yml"
+END
+BEGIN("git/stack.yml")
+#embed "../../../Compose/git/stack.yml"
+END
+BEGIN("git/sync.sh")
+#embed "../../../Compose/git/sync.sh"
+END
+BEGIN("hello/Dockerfile")
+#embed "../../../Compose/hello/Dockerfile"
+END
+BEGIN("hello/stack.yml")
+#embed "../../../Compose/hello/stack.yml"
+END
+BEGIN("hello/www/cgi-bin/index.cgi")
+#embed "../../../Compose/hello/www/cgi-bin/index.cgi"
+END
+BEGIN("monitoring/dashboards/cluster.json")
+#embed "../../../Compose/monitoring/dashboards/cluster.json"
+END
+BEGIN("monitoring/dashboards/services.json")
+#embed "../../../Compose/monitoring/dashboards/services.json"
+END
+BEGIN("monitoring/prometheus.yml")
+#embed "../../../Compose/monitoring/prometheus.yml"
+END
+BEGIN("monitoring/rules.yml")
+#embed "../../../Compose/monitoring/rules.yml"
+END
+BEGIN("monitoring/stack.yml")
+#embed "../../../Compose/monitoring/stack.yml"
+END
+BEGIN("postgres/stack.yml")
+#embed "../../../Compose/postgres/stack.yml"
+END
+{NULL, NULL}};
+
+static int is_listed(int index) { return index >= 0 && (size_t)index < sizeof files / sizeof *files; }
+
+const char *template_file_name(int index) { return is_listed(index) ? files[index].name : NULL; }
+
+const char *template_file_text(int index) { return is_listed(index) ? (const char *)files[index].text : NULL; }

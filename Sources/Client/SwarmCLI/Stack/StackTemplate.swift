@@ -1,0 +1,51 @@
+/// A folder of `Compose/` that `stack init` writes. `CTemplates/files.c` lists its files.
+struct StackTemplate {
+    let name: String
+    let folder: String
+    let summary: String
+    let nextCommands: [String]
+
+    static let all: [StackTemplate] = [
+        StackTemplate(
+            name: "web", folder: "hello", summary: "A web application, built from a Dockerfile and served over HTTPS",
+            nextCommands: [
+                "swarmctl edge enable  # once for the swarm",
+                "DOMAIN=hello.example.com swarmctl stack deploy --build --wait -c stack.yml hello",
+            ]),
+        StackTemplate(
+            name: "postgres", folder: "postgres", summary: "PostgreSQL with nightly backups",
+            nextCommands: [
+                "swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET  # once for the swarm",
+                "head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create postgres_password -",
+                "swarmctl stack deploy --wait -c stack.yml postgres",
+                "swarmctl volume backup --target offsite postgres_data",
+            ]),
+        StackTemplate(
+            name: "cron", folder: "cron", summary: "A scheduled job",
+            nextCommands: [
+                "swarmctl stack deploy --wait -c stack.yml cron", "swarmctl service trigger cron_report",
+                "swarmctl service runs cron_report",
+            ]),
+        StackTemplate(
+            name: "monitoring", folder: "monitoring", summary: "Prometheus, Alertmanager and Grafana for the swarm",
+            nextCommands: [
+                "# Start swarmd on every node with --metrics-addr 0.0.0.0:9323, and set GRAFANA_PASSWORD in .env.",
+                "ALERT_URL=https://example.com/hook swarmctl stack deploy --wait -c stack.yml monitoring",
+            ]),
+        StackTemplate(
+            name: "git", folder: "git", summary: "A job that deploys a stack from a git repository",
+            nextCommands: [
+                "STACK=shop GIT_URL=https://example.com/shop.git swarmctl stack deploy --wait -c stack.yml shop-git",
+                "swarmctl service trigger shop-git_sync", "swarmctl service logs --follow shop-git_sync",
+            ]),
+    ]
+
+    /// Its texts among those of all templates, by their path in its folder.
+    func files(among all: [String: String]) -> [String: String] {
+        var own: [String: String] = [:]
+        for (path, text) in all where path.hasPrefix(folder + "/") {
+            own[String(path.dropFirst(folder.count + 1))] = text
+        }
+        return own
+    }
+}
