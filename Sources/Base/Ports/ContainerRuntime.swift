@@ -157,6 +157,8 @@ package struct ContainerRequest: Sendable, Equatable {
     /// What an existing volume must satisfy to be mounted; nil if any may be.
     package var volumeRule: VolumeRule?
     package var imageRule: ImageRule?
+    /// The stack of a task's service, which decides who may read its log after both are removed.
+    package var stack: String?
     package var healthProbe: HealthProbe?
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }
@@ -298,6 +300,8 @@ package struct LogOptions: Sendable, Equatable {
     package var until: Timestamp?
     /// The last so many lines; nil means all.
     package var tail: Int?
+    /// Applies to ``TaskLogs`` only. With it, `tail` counts matches.
+    package var search: LogSearch?
 
     package init() {}
 }
@@ -324,6 +328,8 @@ package struct LogPiece: Sendable, Equatable {
     package var hasMore: Bool
     /// Lines were thrown away by the log's rotation before they were read.
     package var hasGap: Bool
+    /// A search for the last matches is still moving backwards. Continue from `position` with this tail.
+    package var tailLeft: Int?
 
     package init(
         lines: [LogLine] = [], position: LogPosition, isOver: Bool = false, hasMore: Bool = false, hasGap: Bool = false

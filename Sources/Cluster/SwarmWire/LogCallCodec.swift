@@ -84,6 +84,43 @@ package enum LogCallCodec {
     }
 }
 
+/// The messages of ``LogCallCodec``, with what a search adds to them.
+package enum LogSearchCodec {
+    package static func encode(_ ask: LogAsk) throws(SwarmError) -> [UInt8] {
+        var writer = WireWriter()
+        writer.blob(try LogCallCodec.encode(ask))
+        writer.text(ask.search?.text ?? "")
+        writer.flag(ask.search?.ignoresCase == true)
+        return writer.bytes
+    }
+
+    package static func decodeAsk(_ bytes: [UInt8]) throws(SwarmError) -> LogAsk {
+        var reader = WireReader(bytes, "a log search")
+        var ask = try LogCallCodec.decodeAsk(reader.blob())
+        ask.search = try LogSearch(reader.text(), ignoresCase: reader.flag())
+        return ask
+    }
+
+    package static func encode(_ answer: LogAnswer) throws(SwarmError) -> [UInt8] {
+        var writer = WireWriter()
+        writer.blob(try LogCallCodec.encode(answer))
+        for case (_, .piece(let piece)) in answer.outcomes.sorted(by: { $0.key < $1.key }) {
+            try writer.optional(piece.tailLeft) { writer, tail throws(SwarmError) in writer.count(tail) }
+        }
+        return writer.bytes
+    }
+
+    package static func decodeAnswer(_ bytes: [UInt8]) throws(SwarmError) -> LogAnswer {
+        var reader = WireReader(bytes, "a node's search results")
+        var answer = try LogCallCodec.decodeAnswer(reader.blob())
+        for case (let index, .piece(var piece)) in answer.outcomes.sorted(by: { $0.key < $1.key }) {
+            piece.tailLeft = try reader.optional { reader throws(SwarmError) in try reader.size() }
+            answer.outcomes[index] = .piece(piece)
+        }
+        return answer
+    }
+}
+
 extension WireWriter {
     fileprivate mutating func signed(_ value: Int64) { word(UInt64(bitPattern: value)) }
 

@@ -42,6 +42,8 @@ struct ContainerRecord: Codable, Sendable {
     var standalone: StandaloneContainer?
     /// As ``ContainerRequest/taskHost``.
     var taskHost: HostSettings?
+    /// As ``ContainerRequest/stack``. Nil in older records.
+    var stack: String?
     /// Where its image has processes begin. Nil in older records.
     var imageDirectory: String?
     /// `80/tcp`: what its image exposes. Nil in older records.

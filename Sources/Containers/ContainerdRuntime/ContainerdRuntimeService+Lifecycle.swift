@@ -92,6 +92,7 @@ extension ContainerdRuntimeService {
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone
             record.taskHost = request.taskHost
+            record.stack = request.stack
             record.runtime = runtime.name == NodeRuntimes.runc ? nil : runtime.name
             try LogStore.check(record)
             logStore.open(record)
@@ -377,6 +378,10 @@ extension ContainerdRuntimeService {
         // Nothing suspends from here until the files are gone, so no other call sees a half-removed container.
         let (removed, sessions) = (table[id].remove(), execs.removeAll(of: id))
         pump.remove(containerID: id)
+        if let record = removed.record, let log = StoredLog(record), let file = try? logStore.readableFile(of: record) {
+            file.closeFiles()
+            logArchive.add(file, as: log)
+        }
         logStore.remove(id)
         releaseVolumes((removed.record?.mounts ?? []).map(\.name), of: id)
         removeVolumes(removed.record?.anonymousVolumes ?? [], of: id)

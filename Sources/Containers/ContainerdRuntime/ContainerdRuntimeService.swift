@@ -45,6 +45,7 @@ package actor ContainerdRuntimeService {
     var hasGarbage = false
     var waiterCount = 0
     var logStore: LogStore
+    package nonisolated let logArchive: LogArchive
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]
     private var nextSubscriber = 0
     private var listener: Task<Void, Never>?
@@ -58,6 +59,8 @@ package actor ContainerdRuntimeService {
         self.logger = logger
         pump = configuration.pump ?? LogPump()
         logStore = LogStore(dataDirectory: configuration.dataDirectory, pump: pump, logger: logger)
+        logArchive = LogArchive(
+            dataDirectory: configuration.dataDirectory, limits: configuration.logArchive, logger: logger)
         appArmor = AppArmorLoader(directory: configuration.runDirectory)
         pluginVolumes = PluginVolumes(directory: configuration.dataDirectory + "/plugin-volumes", logger: logger)
         localVolumes = LocalVolumes(directory: configuration.dataDirectory + "/volumes", logger: logger)
@@ -95,6 +98,7 @@ package actor ContainerdRuntimeService {
         }
         try recordFiles.preparePrivateDirectory()
         removeTrees()
+        logArchive.load()
         let leftovers = LeftoverExec.releasePipes(in: configuration.runDirectory + "/io")
         if let supervisor { try await supervisor.start() }
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
@@ -137,6 +141,7 @@ package actor ContainerdRuntimeService {
         await supervisor?.stop(everything: everything)
         if everything {
             removeControlGroups()
+            logArchive.removeDirectory()
             recordFiles.removePrivateDirectory()
         }
     }
@@ -436,11 +441,17 @@ package actor ContainerdRuntimeService {
         _ containerID: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
     ) async throws(SwarmError) -> LogPiece {
         guard let record = table[containerID].record, record.labels["com.docker.swarm.task.id"] == task else {
-            throw .noSuchContainer(containerID)
+            return try await logArchive.read(containerID, ofTask: task, options, from: position, bytesMax: bytesMax)
         }
         let file = try logStore.readableFile(of: record)
         // Not here: others are not to wait for the disk.
         return await Self.piece(of: file, options, position, bytesMax)
+    }
+
+    /// Includes containers that still exist, because a task may leave the store before its container is removed.
+    package func storedLogs(_ filter: StoredLogFilter) -> [StoredLog] {
+        let readable = table.entries.values.compactMap(\.record).filter { (try? logStore.readableFile(of: $0)) != nil }
+        return (readable.compactMap(StoredLog.init) + logArchive.logs).filter(filter.includes)
     }
 
     private static func piece(

@@ -1,3 +1,4 @@
+package import LogDrivers
 package import RegistryClient
 package import SwarmModel
 
@@ -23,6 +24,7 @@ package struct RuntimeConfiguration: Sendable {
     package var prober: (any NetworkProbing)?
     /// A pump that its owner stops. With nil, the runtime has its own.
     package var pump: LogPump?
+    package var logArchive = LogArchiveLimits()
 
     package init(
         dataDirectory: String, runDirectory: String, containerdSocket: String? = nil,

@@ -31,6 +31,7 @@ package struct LogAsk: Sendable, Equatable {
     package var stderr: Bool
     package var since: Timestamp?
     package var until: Timestamp?
+    package var search: LogSearch?
     /// How long to wait when there is nothing to tell; zero: not at all.
     package var patience: Duration
     package var bytesMax: Int
@@ -38,6 +39,7 @@ package struct LogAsk: Sendable, Equatable {
     package init(_ wants: [Want], _ options: LogOptions, patience: Duration, bytesMax: Int) {
         (self.wants, self.patience, self.bytesMax) = (wants, patience, bytesMax)
         (stdout, stderr, since, until) = (options.stdout, options.stderr, options.since, options.until)
+        search = options.search
     }
 
     /// For one of the wants.
@@ -45,6 +47,7 @@ package struct LogAsk: Sendable, Equatable {
         var options = LogOptions()
         (options.stdout, options.stderr, options.since, options.until) = (stdout, stderr, since, until)
         options.tail = want.tail
+        options.search = search
         return options
     }
 }
@@ -72,10 +75,12 @@ package struct LogAnswer: Sendable, Equatable {
 package enum LogScope: Sendable, Hashable {
     case service(ObjectID)
     case task(ObjectID)
+    case stack(String)
 
     package var id: ObjectID {
         switch self {
         case .service(let id), .task(let id): id
+        case .stack(let name): "stack/" + name
         }
     }
 }
@@ -101,6 +106,13 @@ package struct LogPlace: Sendable, Equatable {
     ) {
         (self.task, self.service, self.name, self.node) = (task, service, name, node)
         (self.nodeName, self.container, self.isEnded, self.isNodeDown) = (nodeName, container, isEnded, isNodeDown)
+    }
+}
+
+extension LogLine {
+    /// Tells the reader that lines are missing.
+    package static func warning(_ text: String, at time: Timestamp) -> LogLine {
+        LogLine(time: time, stream: .stderr, text: Array("warning: incomplete log stream: \(text)".utf8))
     }
 }
 

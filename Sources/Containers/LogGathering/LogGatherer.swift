@@ -8,6 +8,8 @@ package import SwarmModel
 /// nothing else. While it follows, an ask waits at its node until there is something. What a node said last is where
 /// the next ask begins: an answer that was lost is asked for again, and no line comes twice. A node that does not
 /// answer costs one warning, as a line of one of its tasks, and when somebody follows it is asked again until it does.
+///
+/// The lines that exist at the start are merged by time. Later ones are passed on as they arrive.
 package struct LogGatherer: Sendable {
     /// A node that has not answered for so long costs a warning; one that is known to be down does at its first
     /// failure.
@@ -27,6 +29,9 @@ package struct LogGatherer: Sendable {
     static let mergeInterval: Duration = .milliseconds(500)
     /// How long the last lines of a task that was removed are waited for.
     package static let farewell: Duration = .seconds(5)
+    /// Text that is read ahead for merging, shared among the tasks, and the least that each of them gets.
+    static let readAheadBytes = 8 << 20
+    static let readAheadBytesMin = 2 << 10
     /// Tasks that a warning names.
     static let namedTasksMax = 5
 
@@ -54,6 +59,10 @@ package struct LogGatherer: Sendable {
         var place: LogPlace
         var position = LogPosition.beginning
         var tail: Int?
+        /// Whether later lines of other tasks wait for this one's.
+        var isMerging: Bool
+        /// The latest time among its lines so far.
+        var latest = Timestamp.zero
         var ask: UInt64?
         /// Whether the last answer left nothing at hand.
         var isRead = false
@@ -79,7 +88,7 @@ package struct LogGatherer: Sendable {
         var isWarned = false
     }
 
-    private let scope: LogScope
+    private let scope: LogScope?
     let options: LogOptions
     private var isFollowing: Bool
     private var sources: [ObjectID: Source] = [:]
@@ -93,8 +102,9 @@ package struct LogGatherer: Sendable {
     /// What the reader has not been given yet, and whether it has something that it did not take yet.
     private var waiting: [GatheredLine] = []
     private var isDelivering = false
+    private var merger = LogMerger()
 
-    package init(_ scope: LogScope, _ options: LogOptions) {
+    package init(_ scope: LogScope?, _ options: LogOptions) {
         (self.scope, self.options, isFollowing) = (scope, options, options.follow)
     }
 
@@ -117,11 +127,19 @@ package struct LogGatherer: Sendable {
         var deadlines = [lookAt].compactMap { $0 }
         deadlines += nodes.values.compactMap(\.retryAt)
         for source in sources.values where !source.isDone {
-            if let missing = source.missingSince { deadlines.append(missing + Self.farewell) }
+            if let end = deadline(ofRemoved: source) { deadlines.append(end) }
             if let pause = source.pauseUntil { deadlines.append(pause) }
         }
         if isFollowing, let until = options.until { deadlines.append(now + max(until - time, .zero)) }
         return deadlines.min()
+    }
+
+    /// A removed task's log stays on its node, so it is read to its end while the node answers.
+    private func deadline(ofRemoved source: Source) -> Instant? {
+        guard let missing = source.missingSince, merger.bytes(of: source.place.task) == 0,
+            source.isRead || nodes[source.place.node]?.isWarned == true
+        else { return nil }
+        return missing + Self.farewell
     }
 
     /// Bytes of text that the reader has not been given yet; bounded by the asks that were under way together.
@@ -135,7 +153,8 @@ package struct LogGatherer: Sendable {
             present.insert(place.task)
             if sources[place.task] == nil {
                 // Who joins while somebody follows is read from its first line.
-                sources[place.task] = Source(place: place, tail: hasLooked ? nil : options.tail)
+                sources[place.task] = Source(
+                    place: place, tail: hasLooked ? nil : options.tail, isMerging: !hasLooked || !isFollowing)
             }
             sources[place.task]?.place = place
             sources[place.task]?.missingSince = nil
@@ -164,7 +183,6 @@ package struct LogGatherer: Sendable {
     }
 
     private mutating func take(_ answer: LogAnswer, _ tasks: [ObjectID], _ now: Instant, _ time: Timestamp) {
-        var lines: [(time: Timestamp, line: GatheredLine)] = []
         var absent: [ObjectID] = []
         for (index, task) in tasks.enumerated() {
             guard var source = sources[task] else { continue }
@@ -172,15 +190,18 @@ package struct LogGatherer: Sendable {
             switch answer.outcomes[index] {
             case .piece(let piece):
                 source.position = piece.position
-                source.tail = nil
+                source.tail = piece.tailLeft
                 source.isRead = !piece.hasMore
                 source.isDone = source.isDone || piece.isOver
                 // One task's lines stay in their order, though its clock be set back.
-                var latest = Timestamp.zero
+                var latest = source.isMerging || merger.bytes(of: task) > 0 ? source.latest : .zero
+                var lines: [(time: Timestamp, line: GatheredLine)] = []
                 for line in piece.lines {
                     latest = max(latest, line.time)
                     lines.append((latest, GatheredLine(line, task: task, service: place.service, node: place.node)))
                 }
+                source.latest = latest
+                merger.add(lines, to: task)
                 if piece.hasGap {
                     warn(
                         place, "lines of \(place.name) on \(place.nodeName) were rotated away before they were read: "
@@ -200,13 +221,12 @@ package struct LogGatherer: Sendable {
                 // Nothing was new there, or there was no room for it.
                 if answer.isComplete { (source.isRead, source.tail) = (true, nil) }
             }
+            if source.isRead || source.pauseUntil != nil { source.isMerging = false }
             sources[task] = source
         }
         if let first = absent.first, let place = sources[first]?.place {
             warn(place, "\(place.nodeName) no longer has the containers of \(names(absent))", time)
         }
-        waiting += lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
-            .map(\.element.line)
     }
 
     private mutating func failed(_ ask: Ask, _ error: SwarmError, _ now: Instant, _ time: Timestamp) {
@@ -233,6 +253,7 @@ package struct LogGatherer: Sendable {
                     time)
                 state.isWarned = true
             }
+            for source in concerned { sources[source.place.task]?.isMerging = false }
             if !isFollowing { for source in concerned { sources[source.place.task]?.isDone = true } }
         }
         nodes[ask.node] = state
@@ -248,9 +269,8 @@ package struct LogGatherer: Sendable {
 
     /// As a line of the task on its second stream, which every client shows.
     private mutating func warn(_ place: LogPlace, _ text: String, _ time: Timestamp) {
-        let line = LogLine(
-            time: time, stream: .stderr, text: Array("warning: incomplete log stream: \(text)".utf8))
-        waiting.append(GatheredLine(line, task: place.task, service: place.service, node: place.node))
+        let line = GatheredLine(.warning(text, at: time), task: place.task, service: place.service, node: place.node)
+        merger.add([(time, line)], to: "")
     }
 
     // MARK: Going on
@@ -263,12 +283,16 @@ package struct LogGatherer: Sendable {
             for id in sources.keys { sources[id]?.isRead = false }
         }
         for (id, source) in sources where !source.isDone {
-            if let missing = source.missingSince, now - missing >= Self.farewell { sources[id]?.isDone = true }
+            if let end = deadline(ofRemoved: source), end <= now { sources[id]?.isDone = true }
             if let pause = source.pauseUntil, pause <= now { sources[id]?.pauseUntil = nil }
             if !isFollowing, source.isRead, source.ask == nil { sources[id]?.isDone = true }
         }
         for (node, state) in nodes {
             if let retryAt = state.retryAt, retryAt <= now { nodes[node]?.retryAt = nil }
+        }
+        if !merger.isEmpty {
+            let awaited = sources.values.lazy.filter { $0.isMerging && !$0.isDone }
+            waiting += merger.take(through: awaited.map(\.latest).min())
         }
         if !isDelivering, !waiting.isEmpty {
             effects.append(.deliver(waiting))
@@ -300,7 +324,9 @@ package struct LogGatherer: Sendable {
         var wanted: [ObjectID: (read: [ObjectID], wait: [ObjectID])] = [:]
         var busy: [ObjectID: Int] = [:]
         for ask in asks.values { busy[ask.node, default: 0] += 1 }
+        let share = min(max(Self.readAheadBytes / max(sources.count, 1), Self.readAheadBytesMin), Self.readBytes)
         for (id, source) in sources where !source.isDone && source.ask == nil && source.pauseUntil == nil {
+            guard merger.bytes(of: id) < share / 2 else { continue }
             if source.isRead {
                 wanted[source.place.node, default: ([], [])].wait.append(id)
             } else {
@@ -333,8 +359,8 @@ package struct LogGatherer: Sendable {
                         task: id, container: $0.place.container, position: $0.position, tail: $0.tail)
                 }
             }
-            let ask = LogAsk(
-                wants, options, patience: patience, bytesMax: isReading ? Self.readBytes : Self.waitBytes)
+            let bytesMax = isReading ? min(share * wants.count, Self.readBytes) : Self.waitBytes
+            let ask = LogAsk(wants, options, patience: patience, bytesMax: bytesMax)
             effects.append(.ask(nextAsk, node: node, ask))
         }
         return effects

@@ -118,25 +118,9 @@ extension EngineRoutes {
 
     /// Every task's lines on one stream, wherever it runs; those of one task in order.
     func logs(of scope: LogScope, _ spec: TaskSpec, _ request: Request) throws -> Response {
-        guard request.flag("stdout") || request.flag("stderr") else {
-            throw SwarmError(.unknown, "Bad parameters: you must choose at least one stream")
+        try TaskLogResponse(request, node).stream(hasTerminal: spec.containerSpec?.tty == true) { [node] in
+            try await node.gatherLogs(scope, $0, to: $1)
         }
-        let options = try LogFormat.options(request, now: self.node.now())
-        let hasTerminal = spec.containerSpec?.tty == true
-        let node = self.node
-        let framer = TaskLogFramer(
-            showsTime: request.flag("timestamps"), showsDetails: request.flag("details"), hasTerminal: hasTerminal)
-        return Response(
-            .ok, headers: ExecFraming.headers(request, isTTY: hasTerminal),
-            body: .stream { writer in
-                try await node.gatherLogs(scope, options) { lines in
-                    if framer.lacksDetails(of: lines) { framer.loadDetails(of: lines, from: await node.snapshot()) }
-                    let frames = framer.frames(lines)
-                    if frames.readableBytes > 0 { try await writer.write(frames) }
-                }
-                let rest = framer.unfinishedFrames()
-                if rest.readableBytes > 0 { try await writer.write(rest) }
-            })
     }
 }
 

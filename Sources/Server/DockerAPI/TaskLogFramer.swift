@@ -31,9 +31,12 @@ final class TaskLogFramer: Sendable {
     private let showsTime: Bool
     private let showsDetails: Bool
     private let hasTerminal: Bool
+    /// Of the tasks that the store no longer has.
+    private let names: [ObjectID: String]
     private let state = Mutex(State())
 
-    init(showsTime: Bool, showsDetails: Bool, hasTerminal: Bool) {
+    init(showsTime: Bool, showsDetails: Bool, hasTerminal: Bool, names: [ObjectID: String] = [:]) {
+        self.names = names
         (self.showsTime, self.showsDetails, self.hasTerminal) = (showsTime, showsDetails, hasTerminal)
     }
 
@@ -46,9 +49,10 @@ final class TaskLogFramer: Sendable {
             if state.formats.count >= Self.formatsMax { state.formats = [:] }
             for line in lines where state.formats[line.task] == nil {
                 let hostname = store.nodes[line.node]?.description.hostname ?? ""
-                let details = store.tasks[line.task].map { Self.details(of: $0, hostname: hostname) }
+                var details = store.tasks[line.task].map { Self.details(of: $0, hostname: hostname) } ?? [:]
+                details[StoredLog.nameDetail] = names[line.task]
                 state.formats[line.task] = LogFormat(
-                    showsTime: showsTime, showsDetails: showsDetails, attributes: details ?? [:])
+                    showsTime: showsTime, showsDetails: showsDetails, attributes: details)
             }
         }
     }

@@ -38,6 +38,12 @@ enum ClusterCall {
         request: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAsk),
         response: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAnswer))
 
+    /// A call of its own, so that an older node refuses a search instead of sending every line.
+    static let searchLogs = NodeCall<AnyManager, LogAsk, LogAnswer>(
+        "task.logs.search", since: .operations, isSlow: true,
+        request: CallCoding(encode: LogSearchCodec.encode, decode: LogSearchCodec.decodeAsk),
+        response: CallCoding(encode: LogSearchCodec.encode, decode: LogSearchCodec.decodeAnswer))
+
     static func encode(_ value: some Encodable) throws(SwarmError) -> [UInt8] {
         do { return Array(try JSONEncoder().encode(value)) } catch {
             throw SwarmError(.internal, "a call between nodes cannot be encoded", cause: "\(error)")

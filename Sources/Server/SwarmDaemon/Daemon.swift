@@ -71,6 +71,7 @@ package enum Daemon {
             logger: logger)
         (runtime.dockerPaths, runtime.serviceSockets) = (sockets.dockerPaths, sockets.services)
         runtime.pump = pump
+        runtime.logArchive = configuration.logArchive
         runtime.runtimes = configuration.runtimes
         if !configuration.removesEverything { try CrunDetection.complete(&runtime, logger: logger) }
         var completed = configuration

@@ -7,6 +7,8 @@ import SwarmModel
 struct LogTeller: Sendable {
     /// Of each task's log, however many are asked for at once.
     static let shareBytesMin = 4 << 10
+    /// No further log is opened after this time, so that a long search is not mistaken for a silent node.
+    static let readTime: Duration = .milliseconds(300)
 
     let runtime: any TaskLogs
 
@@ -33,8 +35,9 @@ struct LogTeller: Sendable {
         var answer = LogAnswer()
         var left = min(ask.bytesMax, LogAsk.answerBytesMax)
         let share = max(left / max(ask.wants.count, 1), Self.shareBytesMin)
+        let end = SystemClock.now() + Self.readTime
         for (index, want) in ask.wants.enumerated() {
-            guard left > 0 else {
+            guard left > 0, SystemClock.now() < end || positions == ask.wants.map(\.position) else {
                 answer.isComplete = false
                 break
             }

@@ -13,6 +13,7 @@ struct StoredFormats {
     private static let records = [
         ("containers", ["record.json"]), ("volumes", ["volume.json", "opts.json", "copy.json"]),
         ("plugin-volumes", ["volume.json"]), ("log-buffers", ["envelope.json", "checkpoint.json"]),
+        ("task-logs", ["task.json"]),
     ]
 
     let dataDirectory: String

@@ -61,6 +61,15 @@ import Testing
         #expect(try LogCallCodec.decodeAnswer(LogCallCodec.encode(answer)) == answer)
     }
 
+    @Test func `a search keeps its text and the rest of its tail`() throws {
+        var generator = SeededGenerator(seed: 1)
+        var (ask, piece) = (Self.ask(&generator), LogPiece(position: .beginning))
+        (ask.search, piece.tailLeft) = (try LogSearch("é", ignoresCase: true), 7)
+        let answer = LogAnswer(outcomes: [0: .absent, 1: .piece(LogPiece(position: .beginning)), 4: .piece(piece)])
+        #expect(try LogSearchCodec.decodeAsk(LogSearchCodec.encode(ask)) == ask)
+        #expect(try LogSearchCodec.decodeAnswer(LogSearchCodec.encode(answer)) == answer)
+    }
+
     /// Whatever a hostile node sends is read or refused.
     @Test(arguments: 1...25 as ClosedRange<UInt64>) func `damaged bytes are refused in words or read, never a trap`(
         seed: UInt64

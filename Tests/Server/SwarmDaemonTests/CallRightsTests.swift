@@ -26,7 +26,7 @@ struct CallRightsTests {
         "peering.directory", "task.file", "volumes.named", "volumes.report", "edge.table",
     ]
     private static let forManagers = Set(
-        ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list"]
+        ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list", "task.logs.search", "nodes.logs.list"]
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
@@ -38,7 +38,7 @@ struct CallRightsTests {
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
-        "volumes.report", "edge.table", "nodes.edge.problems",
+        "volumes.report", "edge.table", "nodes.edge.problems", "task.logs.search", "nodes.logs.list",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

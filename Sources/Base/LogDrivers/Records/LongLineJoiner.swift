@@ -14,6 +14,8 @@ package struct LongLineJoiner<Source: Hashable & Sendable>: Sendable {
     /// Once `bytesMax` bytes are held for all sources together, a line is returned in parts.
     package init(bytesMax: Int = 16 << 20) { self.bytesMax = bytesMax }
 
+    var isEmpty: Bool { unfinished.isEmpty }
+
     /// Returns the line that `record` completes, if any. It has the time of its first fragment.
     package mutating func add(_ record: LogLine, from source: Source) -> LogLine? {
         if unfinished.isEmpty && !record.isPartial { return record }

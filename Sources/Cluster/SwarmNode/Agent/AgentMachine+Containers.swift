@@ -50,6 +50,7 @@ extension AgentMachine {
         let logDriver = task.spec.logDriver ?? task.defaultLogDriver
         request.logDriver = logDriver?.name ?? ""
         request.logOptions = logDriver?.options ?? [:]
+        request.stack = task.serviceLabels?[StackLabel.namespace]
         return request
     }
 

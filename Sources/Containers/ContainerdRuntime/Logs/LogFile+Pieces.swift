@@ -11,13 +11,20 @@ extension LogFile {
     /// What follows the position: at least one line if there is one, and at most `bytesMax` bytes beyond the first.
     ///
     /// `options.tail` counts at the beginning alone; `options.follow` does not count.
-    func piece(_ options: LogOptions, from position: LogPosition, bytesMax: Int) -> LogPiece {
+    /// A search takes about `searchTime` at most, and its tail counts back from the position.
+    func piece(
+        _ options: LogOptions, from position: LogPosition, bytesMax: Int, searchTime: Duration = LogFileSearch.stepTime
+    ) -> LogPiece {
         // Taken first: a log that was complete then has nothing that the parts do not show.
         let isComplete = progress().isComplete
-        let all = parts(from: position)
+        let all = parts(from: options.search != nil && options.tail != nil ? .beginning : position)
         defer { for part in all { close(part.descriptor) } }
         let progress = self.progress()
         let parts = all.filter { $0.size > 0 }
+        if let text = options.search, let tail = options.tail {
+            var search = LogFileSearch(text, options, in: parts, time: searchTime)
+            return search.rewind(over: tail, from: position)
+        }
         var scan = Scan(options: options, bytesMax: bytesMax, piece: LogPiece(position: position))
         var index = 0
         if position == .beginning {
@@ -32,6 +39,12 @@ extension LogFile {
                 scan.piece.hasGap = position.file != progress.truncated && position != progress.discarded
                 scan.piece.position = LogPosition(file: parts[index].birth, offset: 0)
             }
+        }
+        if let text = options.search {
+            var search = LogFileSearch(text, options, in: Array(parts[index...]), time: searchTime)
+            var piece = search.matches(from: scan.piece.position, bytesMax: bytesMax, isComplete: isComplete)
+            piece.hasGap = scan.piece.hasGap
+            return piece
         }
         while index < parts.count {
             guard scan.read(parts[index]) else { return scan.piece }

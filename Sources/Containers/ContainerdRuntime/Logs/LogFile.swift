@@ -225,6 +225,9 @@ final class LogFile: Sendable {
         }
     }
 
+    /// The files that hold records, oldest first.
+    func filesOnDisk() -> [(path: String, bytes: Int)] { state.withLock { $0.files.filesOnDisk() } }
+
     /// The time of the newest record on disk.
     func lastRecordTime() -> Int64? {
         let all = parts()

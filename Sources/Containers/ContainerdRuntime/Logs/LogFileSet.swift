@@ -112,6 +112,13 @@ struct LogFileSet: Sendable {
         return (rotated + [current]).filter { $0.generation >= generation }.compactMap(Self.openPart)
     }
 
+    func filesOnDisk() -> [(path: String, bytes: Int)] {
+        (rotated.map(\.path) + [path]).compactMap { path in
+            var status = stat()
+            return unsafe stat(path, &status) == 0 && status.st_size > 0 ? (path, Int(status.st_size)) : nil
+        }
+    }
+
     /// The generation of the file whose first record has the time `birth`.
     func generation(birth: Int64) -> Int? {
         size > 0 && birth == self.birth ? generation : rotated.first { $0.size > 0 && $0.birth == birth }?.generation

@@ -45,8 +45,8 @@ struct LogPart: Sendable {
     }
 
     /// Calls `visit` with each record and its offset until it returns false, and returns its last result.
-    mutating func visitBackwards(_ visit: (ArraySlice<UInt8>, Int) -> Bool) -> Bool {
-        var end = size
+    mutating func visitBackwards(from offset: Int? = nil, _ visit: (ArraySlice<UInt8>, Int) -> Bool) -> Bool {
+        var end = offset ?? size
         // The start of a block belongs to a record that begins in the block before.
         var rest: [UInt8] = []
         while end > 0 {

@@ -124,9 +124,10 @@ struct RouteFields: Sendable {
         (["GET /events"], query("since until filters")),
         (["GET /system/df"], query("type")),
         (
-            ["GET /containers/{id}/logs", "GET /services/{id}/logs", "GET /tasks/{id}/logs"],
-            query("stdout stderr follow since until tail timestamps details")
+            ["GET /services/{id}/logs", "GET /tasks/{id}/logs"],
+            query("stdout stderr follow since until tail timestamps details grep ignore-case")
         ),
+        (["GET /containers/{id}/logs"], query("stdout stderr follow since until tail timestamps details")),
         (
             ["networks", "volumes", "nodes", "tasks", "secrets", "configs", "plugins"].map { "GET /\($0)" }
                 + ["containers", "images", "networks", "volumes"].map { "POST /\($0)/prune" }, query("filters")

@@ -23,6 +23,7 @@ enum DaemonFeatures {
         BackupFeature.self,
         VolumeBackupFeature.self,
         DeviceFeature.self,
+        LogSearchFeature.self,
         SignInFeature.self,
         DoctorFeature.self,
         ExplainRoute.self,

@@ -1,3 +1,4 @@
+import DockerAPI
 import LogGathering
 import Ports
 import Store
@@ -33,17 +34,18 @@ final class Logs {
 
     // MARK: Gathering
 
+    /// `removed` are further tasks to read, which the store no longer has.
     nonisolated func gather(
-        _ scope: LogScope, _ options: LogOptions,
+        _ scope: LogScope?, _ options: LogOptions, removed: [LogPlace] = [],
         to deliver: @escaping @Sendable ([GatheredLine]) async throws -> Void
     ) async throws {
         let collector = LogCollector(
-            places: { await self.places(of: scope) }, ask: { await self.read(from: $0, $1) })
-        let changes = await self.changes(of: scope.id)
+            places: { await self.places(of: scope, removed: removed) }, ask: { await self.read(from: $0, $1) })
+        let changes = await self.changes(of: scope?.id ?? "")
         try await collector.run(LogGatherer(scope, options), changes: changes, to: deliver)
     }
 
-    private func places(of scope: LogScope) -> LogGatherer.Event {
+    private func places(of scope: LogScope?, removed: [LogPlace]) -> LogGatherer.Event {
         guard let machine = driver.machine else { return .places([], isGone: true) }
         let store = machine.store
         let tasks: [SwarmTask]
@@ -51,19 +53,22 @@ final class Logs {
         switch scope {
         case .service(let id): (tasks, isGone) = (store.tasks(ofService: id), store.services[id] == nil)
         case .task(let id): (tasks, isGone) = ([store.tasks[id]].compactMap { $0 }, store.tasks[id] == nil)
+        case .stack(let name):
+            let services = store.serviceIDs(inStack: name)
+            (tasks, isGone) = (services.flatMap { store.tasks(ofService: $0) }, services.isEmpty)
+        case nil: (tasks, isGone) = ([], true)
         }
         let places = tasks.compactMap { task -> LogPlace? in
             guard let node = task.nodeID, let container = task.status.containerStatus?.containerID,
                 !container.isEmpty, !task.isAttachment
             else { return nil }
-            let host = store.nodes[node]?.description.hostname ?? ""
             return LogPlace(
                 task: task.id, service: task.serviceID ?? "", name: task.displayName, node: node,
-                nodeName: host.isEmpty ? node : host, container: container,
+                nodeName: store.logName(ofNode: node), container: container,
                 isEnded: task.status.state.isTerminal,
                 isNodeDown: store.isNodeDown(node))
         }
-        return .places(places, isGone: isGone)
+        return .places(removed + places, isGone: isGone)
     }
 
     /// Yields whenever a service's tasks, or one task, may have changed.
@@ -89,7 +94,10 @@ final class Logs {
             case .task(let task):
                 touched.insert(task.id)
                 if let service = task.serviceID { touched.insert(service) }
-            case .service(let service) where change.after == nil: touched.insert(service.id)
+                if let stack = task.serviceLabels?[StackLabel.namespace] { touched.insert(LogScope.stack(stack).id) }
+            case .service(let service) where change.after == nil:
+                touched.insert(service.id)
+                if let stack = service.spec.labels?[StackLabel.namespace] { touched.insert(LogScope.stack(stack).id) }
             case .node(let node):
                 // A node's state changes rarely, so every watcher is notified.
                 guard case .node(let before) = change.before, change.after != nil,
@@ -112,7 +120,11 @@ final class Logs {
         }
         if node == machine.nodeID { return .success(await readLocally(ask)) }
         do throws(SwarmError) {
-            let call = try ClusterCall.logs.encode(ask)
+            let kind = ask.search == nil ? ClusterCall.logs : ClusterCall.searchLogs
+            guard DirectClient(driver: driver).supports(kind.level, node) else {
+                throw SwarmError(.unimplemented, "its release cannot search logs; upgrade it")
+            }
+            let call = try kind.encode(ask)
             let route = session.complete(machine.route(to: node))
             let waits = ask.patience > .zero
             let isDown = machine.store.isNodeDown(node)
@@ -127,7 +139,7 @@ final class Logs {
                 throw error
             }
             if !waits { endRead(of: node, nil) }
-            return .success(try ClusterCall.logs.response.decode(answer))
+            return .success(try kind.response.decode(answer))
         } catch { return .failure(error) }
     }
 
@@ -155,10 +167,19 @@ final class Logs {
 
     func addCalls(to calls: ClusterCallServer) {
         calls.on(ClusterCall.logs) { request, _ throws(SwarmError) in await self.readLocally(request) }
+        calls.on(ClusterCall.searchLogs) { request, _ throws(SwarmError) in await self.readLocally(request) }
     }
 
     private func readLocally(_ ask: LogAsk) async -> LogAnswer {
         let containers = ask.wants.map { driver.machine?.agent.containerID(ofTask: $0.task) ?? $0.container }
         return await LogTeller(runtime: context.runtime).answer(ask, containers: containers)
+    }
+}
+
+extension ObjectStore {
+    /// The node's host name, or else its ID.
+    func logName(ofNode node: ObjectID) -> String {
+        let host = nodes[node]?.description.hostname ?? ""
+        return host.isEmpty ? node : host
     }
 }

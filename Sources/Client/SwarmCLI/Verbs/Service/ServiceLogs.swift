@@ -1,3 +1,4 @@
+import Ports
 import SwarmClient
 package import SwarmCore
 import SwarmModel
@@ -22,7 +23,10 @@ enum LogFlags {
     static let gathered: [Flag] = [
         Flag(
             "until", .string,
-            "Show logs before timestamp (e.g. \"2013-01-02T13:23:37Z\") or relative (e.g. \"42m\" for 42 minutes)")
+            "Show logs before timestamp (e.g. \"2013-01-02T13:23:37Z\") or relative (e.g. \"42m\" for 42 minutes)"),
+        Flag("grep", .string, "Show only lines that contain this text; --tail then counts those"),
+        Flag("ignore-case", short: "i", .bool, "Let --grep ignore the case of ASCII letters"),
+        Flag("removed", .bool, "Include removed services of the same name or stack"),
     ]
 
     /// The request's parameters, apart from `details`.
@@ -75,8 +79,9 @@ extension ServiceVerbs {
     ) { invocation in
         let client = invocation.client
         let argument = invocation.arguments[0]
-        var query = try LogFlags.query(invocation.flags, now: Timestamp(nanoseconds: WallClock.nanoseconds))
-        let path: String
+        let isRaw = invocation.isOn("raw")
+        let request = try LogRequest(invocation, wantsDetails: !isRaw || invocation.isOn("details"))
+        let path: String?
         let hasTerminal: Bool
         do {
             let service = try await client.service(argument)
@@ -88,18 +93,24 @@ extension ServiceVerbs {
                 path = "/tasks/\(task.id)/logs"
                 hasTerminal = task.spec.containerSpec?.tty ?? false
             } catch let error as SwarmError where error.code == .notFound {
-                throw CommandFailure("no such task or service: \(argument)")
+                (path, hasTerminal) = (nil, false)
             }
         }
-        let isRaw = invocation.isOn("raw")
         if hasTerminal && !isRaw { throw CommandFailure("tty service logs only supported with --raw") }
-        if !isRaw || invocation.isOn("details") { query.append("details", "1") }
         let names = isRaw ? TaskNames() : try await TaskNames.load(invocation)
         let relay = LogRelay(
             writer: TaskLogWriter(names: names, flags: invocation.flags), isRaw: isRaw,
             console: invocation.console, lateNames: isRaw ? nil : TaskNames.lookup(invocation))
-        let isComplete = try await relay.run(
-            try await client.stream(.get, path, query), hasTerminal: hasTerminal)
+        let isComplete: Bool
+        if let path {
+            if let stream = try await request.open(path) {
+                isComplete = try await relay.run(stream, hasTerminal: false)
+            } else {
+                isComplete = try await relay.run(client.stream(.get, path, request.query), hasTerminal: hasTerminal)
+            }
+        } else {
+            isComplete = try await relay.run(request.openRemoved(argument), hasTerminal: false)
+        }
         if !isComplete { throw CommandFailure("") }
     }
 }
@@ -211,7 +222,8 @@ package struct TaskLogWriter: Sendable {
         for part in details.split(separator: UInt8(ascii: ",")) {
             let (key, value) = String(decoding: part, as: UTF8.self).keyAndValue
             guard key == "com.docker.swarm.task.id", let value else { continue }
-            return names.tasks[value] == nil && !nameless.contains(value) ? value : nil
+            guard names.tasks[value] == nil, !nameless.contains(value) else { return nil }
+            return details.contains(",\(StoredLog.nameDetail)=".utf8) ? nil : value
         }
         return nil
     }
@@ -241,17 +253,19 @@ package struct TaskLogWriter: Sendable {
         else {
             throw SwarmError(.unknown, "missing node id in details of a log line: \(details)")
         }
+        if let name = values[StoredLog.nameDetail], names.tasks[task] == nil { names.tasks[task] = name }
         let prefix = label(task: task, node: node)
         width = max(width, prefix.count)
         // Which task it is stands before the bar already.
-        let others = details.split(separator: ",").filter { !$0.hasPrefix("com.docker.swarm.") }.joined(separator: ",")
+        let others = details.split(separator: ",")
+            .filter { !$0.hasPrefix("com.docker.swarm.") && !$0.hasPrefix(StoredLog.nameDetail) }.joined(separator: ",")
         let extra = showsDetails ? others + " " : ""
         return Array("\(time)\(prefix.padded(width))    | \(extra)".utf8) + rest
     }
 
     private func label(task: String, node: String) -> String {
         let id = truncates ? task.shortID : task
-        let name = names.tasks[task].map { showsIDs ? "\($0).\(id)" : $0 } ?? id
+        let name = names.tasks[task].map { showsIDs && !id.isEmpty ? "\($0).\(id)" : $0 } ?? id
         return "\(name)@\(names.nodes[node] ?? node)"
     }
 }

@@ -13,14 +13,22 @@ extension StackVerbs {
         ]
     ) { invocation in
         let (client, stack) = (invocation.client, invocation.arguments[0])
-        let services = try await client.services(filters: [label(stack)])
-        guard !services.isEmpty else { throw CommandFailure("nothing found in stack: \(stack)") }
-        var query = try LogFlags.query(invocation.flags, now: Timestamp(nanoseconds: WallClock.nanoseconds))
-        query.append("details", "1")
+        let request = try LogRequest(invocation, wantsDetails: true)
         let relay = LogRelay(
             writer: TaskLogWriter(names: try await TaskNames.load(invocation), flags: invocation.flags),
             isRaw: false, console: invocation.console, lateNames: TaskNames.lookup(invocation))
-        let parameters = query
+        do {
+            if let stream = try await request.open("/stacks/\(stack)/logs") {
+                guard try await relay.run(stream, hasTerminal: false) else { throw CommandFailure("") }
+                return
+            }
+        } catch let error as SwarmError where error.code == .notFound {
+            throw CommandFailure(LogRequest.text(of: error))
+        }
+        // An older manager has one stream for each service.
+        let services = try await client.services(filters: [label(stack)])
+        guard !services.isEmpty else { throw CommandFailure("nothing found in stack: \(stack)") }
+        let parameters = request.query
         let isComplete = try await withThrowingTaskGroup(of: Bool.self) { group in
             for service in services.sorted(by: { NaturalOrder.precedes($0.spec.name, $1.spec.name) }) {
                 guard service.spec.taskTemplate.containerSpec?.tty != true else {

@@ -1,0 +1,121 @@
+import FoundationEssentials
+import Glibc
+import LogDrivers
+import Logging
+import Ports
+import SwarmCore
+import SwarmModel
+import Synchronization
+
+/// The logs of removed tasks. Each is a directory with the log's files and a ``StoredLog``.
+package final class LogArchive: Sendable {
+    private struct State {
+        /// By container.
+        var logs: [String: StoredLog] = [:]
+        /// Containers from before this time belong to a swarm that the node has left.
+        var erasedAt = Timestamp.zero
+    }
+
+    private let dataDirectory: String
+    private let limits: LogArchiveLimits
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    init(dataDirectory: String, limits: LogArchiveLimits, logger: Logger) {
+        (self.dataDirectory, self.limits, self.logger) = (dataDirectory, limits, logger)
+    }
+
+    var logs: [StoredLog] { state.withLock { Array($0.logs.values) } }
+
+    private var directory: String { dataDirectory + "/task-logs" }
+    private var freeBytes: Int? { ImageCollector.usage(of: dataDirectory).map { Int(clamping: $0.availableBytes) } }
+    private func logPath(_ container: String) -> String { "\(directory)/\(container)/container.log" }
+    private func recordPath(_ container: String) -> String { "\(directory)/\(container)/task.json" }
+
+    /// Deletes logs without a readable description, because nothing says who may read them.
+    func load() {
+        for container in (try? Directory.names(in: directory)) ?? [] {
+            let data = FileManager.default.contents(atPath: recordPath(container)) ?? Data()
+            if let log = try? JSONDecoder().decode(StoredLog.self, from: data), log.container == container {
+                state.withLock { $0.logs[container] = log }
+            } else {
+                delete(container)
+            }
+        }
+    }
+
+    /// Keeps as many of a closed log's newest files as the limits allow. They are hard links, so nothing is copied.
+    func add(_ file: LogFile, as description: StoredLog) {
+        let (used, erasedAt) = state.withLock { ($0.logs.values.reduce(0) { $0 + $1.bytes }, $0.erasedAt) }
+        let (allowed, files) = (limits.allowedBytes(used: used, free: freeBytes), file.filesOnDisk())
+        guard allowed > 0, !files.isEmpty, description.createdAt >= erasedAt else { return }
+        var log = description
+        log.removedAt = LogForwarders.now
+        // A crash may have interrupted an earlier removal of this container.
+        delete(log.container)
+        do {
+            for path in [directory, directory + "/" + log.container] { unsafe mkdir(path, 0o700) }
+            for (index, (path, bytes)) in files.reversed().enumerated() {
+                guard log.bytes + bytes <= allowed else { break }
+                let target = logPath(log.container) + ".\(index + 1)" + (path.hasSuffix(".gz") ? ".gz" : "")
+                guard unsafe link(path, target) == 0 else {
+                    throw SwarmError(.internal, "cannot link \(path) to \(target): errno \(errno)")
+                }
+                log.bytes += bytes
+            }
+            guard log.bytes > 0 else {
+                throw SwarmError(.resourceExhausted, "its newest file exceeds the limit of \(allowed) bytes")
+            }
+            try JSONEncoder().encode(Versioned(log)).write(to: URL(filePath: recordPath(log.container)))
+            state.withLock { $0.logs[log.container] = log }
+        } catch {
+            delete(log.container)
+            logger.warning(
+                "failed to keep the log of a removed task", metadata: ["task.id": "\(log.task)", "error": "\(error)"])
+        }
+    }
+
+    /// Positions from before the container's removal stay valid.
+    func read(
+        _ container: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
+    ) async throws(SwarmError) -> LogPiece {
+        guard state.withLock({ $0.logs[container]?.task == task }) else { throw .noSuchContainer(container) }
+        // Without a current file, nothing is created.
+        let file = LogFile(
+            path: "", formerPath: logPath(container), format: .text,
+            retention: LogRetention(bytesMax: .max, filesMax: 1))
+        file.closeFiles()
+        file.finish()
+        return file.piece(options, from: position, bytesMax: bytesMax)
+    }
+
+    /// Deletes what exceeds the limits, or belongs to a former swarm. It blocks on the disk.
+    package func prune() {
+        let (all, erasedAt) = (logs, state.withLock { $0.erasedAt })
+        for log in all where log.createdAt < erasedAt { delete(log.container) }
+        for log in limits.excess(of: logs, free: freeBytes, now: LogForwarders.now) { delete(log.container) }
+    }
+
+    /// Marks the logs of all tasks so far for the next ``prune()``, also those that are still to be removed.
+    package func expireAll() { state.withLock { $0.erasedAt = LogForwarders.now } }
+
+    func removeDirectory() { try? FileManager.default.removeItem(atPath: directory) }
+
+    private func delete(_ container: String) {
+        state.withLock { $0.logs[container] = nil }
+        try? FileManager.default.removeItem(atPath: directory + "/" + container)
+    }
+}
+
+extension StoredLog {
+    /// Nil for a standalone container, whose labels are its client's choice.
+    init?(_ record: ContainerRecord) {
+        guard record.standalone == nil, let task = record.labels["com.docker.swarm.task.id"] else { return nil }
+        self.init()
+        (container, self.task, stack, createdAt) = (record.id, task, record.stack, record.createdAt)
+        taskName = record.name.hasSuffix("." + task) ? String(record.name.dropLast(task.count + 1)) : record.name
+        service = record.labels["com.docker.swarm.service.id"] ?? ""
+        serviceName = record.labels["com.docker.swarm.service.name"] ?? ""
+        node = record.labels["com.docker.swarm.node.id"] ?? ""
+    }
+}
