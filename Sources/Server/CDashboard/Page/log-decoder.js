@@ -4,6 +4,7 @@
  * @typedef {object} LogRecord
  * @property {string} time RFC 3339 in UTC with nine decimals, so that times sort as text.
  * @property {string} task
+ * @property {string} [taskName] Only of a task that the swarm no longer has.
  * @property {string} node
  * @property {boolean} isError Whether the line came from standard error.
  * @property {string} raw The text with its escape sequences.
@@ -72,8 +73,10 @@ export class LogDecoder {
     // The details are URL-encoded, so they hold no space, and a value holds no comma.
     const [prefix = "", time = "", details = ""] = /^(\d{4}-\S+) (\S*) /.exec(text) ?? [];
     const values = new Map(details.split(",").map((pair) => /** @type {[string, string]} */ (pair.split("=", 2))));
+    const taskName = values.get("com.swarmd.task.name");
     return {
       time,
+      ...(taskName && { taskName }),
       task: values.get("com.docker.swarm.task.id") ?? "",
       node: values.get("com.docker.swarm.node.id") ?? "",
       isError: this.#header[0] === STANDARD_ERROR,

@@ -27,12 +27,13 @@ function runElement({ text, colour, isBold, isMatch }) {
 function rowElement(line, pattern, key) {
   const task = store.tasks.get(line.task);
   const number = task?.Slot ? task.Slot - 1 : [...line.node].reduce((sum, each) => sum + each.charCodeAt(0), 0);
-  const name = task ? taskName(task) : shortID(line.task);
+  const name = task ? taskName(task) : line.taskName ?? shortID(line.task);
   const style = { color: `var(--series-${(number % SERIES) + 1})` };
   return h("div.log-line", { key, class: line.isError && "stderr" },
     h("time", { title: dateTime(line.time) }, clock(line.time)),
     // The filter leads to the same tasks, so the keyboard need not stop at every line.
-    h("a.log-task", { href: links.task(line.task), title: `${name}, task ${line.task}`, tabindex: -1, style }, name),
+    h("a.log-task",
+      { href: task && links.task(line.task), title: `${name}, task ${line.task}`, tabindex: -1, style }, name),
     h("span.log-node", nodeName(line.node)),
     h("span.log-text", highlight(runsOf(line.raw), pattern).map(runElement),
       line.isCut && h("span.muted", " [cut at 16 KiB]")));

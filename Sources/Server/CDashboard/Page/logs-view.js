@@ -1,6 +1,6 @@
 // The logs of a whole service, or of one of its tasks.
 import { request } from "./api.js";
-import { button, card, emptyState, errorState, loading, pageHeader, searchField, select } from "./components.js";
+import { button, card, emptyState, errorState, loading, notice, pageHeader, searchField, select } from "./components.js";
 import { h, keep } from "./dom.js";
 import { Follower } from "./follower.js";
 import { compareNames, count, shortID } from "./format.js";
@@ -19,6 +19,11 @@ import { store } from "./store.js";
 const DRAW_MILLISECONDS = 100;
 /** How many earlier lines are requested of each task. The number shrinks as the tasks share the buffer. */
 const TAIL = { least: 5, most: 1000 };
+/** The nodes are asked once typing has paused for this long. */
+const SEARCH_MILLISECONDS = 300;
+/** How the manager's lines about missing logs begin. */
+const WARNING = "warning: incomplete log stream: ";
+const WARNINGS_MAX = 3;
 
 /** @returns {Service[]} */
 const sortedServices = () => [...store.services.values()].sort((a, b) => compareNames(a.Name, b.Name));
@@ -49,6 +54,11 @@ class LogsPage {
   /** @type {import("./log-buffer.js").LogLine[]} The buffer's lines that pass the filters. */
   #selected = [];
   #wraps = true;
+  /** The text that the nodes search for. */
+  #searched = "";
+  #searchTimer = 0;
+  /** @type {string[]} The latest warnings, which no filter hides. */
+  #warnings = [];
   #updateSoon = paced(() => this.#update(), DRAW_MILLISECONDS);
   #view;
   #service;
@@ -77,10 +87,12 @@ class LogsPage {
   /** @returns {Follower} */
   #follow() {
     const [service, task] = [this.#service.ID, this.#filter("task")];
-    const path = task ? `/tasks/${encodeURIComponent(task)}/logs` : `/services/${service}/logs`;
+    const path = task ? `/swarmd/tasks/${encodeURIComponent(task)}/logs` : `/swarmd/services/${service}/logs`;
     const share = Math.floor(LINES_MAX / (task ? 1 : this.#tasks().length));
     const tail = Math.max(TAIL.least, Math.min(share, TAIL.most));
-    const query = { stdout: 1, stderr: 1, follow: 1, timestamps: 1, details: 1, tail };
+    this.#searched = this.#filter("q");
+    const search = this.#searched ? { grep: this.#searched, "ignore-case": 1 } : {};
+    const query = { stdout: 1, stderr: 1, follow: 1, timestamps: 1, details: 1, tail, ...search };
     return new Follower({
       signal: this.#view.signal,
       open: (signal) => request("GET", path, { query, signal }),
@@ -97,8 +109,13 @@ class LogsPage {
     const reader = /** @type {ReadableStream} */ (response.body).getReader();
     // After a reconnect the tail is read again. Replacing the buffer leaves neither a gap nor duplicates.
     const buffer = new LogBuffer();
+    this.#warnings = [];
     for (let chunk = await reader.read(); !chunk.done && !signal.aborted; chunk = await reader.read()) {
-      buffer.add(decoder.write(chunk.value));
+      const records = decoder.write(chunk.value);
+      const warnings = records.filter((record) => record.isError && record.raw.startsWith(WARNING));
+      this.#warnings.push(...warnings.map(({ raw }) => raw.slice(WARNING.length)));
+      this.#warnings = this.#warnings.slice(-WARNINGS_MAX);
+      buffer.add(records.filter((record) => record.task));
       this.#buffer = buffer;
       this.#updateSoon();
     }
@@ -106,7 +123,11 @@ class LogsPage {
 
   #update() {
     const pattern = searchPattern(this.#filter("q"));
-    this.#selected = this.#buffer.select({ pattern, node: this.#filter("node"), errorsOnly: !!this.#filter("stderr") });
+    this.#selected = this.#buffer.select({
+      // Until the nodes are asked, the loaded lines give a first result.
+      pattern: this.#filter("q") === this.#searched ? null : pattern,
+      node: this.#filter("node"), errorsOnly: !!this.#filter("stderr"),
+    });
     this.#list.show(this.#selected, pattern);
     this.#refresh();
   }
@@ -114,11 +135,21 @@ class LogsPage {
   /** @param {Record<string, string | null>} values */
   #setFilter(values) {
     this.#view.setQuery(values);
-    if ("task" in values) {
-      this.#follower.stop();
-      this.#buffer = new LogBuffer();
-      this.#follower = this.#follow();
+    if ("task" in values) return this.#reload();
+    if ("q" in values) {
+      clearTimeout(this.#searchTimer);
+      this.#searchTimer = setTimeout(() => this.#reload(), SEARCH_MILLISECONDS);
     }
+    this.#list.reset();
+    this.#update();
+  }
+
+  #reload() {
+    clearTimeout(this.#searchTimer);
+    if (this.#view.signal.aborted) return;
+    this.#follower.stop();
+    this.#buffer = new LogBuffer();
+    this.#follower = this.#follow();
     this.#list.reset();
     this.#update();
   }
@@ -132,7 +163,8 @@ class LogsPage {
   #download() {
     const text = this.#selected.map((line) => {
       const task = store.tasks.get(line.task);
-      return `${line.time} ${task ? taskName(task) : shortID(line.task)} ${nodeName(line.node)} ${line.text}\n`;
+      const name = task ? taskName(task) : line.taskName ?? shortID(line.task);
+      return `${line.time} ${name} ${nodeName(line.node)} ${line.text}\n`;
     });
     const href = URL.createObjectURL(new Blob(text, { type: "text/plain" }));
     h("a", { href, download: `${this.#service.Name}.log` }).click();
@@ -148,7 +180,7 @@ class LogsPage {
     const nodeOptions = nodes.map((id) => [id, nodeName(id)]).sort((a, b) => compareNames(a[1], b[1]));
     const errorsOnly = !!this.#filter("stderr");
     return h("div.toolbar.log-toolbar",
-      searchField("Search the lines", this.#filter("q"), (q) => this.#setFilter({ q })),
+      searchField("Search the logs", this.#filter("q"), (q) => this.#setFilter({ q })),
       select("Task", [["", "All tasks"], ...taskOptions], task, (id) => this.#setFilter({ task: id, node: null })),
       !task && select("Node", [["", "All nodes"], ...nodeOptions], node, (id) => this.#setFilter({ node: id })),
       button("stderr only", {
@@ -160,9 +192,11 @@ class LogsPage {
   #placeholder() {
     const { state, error } = this.#follower;
     if (this.#selected.length > 0 || this.#list.isPaused) return null;
-    if (this.#buffer.lines.length > 0) {
+    const loaded = this.#buffer.lines.length;
+    if (loaded > 0 || (this.#searched && !error && state !== "connecting")) {
       const onclick = () => this.#setFilter({ q: null, node: null, stderr: null });
-      const text = `The filters apply to the ${count(this.#buffer.lines.length, "line")} that this page has loaded.`;
+      const text = loaded ? `The filters apply to the ${count(loaded, "line")} that this page has loaded.`
+        : "The nodes search all stored lines, also those of removed tasks. Matches appear here as they are found.";
       const action = button("Clear filters", { onclick });
       return emptyState({ icon: "search", title: "No line matches", text, action });
     }
@@ -207,6 +241,8 @@ class LogsPage {
         actions: select("Service", services, ID, (id) => (location.hash = links.logs(id))),
       }),
       this.#toolbar(),
+      this.#warnings.length > 0
+        && notice("warn", h("strong", "Incomplete logs"), this.#warnings.map((text) => h("div", text))),
       h("section.card.panel.grow", { class: this.#wraps && "wraps", "data-card": "logs", style },
         keep(this.#list.element),
         placeholder && h("div.panel-placeholder", placeholder),

@@ -124,6 +124,24 @@ def test_logs():
     assert browser.texts(".log-line")[-1] != paused[-1]
 
 
+def test_log_search():
+    """The match is older than the lines that the page loads, and then its task is removed."""
+    script = 'echo "Needle $0"; seq 1500; exec sleep 600'
+    create("haystack", "hay", "--constraint=node.hostname==node4", "busybox:latest", "sh", "-c", script, MARKUP)
+    running_task("haystack", 1)
+    wait("the last line", lambda: ctl("service", "logs", "--raw", "--tail=1", "haystack") == "1500")
+    ctl("service", "scale", "--detach", "haystack=0")
+    wait("the task's removal", lambda: not ctl("service", "ps", "--quiet", "haystack"))
+    go("#/logs?service=haystack", "logs")
+    browser.see(".log-text", "1500")
+    browser.fill("input[type=search]", "needle <img")
+    wait("the match", lambda: browser.texts(".log-text") == [f"Needle {MARKUP}"])
+    assert browser.texts(".log-task") == ["haystack.1"]
+    browser.fill("input[type=search]", "absent")
+    browser.see(".empty", "The nodes search all stored lines")
+    ctl("service", "rm", "haystack")
+
+
 def see_row(text):
     wait(f"the terminal's row {text!r}", lambda: text in [row.rstrip() for row in browser.texts(ROWS)])
 
@@ -400,6 +418,8 @@ def test_node_loss():
     browser.see("[data-card=attention]", "shop_web is down")
     go("#/events?problems=1", "events")
     browser.see("[data-card=events] tr", "node4Went down")
+    go("#/logs?service=shop_web&q=hello", "logs")
+    browser.see("main .notice", "no answer from node4")
 
 
 tests = {name.removeprefix("test_"): test for name, test in list(globals().items()) if name.startswith("test_")}
