@@ -98,7 +98,7 @@ refused "stopped at server$failing" upgrade
 is "the failed node and the worker" "0.1.0+git1.old 0.1.0+git1.old" \
   "$(ctl node inspect --format '{{.Description.Engine.SwarmdVersion}}' "server$failing" server4 | xargs)"
 before_dpkg "$failing" true
-upgrade | tee "$home/output"
+upgrade --backup-dir "$home/backups" | tee "$home/output"
 touch "$home/stop"
 wait $load
 is "the versions" 0.1.0+git2.new "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
