@@ -304,7 +304,9 @@ actor ProgressMeter {
     func advance(_ count: Int) async {
         moved += Int64(count)
         let now = ContinuousClock.now
-        guard now - last >= Self.interval else { return }
+        // Each tenth is reported too, so that a stall after a fast start shows where it happened.
+        let passesTenth = moved % max(total / 10, 1) < count
+        guard now - last >= Self.interval || passesTenth else { return }
         last = now
         await report(ImageProgress(status: status, id: id, current: moved, total: total))
     }
