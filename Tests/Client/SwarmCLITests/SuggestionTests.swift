@@ -4,11 +4,16 @@ import Testing
 
 @Suite struct SuggestionTests {
     @Test(arguments: [
-        ("servcie", "service"), ("services", "service"), ("NODE", "node"), ("quar", "quarantine"), ("pul", "pull"),
+        ("servcie", "service"), ("stacks", "stack"), ("NODE", "node"), ("quar", "quarantine"), ("pul", "pull"),
         ("deploy", "stack deploy"), ("ls", "service ls"), ("help", "--help"),
     ])
     func `the nearest command is suggested`(typed: String, expected: String) {
         #expect(Suggestion.commands(for: typed, in: SwarmCommand.root, path: "swarmctl") == ["swarmctl " + expected])
+    }
+
+    @Test func `a plural that is also a verb gets both suggestions`() {
+        let found = Suggestion.commands(for: "services", in: SwarmCommand.root, path: "swarmctl")
+        #expect(found == ["swarmctl service", "swarmctl stack services"])
     }
 
     @Test(arguments: ["", "x", "frobnicate", "服务", "__complet", String(repeating: "service", count: 20)])

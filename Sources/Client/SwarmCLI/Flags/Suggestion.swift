@@ -7,13 +7,15 @@ enum Suggestion {
     /// Whole commands, such as `swarmctl service ls`. `path` is that of `parent`.
     static func commands(for word: String, in parent: Command, path: String) -> [String] {
         // A verb whose noun was left out, such as `deploy`.
-        let nouns: [String] = parent.children.filter { $0.child(word) != nil }.map(\.name).sorted()
-        if (1...maximumCount).contains(nouns.count) { return nouns.map { "\(path) \($0) \(word)" } }
-        guard nouns.isEmpty else { return ["\(path) \(nouns.contains("service") ? "service" : nouns[0]) \(word)"] }
+        var nouns: [String] = parent.children.filter { $0.child(word) != nil }.map(\.name).sorted()
+        if nouns.count > maximumCount, nouns.contains("service") { nouns = ["service"] }
         // Hidden commands are Docker's short forms, except the one that shell completion calls.
         let names: [String] = parent.children.filter { $0.name != CompletionVerbs.candidates.name }
             .flatMap { [$0.name] + $0.aliases }
-        return nearest(to: word, among: names + ["--help"]).map { "\(path) \($0)" }
+        // Beside an exact verb, only a plural's noun is as likely.
+        let similar: [String] =
+            nouns.isEmpty ? nearest(to: word, among: names + ["--help"]) : names.filter { $0 + "s" == word }
+        return (similar + nouns.map { "\($0) \(word)" }).prefix(maximumCount).map { "\(path) \($0)" }
     }
 
     /// `name` has no leading dashes.
