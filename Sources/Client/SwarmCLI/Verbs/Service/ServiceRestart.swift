@@ -94,7 +94,8 @@ enum ServiceRestart {
             service, to: spec, query: ["registryAuthFrom": "spec"], using: client)
         console.print(spec.name)
         if !spec.options.canarySteps.isEmpty {
-            // A restart has no new version to try out.
+            // A restart has no new version to try out, so the notice of a manual step does not apply.
+            warnings.removeAll { $0.contains(ServiceAction.label + "=promote") }
             warnings += try await RolloutVerbs.skipCanary(of: service.id, client) { $0 == spec.taskTemplate }
         }
         if let image = spec.taskTemplate.containerSpec?.image, !image.contains("sha256:") {
