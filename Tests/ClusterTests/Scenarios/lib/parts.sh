@@ -26,7 +26,7 @@ test_python() { "${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/test-libraries/
 
 # leader [MANAGER]: the number of the leading node, as MANAGER reports it.
 leader() {
-  cluster ctl "${1:-1}" node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^node\(.\) Leader$/\1/p'
+  cluster ctl "${1:-1}" node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^[a-z]*\(.\) Leader$/\1/p'
 }
 # follower: the number of a manager that does not lead.
 follower() { echo $(($(leader 1) % 3 + 1)); }
