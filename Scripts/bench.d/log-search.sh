@@ -55,10 +55,13 @@ measure_log_search() {
     for _ in $(seq $search_rounds); do
       time_search "search-$size" floor grep -F "$search_text" "${files[@]}"
       time_search "search-$size" ours "${search[@]}"
+      sample "search-request-$size" ours "$(curl -fsS -m 120 -o /dev/null -w '%{time_total}' --unix-socket "$(sock ours)" \
+        "http://d/swarmd/services/haystack-$size/logs?stdout=1&grep=${search_text// /%20}" | awk '{ print $1 * 1000 }')"
     done
     ours=$(median "search-$size" ours) bare=$(median "search-$size" floor)
     row "search $(du -cb "${files[@]}" | awk 'END { printf "%.0f", $1 / 1e6 }') MB of logs" ms "$ours" - "$bare" less 0
     row "  compared with grep -F" times "$(quotient "$ours" "$bare")" - - at-most 3
+    row "  the request alone, without swarmctl" ms "$(median "search-request-$size" ours)" - - less 0
     row "  growth of the daemon's peak memory" MiB "$memory" - - at-most 8
     api ours DELETE "/services/haystack-$size" >/dev/null
   done

@@ -1,6 +1,8 @@
 // The logs of a whole service, or of one of its tasks.
 import { request } from "./api.js";
-import { button, card, emptyState, errorState, loading, notice, pageHeader, searchField, select } from "./components.js";
+import {
+  button, card, emptyState, errorState, loading, notice, pageHeader, searchField, select,
+} from "./components.js";
 import { h, keep } from "./dom.js";
 import { Follower } from "./follower.js";
 import { compareNames, count, shortID } from "./format.js";

@@ -97,20 +97,21 @@ extension ServiceVerbs {
             }
         }
         if hasTerminal && !isRaw { throw CommandFailure("tty service logs only supported with --raw") }
+        let stream: EngineStream
+        var isUnframed = false
+        if let path, let merged = try await request.open(path) {
+            stream = merged
+        } else if let path {
+            (stream, isUnframed) = (try await client.stream(.get, path, request.query), hasTerminal)
+        } else {
+            stream = try await request.openRemoved(argument)
+        }
+        // The nodes search while the names are loaded.
         let names = isRaw ? TaskNames() : try await TaskNames.load(invocation)
         let relay = LogRelay(
             writer: TaskLogWriter(names: names, flags: invocation.flags), isRaw: isRaw,
             console: invocation.console, lateNames: isRaw ? nil : TaskNames.lookup(invocation))
-        let isComplete: Bool
-        if let path {
-            if let stream = try await request.open(path) {
-                isComplete = try await relay.run(stream, hasTerminal: false)
-            } else {
-                isComplete = try await relay.run(client.stream(.get, path, request.query), hasTerminal: hasTerminal)
-            }
-        } else {
-            isComplete = try await relay.run(request.openRemoved(argument), hasTerminal: false)
-        }
+        let isComplete = try await relay.run(stream, hasTerminal: isUnframed)
         if !isComplete { throw CommandFailure("") }
     }
 }
