@@ -121,7 +121,7 @@ SCANNER = {"URL": "http://127.0.0.1:1/check", "Token": "token", "Timeout": 10000
 DOCKERFILE = b'ARG A=b\nFROM scratch AS app\nENV A="${A:-c}"\nCOPY --chmod=644 Dockerfile /file\nCMD ["/file"]\n'
 # Services for the routes of jobs, autoscaling and placement: the mode and the options of each. No node suits their tasks.
 PENDING_SERVICES = {
-    "job": ({"ReplicatedJob": {}}, {"cron.schedule": "@yearly", "cron.suspend": "true"}),
+    "job": ({"ReplicatedJob": {}}, {"cron.schedule": "@yearly", "cron.suspend": "true", "cron.alerts": "true"}),
     "scaled": ({"Replicated": {"Replicas": 1}}, {"autoscale.max": "2", "autoscale.memory": "1g"}),
     "sticky": ({"Replicated": {"Replicas": 1}}, {"placement.sticky": "true"}),
 }
@@ -138,6 +138,7 @@ PARAMETERS = {
     "/swarmd/pulls": {"stack": "fuzz"},
     "/swarmd/quarantines/{id}": {"reason": "fuzz"},
     "/swarmd/schedule": {"schedule": "*/15 9-17 * * mon-fri", "timezone": "Europe/Berlin", "after": "2030-01-31T12:00:00Z", "count": "3"},
+    "/swarmd/services/{id}/cancel": {"all": "1"},
     "/swarmd/services/{id}/reassign": {"slot": "1", "node": ""},
     "/swarmd/services/{id}/retry": {"run": "1"},
     "/swarmd/services/{id}/rollback": {"to": "1"},
@@ -181,6 +182,7 @@ def document(rng, method, pattern):
         "/swarmd/image-policies": lambda: IMAGE_POLICY, "/swarmd/image-policies/{stack}": lambda: {**IMAGE_POLICY, "Scanner": SCANNER},
         "/swarmd/image-review": in_stack,
         "/swarmd/secrets/{id}/rotate": lambda: FILE,
+        "/swarmd/services/{id}/alert": lambda: {"alerts": [{"status": "firing", "labels": {"alertname": "fuzz"}, "startsAt": "2030-01-31T12:00:00Z"}]},
         # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
         "/swarmd/volume-settings": lambda: {"OnLoss": "wait"},
         "/swarmd/volumes/{name}/move": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/adopt": lambda: {"Node": "node1"},
@@ -202,7 +204,7 @@ NAMED = {"services": ["target", "web", "fuzz1", "fuzz2"], "tasks": ["web.1", "we
          "tokens": ["kept", "fuzz1"], "policies": ["shop", "blog"], "image-policies": ["shop", "blog"], "stacks": ["shop"], "peers": ["east", "west"],
          "quarantines": ["target", "web.2"], "explain": ["web", "web.1", "node1", *PENDING_SERVICES]}
 # By the last segment of a route that needs a certain kind of service.
-SUITED = {"runs": ["job", "web"], "trigger": ["job", "web"], "retry": ["job", "web"], "autoscaling": ["scaled", "web"], "reassign": ["sticky", "web"]}
+SUITED = {"alert": ["job", "web"], "runs": ["job", "web"], "trigger": ["job", "web"], "retry": ["job", "web"], "autoscaling": ["scaled", "web"], "reassign": ["sticky", "web"]}
 REMOVABLE = {"services": ["target", "fuzz1", "fuzz2", "fuzz3"], "nodes": ["absent"], "images": ["fuzz:tag", "fuzz:loaded"], "containers": ["quick", "fuzzbox"]}
 
 
