@@ -3,17 +3,27 @@
 #   swarmctl stack deploy --wait -c cis-report.yml cis
 #   swarmctl service runs --logs last cis_report
 #
-# A run fails if the report has a problem, which fires the alert ScheduledJobFailing of the monitoring stack.
+# A run fails if a required check has a problem, which fires the alert ScheduledJobFailing of the monitoring stack.
 services:
   report:
     # swarmctl comes from the node, so it is upgraded with the swarm.
     image: debian:13-slim
-    command: [swarmctl, doctor, --cis]
+    command:
+      - sh
+      - -c
+      - |
+        report=$$(swarmctl doctor --cis)
+        [ -n "$$report" ] || exit 2
+        printf '%s\n' "$$report"
+        for check in $$REQUIRED; do
+          case $$report in *"PROBLEM  $$check "*) echo "The required check $$check has a problem."; exit 1 ;; esac
+        done
     user: "65534"
     cap_drop: [ALL]
     read_only: true
-    security_opt: ["no-new-privileges:true"]
     environment:
+      # The numbers of the checks that must pass. By default: no service is privileged, or has an admin's API socket.
+      REQUIRED: "${CIS_REQUIRED-5.5 5.32}"
       SWARM_HOST: unix:///var/run/docker.sock
     volumes:
       - /var/run/docker.sock:/var/run/docker.sock:ro

@@ -7,8 +7,9 @@ trap stop_servers EXIT
 has_runs() { [ "$(ctl service runs --format '{{.Trigger}}:{{.Status}}' "$1" | tac | paste -sd' ')" = "$2" ]; }
 # deploy FILE STACK SERVICE: an example, with busybox and this machine's libraries in place of Debian's image.
 deploy() {
-  ldd "$SWARM_BIN/swarmctl" | grep -o '/[^ ]*' | jq -Rn --arg service "$3" \
-    '{services: {($service): {image: "busybox:latest", volumes: [inputs | "\(.):\(.):ro"]}}}' >"$work/libraries.yml"
+  ldd "$SWARM_BIN/swarmctl" | grep -o '/[^ ]*' | jq -Rn --arg service "$3" '{services: {($service): {
+    image: "busybox:latest", environment: {PATH: "/usr/local/bin:/bin"}, volumes: [inputs | "\(.):\(.):ro"]
+  }}}' >"$work/libraries.yml"
   STACKS=shop SWARMCTL_PATH=$SWARM_BIN/swarmctl CIS_SCHEDULE='0 0 29 2 *' ctl stack deploy --wait --timeout 60s \
     --resolve-image never -c "$shipped/$1" -c "$work/libraries.yml" "$2" >/dev/null
 }
@@ -80,7 +81,7 @@ has_printed() { [ "$(ctl service runs --logs "$1" responses_echo | jq -r .labels
 # shellcheck disable=SC2016 # Nothing may expand it.
 text='{{.Node.ID}} $(echo a) "b" {{' via=$(follower)
 create responses_echo --label com.docker.stack.namespace=responses --mode replicated-job --cron-alerts \
-  busybox:latest sh -c 'printenv SWARMD_ALERT; sleep 600'
+  busybox:latest sh -c 'env | sed -n s/^SWARMD_ALERT=//p; sleep 600'
 is "two alerts" 200 "$(notify responses_echo "$text" 2)"
 eventually 30 "the first alert's text" has_printed 1
 is "cancelling" "responses_echo: run 1 cancelled" "$(ctl service cancel responses_echo)"
@@ -96,9 +97,11 @@ is "a body that is no notification" 400 "$(http_status 1 "$token" /swarmd/servic
 refused "has the role alerter" as "$token" ctl service ls
 
 echo "the CIS report"
-refused "run 1 failed" ctl service trigger --wait cis_report
+ctl service trigger --wait cis_report >/dev/null
 ctl service runs --logs last cis_report >"$work/report"
 grep -q '^PROBLEM.*shop_web' "$work/report" || fail "the report lacks the unhardened service: $(cat "$work/report")"
+ctl service update --env-add REQUIRED=5.13 cis_report >/dev/null
+refused "required check 5.13" ctl service trigger --wait cis_report
 
 ctl token rm alertmanager >/dev/null
 ctl stack rm responses cis shop >/dev/null
