@@ -77,8 +77,6 @@ echo "== an upgrade keeps the quorum (at $SECONDS s)"
 create web --replicas 3 --constraint node.role==manager --publish 8080:80 busybox:latest httpd -f -h /www
 eventually 30 "the service" runs web 3
 on_server 3 systemctl stop swarmd
-is_unreachable() { [[ $(nodes '{{.ManagerStatus}}') == *Unreachable* ]]; }
-eventually 30 "the stopped manager is unreachable" is_unreachable
 refused 'would lose the quorum' upgrade --timeout 0s server2
 on_server 3 systemctl start swarmd
 node_count=4

@@ -6,7 +6,7 @@ struct FleetWait: Sendable {
     static let flag: Flag = Flag(
         "timeout", .positiveDuration, "Longest wait for a node to become ready (ns|us|ms|s|m|h)", default: defaultLimit)
     private static let defaultLimit: String = "3m"
-    private static let attemptTimeout: Duration = .seconds(60)
+    private static let attemptTimeout: Duration = .seconds(150)
     private static let pollInterval: Duration = .milliseconds(500)
 
     private let limit: Duration

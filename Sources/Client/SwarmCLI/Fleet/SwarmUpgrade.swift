@@ -116,7 +116,13 @@ struct SwarmUpgrade: Sendable {
     private func awaitQuorum(without id: ObjectID, on server: Server) async throws {
         server.report("checking the quorum")
         try await wait.retry {
-            let obstacle: String? = UpgradeOrder.obstacle(toRestarting: id, among: try await client.nodes())
+            let nodes: [Node] = try await client.nodes()
+            let managers: [ObjectID] = nodes.filter { $0.managerStatus != nil }.map(\.id)
+            guard managers.count > 1, managers.contains(id) else { return }
+            // The list shows a manager as reachable for some seconds after it has stopped.
+            let report: DoctorReport = try await client.get("/swarmd/doctor/cluster", ["node": id, "wait": "0s"])
+            let silent: [String] = report.problems.filter { $0.check == .nodes }.flatMap { $0.nodes ?? [] }
+            let obstacle: String? = UpgradeOrder.obstacle(toRestarting: id, among: nodes, silent: silent)
             if let obstacle { throw CommandFailure(obstacle) }
         }
     }

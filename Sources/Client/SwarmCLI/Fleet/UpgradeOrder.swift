@@ -14,10 +14,11 @@ package enum UpgradeOrder {
     }
 
     /// Why the node's daemon must not restart now, or nil if it may. One or two managers can never spare one.
-    package static func obstacle(toRestarting id: ObjectID, among nodes: [Node]) -> String? {
+    /// `silent` names the nodes that did not answer just now.
+    package static func obstacle(toRestarting id: ObjectID, among nodes: [Node], silent: [String] = []) -> String? {
         let managers: [Node] = nodes.filter { $0.managerStatus != nil }
         guard managers.contains(where: { $0.id == id }) else { return nil }
-        let lost: [Node] = managers.filter { $0.id != id && !isReachable($0) }
+        let lost: [Node] = managers.filter { $0.id != id && (!isReachable($0) || silent.contains(name(of: $0))) }
         guard !lost.isEmpty, managers.count - 1 - lost.count <= managers.count / 2 else { return nil }
         return "its restart would lose the quorum, because these managers are unreachable: "
             + lost.map(name).sorted().joined(separator: ", ") + ". Bring them back, or demote them."
