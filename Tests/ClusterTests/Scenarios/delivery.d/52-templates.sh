@@ -40,6 +40,7 @@ cat >"$files/test.yml" <<END
 x-debian: &debian
   image: busybox:latest
   stop_signal: SIGKILL
+  environment: {PATH: "/usr/local/bin:/usr/bin:/bin"}
   volumes: [/usr/bin:/usr/bin:ro, /usr/lib:/usr/lib:ro, /lib:/lib:ro, "$loader:/lib64:ro", "$work/site:/srv/site:ro"
     ${libraries:+, "$libraries:$libraries:ro"}]
 services:

@@ -20,7 +20,8 @@ secrets:
 END
 sed 's|file: ./key|external: true, name: vault_key|' "$work/stack.yml" >"$work/external.yml"
 deploy() { ctl stack deploy --resolve-image never -c "$work/${2:-stack}.yml" "$1" 2>&1; }
-rotate() { printf %s "$1" | cluster ctl "$(follower)" secret rotate --quiet "${@:2}" vault_key - >/dev/null; }
+via=$(follower)
+rotate() { printf %s "$1" | cluster ctl "$via" secret rotate --quiet "${@:2}" vault_key - >/dev/null; }
 value() { ctl service exec "$1" cat /run/secrets/key; }
 has_value() { [ "$(value "$1")" = "$2" ]; }
 tasks() { ctl service ps --quiet "$@" | sort; }
