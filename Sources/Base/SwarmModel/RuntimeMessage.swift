@@ -1,7 +1,7 @@
 /// Shortens the error of a container that could not start, for display.
 ///
-/// The API keeps the whole text, because Docker's clients derive exit codes from it. The dashboard's `format.js` removes
-/// the same prefixes.
+/// The API keeps the whole text, because Docker's clients derive exit codes from it. The dashboard's `format.js`
+/// removes the same prefixes.
 package enum RuntimeMessage {
     private static let prefixes: [String] = [
         "starting container failed: ", "failed to create task for container: ", "failed to create shim task: ",

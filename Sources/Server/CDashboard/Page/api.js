@@ -1,7 +1,10 @@
 // Requests to the public API, with the session's token.
 import { session } from "./session.js";
 
-/** @typedef {{query?: Record<string, any>, body?: any, signal?: AbortSignal}} RequestOptions */
+/**
+ * @typedef {{query?: Record<string, any>, body?: any, signal?: AbortSignal, isRelayed?: boolean}} RequestOptions
+ *   With `isRelayed`, a refusal may be that of a registry or a backup target, so it does not end the session.
+ */
 
 const timeoutMilliseconds = 30000;
 
@@ -31,7 +34,7 @@ function address(path, query = {}) {
  * @param {RequestOptions} [options]
  * @returns {Promise<Response>}
  */
-export async function request(method, path, { query, body, signal } = {}) {
+export async function request(method, path, { query, body, signal, isRelayed } = {}) {
   const token = session.token;
   /** @type {Record<string, string>} */
   const headers = token ? { Authorization: `Bearer ${token}` } : {};
@@ -49,7 +52,7 @@ export async function request(method, path, { query, body, signal } = {}) {
   // Messages copied from Docker start with a gRPC status, which tells a reader nothing.
   const message = (await response.json().catch(() => null))?.message?.replace(/rpc error: code = \w+ desc = /, "")
     ?? `The manager returned ${response.status}.`;
-  if ((response.status === 401 || response.status === 429) && token && token === session.token) session.end(message);
+  if ([401, 429].includes(response.status) && !isRelayed && token && token === session.token) session.end(message);
   throw new ApiError(response.status, message);
 }
 

@@ -63,7 +63,7 @@ export async function resolveImage(spec, edit) {
   if (!image) return [];
   const warnings = registryOf(image) === registryOf(spec.TaskTemplate.ContainerSpec.Image) ? []
     : [`The registry changes. If the service has a stored registry login, nodes send it to ${registryOf(image)}.`];
-  const found = await get(`/distribution/${image}/json`).catch(() => undefined);
+  const found = await get(`/distribution/${image}/json`, { isRelayed: true }).catch(() => undefined);
   if (found) {
     if (!image.includes("@")) edit.image = `${image}@${found.Descriptor.digest}`;
     edit.platforms = found.Platforms?.map((/** @type {any} */ one) => ({ Architecture: one.architecture, OS: one.os }));

@@ -118,7 +118,7 @@ export function followSettings(view, id, refresh) {
         && fieldList([...specFields(spec)].map(([name, value]) => [name, isPrivate(name) ? masked(value) : value]))),
     ];
   };
-  const toggle = () => can("environment")
+  const toggle = () => can("environment") && [...specFields(inspected.value()?.Spec).keys()].some(isPrivate)
     && button(showsValues ? "Hide values" : "Show values", { small: true, "data-action": "values", onclick });
   return {
     settings: (service) => card({ title: "Settings", name: "settings", actions: toggle() },

@@ -42,7 +42,7 @@ export function showBackups({ ID: name, BackupDue, LastBackup }) {
   };
   const load = () => {
     patch(content, loading());
-    const options = { query: { target: LastBackup?.Target }, signal: closed.signal };
+    const options = { query: { target: LastBackup?.Target }, signal: closed.signal, isRelayed: true };
     get(`/swarmd/volumes/${encodeURIComponent(name)}/backups`, options)
       .then(show, (error) => patch(content, errorState("Cannot list the backups", error, load)));
   };

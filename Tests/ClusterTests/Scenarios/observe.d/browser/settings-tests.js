@@ -2,6 +2,7 @@ import { equal } from "/check.js";
 import { errorCause } from "/page/format.js";
 import { resolveImage } from "/page/service-editor.js";
 import { hostCard } from "/page/service-settings.js";
+import { session } from "/page/session.js";
 import { draftOf, editedSpec, parseEdit } from "/page/spec-edit.js";
 import { specChanges } from "/page/spec-fields.js";
 
@@ -49,6 +50,15 @@ export default {
     window.fetch = async () => Response.json({ Descriptor: { digest: "sha256:cd" }, Platforms });
     equal(await resolveImage(old, change).finally(() => (window.fetch = original)), []);
     equal(editedSpec(old, change), spec({ Image: "web:2@sha256:cd" }, on("arm64")));
+  },
+  async "a private registry's refusal does not end the session"() {
+    const original = window.fetch;
+    window.fetch = async (url) => Response.json({}, { status: url.pathname.startsWith("/distribution") ? 401 : 200 });
+    session.begin("token");
+    const warnings = await resolveImage(spec(), { image: "web:2", env: [], limits: {} })
+      .finally(() => (window.fetch = original));
+    equal([session.token, ...warnings], ["token", "The image exists, but is not pinned: each node resolves its tag."]);
+    session.end();
   },
   "a difference names variables and list items, and rounds nothing"() {
     const limit = (digits) => [{ Name: "core", Hard: JSON.rawJSON(digits) }];
