@@ -75,6 +75,14 @@ import Testing
         }
     }
 
+    @Test mutating func `a child that is triggered at the same moment still runs for the alert`() throws {
+        try swarm.create("child", ["after": "j"])
+        try send([alert("a")])
+        try swarm.command(.trigger, "child")
+        for job in ["child", "j"] { swarm.report(job, .complete) }
+        #expect(try variable("SWARMD_ALERT_LABEL_alertname", of: "child") == "a")
+    }
+
     @Test mutating func `a full queue takes the rest of a notification when it is repeated`() throws {
         let alerts: [JSONValue] = (1...102).map { alert("a\($0)") }
         #expect(try send(alerts).suffix(2) == ["100", "full"])
@@ -140,14 +148,15 @@ import Testing
         #expect(throws: SwarmError.self) { try send([alert("b")], to: "s_open") }
     }
 
-    @Test func `the role alerter needs its feature level wherever it is given`() throws {
+    @Test func `the option and every grant of the role need their feature level`() throws {
         let payloads: [String: PackedValue] = [
             "token": try PackedValue(["role": "alerter"]), "certificate-role": try PackedValue(["role": "alerter"]),
             "identity-provider": try PackedValue(["Rules": [["Role": "viewer"], ["Role": "alerter"]]]),
         ]
         var requests: [ControlRequest] = payloads.map { .resource(.create(.init(kind: $0, name: "x", payload: $1))) }
-        let spec = ServiceSpec(name: "x", labels: ["com.swarmd.api.role": "alerter"])
-        requests.append(.createService(spec, registryAuth: nil))
+        for labels in [["com.swarmd.api.role": "alerter"], ["com.swarmd.cron.alerts": "true"]] {
+            requests.append(.createService(ServiceSpec(name: "x", labels: labels), registryAuth: nil))
+        }
         for request in requests { #expect(request.requiredFeatures(in: swarm.store).map(\.level) == [.operations]) }
     }
 }

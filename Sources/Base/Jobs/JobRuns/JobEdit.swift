@@ -139,8 +139,9 @@ package struct JobEdit {
 
     private func unusedInstant(in jobs: [ScheduledJob]) -> Timestamp {
         let used = Set(jobs.flatMap(\.log.runs).map(\.scheduledAt))
+        // The requests of one batch share a time. Each gets its own range, or their runs would join one run of a graph.
+        var instant = now + .nanoseconds(Int(index % 4096) * (RunLog.maximumWaitingAlerts + 1))
         // Schedules have whole seconds only.
-        var instant = now
         while instant.fraction == 0 || used.contains(instant) { instant = instant + .nanoseconds(1) }
         return instant
     }

@@ -36,7 +36,8 @@ package struct RequestHandler {
         // Routes check the exact level. This stops a write from a route that was declared as read-only by mistake.
         guard principal.role > .viewer || principal.role == .alerter && JobCommand(request)?.action == .alert else {
             throw SwarmError(
-                .permissionDenied, "\(principal) has the role \(principal.role.rawValue), which cannot change the swarm")
+                .permissionDenied,
+                "\(principal) has the role \(principal.role.rawValue), which cannot change the swarm")
         }
         // A quarantine changes no spec, so no policy for specs may stand in its way.
         let quarantines = QuarantineChange(store: store, time: time, principal: principal)
