@@ -244,13 +244,17 @@ package struct LogGatherer: Sendable {
         let isDown = concerned.contains { $0.place.isNodeDown }
         // A refusal is an answer; silence may be a daemon that is started anew.
         let isSilence = error.code == .unavailable || error.code == .deadlineExceeded
-        if let place = concerned.first?.place, isDown || !isSilence || now - since >= Self.nodePatience {
+        if !concerned.isEmpty, isDown || !isSilence || now - since >= Self.nodePatience {
             if !state.isWarned {
                 let reason = isDown ? "it is down" : error.description
-                let missing = names(concerned.map(\.place.task))
-                warn(
-                    place, "\(place.nodeName) is not available (\(reason)): the lines of \(missing) are missing",
-                    time)
+                var byService = Dictionary(grouping: concerned.map(\.place), by: \.service)
+                for place in concerned.map(\.place) {
+                    guard let places = byService.removeValue(forKey: place.service) else { continue }
+                    let missing = names(places.map(\.task))
+                    warn(
+                        place, "\(place.nodeName) is not available (\(reason)): the lines of \(missing) are missing",
+                        time)
+                }
                 state.isWarned = true
             }
             for source in concerned { sources[source.place.task]?.isMerging = false }
