@@ -3,7 +3,7 @@
 # BENCH_SEARCH_MB replaces the sizes "100 1000".
 # shellcheck disable=SC2154
 
-search_rounds=7
+search_rounds=5
 search_text='connection refused'
 
 # write_haystack MB: a service fills json-file logs of about that size with requests, and ten lines that match.
