@@ -53,6 +53,22 @@ import Testing
         #expect(try swarm.states("c") == (retries ? [.cancelled, .running] : [.cancelled]))
     }
 
+    @Test mutating func `a late retry starts a child whose other parent has dropped its run`() throws {
+        try swarm.create("b", ["schedule": "@hourly", "history": "1"])
+        try swarm.create("c", ["after": "a,b", "history": "1"])
+        swarm.advance(3600)
+        let first: Timestamp = swarm.time
+        swarm.report("b", .complete)
+        try cancel()
+        swarm.report("a", .shutdown)
+        swarm.advance(3600)
+        for name in ["a", "b", "c"] { swarm.report(name, .complete) }
+        #expect(try swarm.job("b").log.run(scheduledAt: first) == nil)
+        try swarm.command(.retry, "a")
+        swarm.report("a", .complete)
+        #expect(try swarm.job("c").log.runs(.running).map(\.scheduledAt) == [first])
+    }
+
     @Test mutating func `several active runs need a choice`() throws {
         #expect(throws: SwarmError.self) { try cancel() }
         try swarm.update("a") { $0.labels?["com.swarmd.cron.overlap"] = "allow" }

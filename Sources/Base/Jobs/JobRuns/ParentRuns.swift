@@ -47,9 +47,21 @@ struct ParentRuns {
         }
     }
 
+    /// The finished runs that record one parent's success while another parent can still finish or be retried.
+    mutating func runsToKeep(of job: ScheduledJob) -> [UInt64] {
+        job.log.runs.filter { run in
+            guard run.state.isFinished, let succeeded = run.succeededParents, !succeeded.isEmpty,
+                job.log.run(scheduledAt: run.scheduledAt)?.number == run.number
+            else { return false }
+            return job.service.spec.parentJobNames.contains { name in
+                !succeeded.contains(name.lowercased()) && find(name)?.log.run(scheduledAt: run.scheduledAt) != nil
+            }
+        }.map(\.number)
+    }
+
     private mutating func decide(_ instant: Timestamp, of job: inout ScheduledJob, at now: Timestamp) {
         let existing = job.log.run(scheduledAt: instant)
-        guard existing?.lacksParents != false, existing?.state != .cancelled else { return }
+        guard existing?.lacksParents != false else { return }
         var (succeeded, pending): ([String], [String]) = ([], [])
         var obstacle = job.options.cronAfter.isEmpty ? "cron.after was removed" : nil
         var isAbsent = false
@@ -68,7 +80,7 @@ struct ParentRuns {
         guard existing != nil || !isAbsent else { return }
         let isOpen = existing?.state == .waiting
         // A skipped run gets a successor once a parent's retry has removed the obstacle.
-        let needsRun = existing == nil || !isOpen && obstacle == nil
+        let needsRun = existing == nil || !isOpen && obstacle == nil && existing?.state != .cancelled
         let number = needsRun ? job.log.add(.parents, scheduledAt: instant, alert: alert) : existing?.number ?? 0
         job.log.change(number) { $0.succeededParents = obstacle == nil && pending.isEmpty ? nil : succeeded }
         guard needsRun || isOpen else { return }

@@ -60,7 +60,9 @@ package struct RunLog: Sendable, Equatable, Codable {
     }
 
     /// Removes the runs that were among the first so many to end.
-    mutating func removeFinished(through count: UInt64) { runs.removeAll { $0.finishOrder ?? .max <= count } }
+    mutating func removeFinished(through count: UInt64, keeping kept: Set<UInt64>) {
+        runs.removeAll { $0.finishOrder ?? .max <= count && !kept.contains($0.number) }
+    }
 
     enum CodingKeys: String, CodingKey {
         case runs = "Runs"

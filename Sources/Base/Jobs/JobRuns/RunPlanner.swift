@@ -8,6 +8,8 @@ package struct RunPlanner {
 
     package private(set) var job: ScheduledJob
     private let now: Timestamp
+    /// Finished runs that are kept beyond `cron.history` for what they know of the parents.
+    private var kept: Set<UInt64> = []
 
     package init(_ job: ScheduledJob, at now: Timestamp) { (self.job, self.now) = (job, now) }
 
@@ -16,6 +18,7 @@ package struct RunPlanner {
         enforceTimeout()
         var graph = ParentRuns(findService: findService)
         graph.update(&job, at: now)
+        kept = Set(graph.runsToKeep(of: job).suffix(Int(Self.maximumUnseen)))
         if !job.options.cronSuspend, let schedule = job.schedule,
             let due = job.log.cursor.take(from: schedule, at: now)
         {
@@ -31,7 +34,8 @@ package struct RunPlanner {
         guard job.log.runs.count(where: \.state.isFinished) > limit else { return }
         let seen = children().compactMap(ScheduledJob.init).map { $0.log.seenOfParents[job.service.id] ?? 0 }.min()
         let excess = count - limit
-        job.log.removeFinished(through: max(min(excess, seen ?? .max), excess - min(excess, Self.maximumUnseen)))
+        let last: UInt64 = max(min(excess, seen ?? .max), excess - min(excess, Self.maximumUnseen))
+        job.log.removeFinished(through: last, keeping: kept)
     }
 
     /// When to plan again although nothing changes.
