@@ -50,6 +50,20 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func `a tail counts back from until`(isJSON: Bool) async throws {
+        try await Self.withLog(isJSON: isJSON, bytesMax: 400_000) { (log, _) async throws in
+            for number in 0..<1000 { LogFileTests.append(log, "\(number)" + String(repeating: "x", count: 1000)) }
+            let all = log.piece(LogOptions(), from: .beginning, bytesMax: 4 << 20).lines
+            try #require(all.count == 1000)
+            for last in stride(from: 0, to: 1000, by: 111) {
+                var options = LogOptions()
+                (options.tail, options.until) = (2, all[last].time)
+                let expected = all.filter { $0.time <= all[last].time }.suffix(2).map(\.text)
+                #expect(log.piece(options, from: .beginning, bytesMax: 1 << 20).lines.map(\.text) == expected)
+            }
+        }
+    }
+
     @Test func `a text is found at every offset`() async throws {
         try await Self.withLog(isJSON: false) { (log, _) async throws in
             let lines = (0..<120).map {

@@ -28,7 +28,9 @@ extension LogFile {
         var scan = Scan(options: options, bytesMax: bytesMax, piece: LogPiece(position: position))
         var index = 0
         if position == .beginning {
-            let start = options.tail.map { LogPart.start(ofLast: $0, in: parts, options) } ?? (index: 0, offset: 0)
+            let start =
+                options.tail.map { LogPart.start(ofLast: $0, in: parts, options, until: options.until) }
+                ?? (index: 0, offset: 0)
             index = start.index
             if !parts.isEmpty { scan.piece.position = LogPosition(file: parts[index].birth, offset: start.offset) }
         } else if parts.first?.birth != position.file {

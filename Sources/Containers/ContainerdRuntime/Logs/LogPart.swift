@@ -1,6 +1,7 @@
 import Glibc
 import LogDrivers
 import Ports
+import SwarmCore
 
 /// One file of a log, open for reading. The reader closes its descriptor.
 struct LogPart: Sendable {
@@ -28,13 +29,17 @@ struct LogPart: Sendable {
     }
 
     /// Finds the start of the last `count` lines that `options` select. The fragments of a long line count once.
-    static func start(ofLast count: Int, in parts: [LogPart], _ options: LogOptions) -> (index: Int, offset: Int) {
+    static func start(ofLast count: Int, in parts: [LogPart], _ options: LogOptions, until: Timestamp? = nil) -> (
+        index: Int, offset: Int
+    ) {
         var start = (index: max(parts.count - 1, 0), offset: parts.last?.size ?? 0)
         guard count > 0 else { return start }
         var (found, parser) = (0, LogRecordParser())
         for (index, var part) in parts.enumerated().reversed() {
-            let reachedStart = part.visitBackwards { record, offset in
+            let end = until.map { part.offset(shortlyAfter: $0) }
+            let reachedStart = part.visitBackwards(from: end) { record, offset in
                 guard let line = parser.parse(record), options.includes(line.stream) else { return true }
+                if let until, line.time > until { return true }
                 if !line.isContinued || found == 0 { found += 1 }
                 if found <= count { start = (index, offset) }
                 return found <= count
@@ -42,6 +47,22 @@ struct LogPart: Sendable {
             if !reachedStart { break }
         }
         return start
+    }
+
+    /// Bisects for the start of a record from which all are later than `time`, or else the part's end.
+    private mutating func offset(shortlyAfter time: Timestamp) -> Int {
+        var (lower, upper, parser) = (0, size, LogRecordParser())
+        while upper - lower > Self.chunkBytes {
+            let middle = (lower + upper) / 2
+            _ = visitBackwards(from: middle) { record, offset in
+                // The first record is cut off.
+                guard offset + record.count + 1 < middle, let line = parser.parse(record) else { return true }
+                if line.time > time { upper = offset }
+                return false
+            }
+            if upper > middle { lower = middle }
+        }
+        return upper
     }
 
     /// Calls `visit` with each record and its offset until it returns false, and returns its last result.
