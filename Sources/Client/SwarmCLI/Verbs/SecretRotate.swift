@@ -41,7 +41,9 @@ struct SecretRotate {
         }
         guard !problems.isEmpty else { return }
         problems.insert("secret \(name) has its new value, but the rotation is not finished:", at: 0)
-        problems.append("Repeat the command to continue, or rotate again with another value.")
+        problems.append(
+            "Repeat the command to continue, or rotate again with another value. An update or rollback that was "
+                + "paused before needs `swarmctl service update SERVICE`.")
         throw CommandFailure(problems.joined(separator: "\n"), status: Interrupt.happened ? StackStatus.interrupted : 1)
     }
 

@@ -34,7 +34,11 @@ struct UpdateFindings {
     private func paused(_ status: UpdateStatus) -> ExplainFinding {
         var finding = context.finding(.problem, .update, "update-paused", context.shown(status.message ?? "paused"))
         finding.remedies = ["Fix the cause, then continue with `swarmctl service update \(Wording.quoted(name))`."]
-        if service.previousSpec != nil, !isRollback { finding.remedies.append("Or go back with \(rollBack).") }
+        if service.isRotationUpdate == true {
+            finding.remedies.append("If the secret's new value is wrong, run `swarmctl secret rotate` with another.")
+        } else if service.previousSpec != nil, !isRollback {
+            finding.remedies.append("Or go back with \(rollBack).")
+        }
         return finding
     }
 

@@ -71,6 +71,12 @@ struct UpdateTests {
         let explanation = try swarm.explain()
         #expect(explanation.reasons.prefix(2) == ["update-paused", "exited"])
         #expect(explanation.mentions("still to do: 2") && explanation.mentions("swarmctl service rollback web"))
+
+        var service = try #require(swarm.store.services.sorted.first)
+        service.isRotationUpdate = true
+        swarm.apply([.update(.service(service))])
+        #expect(try swarm.explain().mentions("swarmctl secret rotate"))
+        #expect(try !swarm.explain().mentions("swarmctl service rollback"))
     }
 
     @Test func `after an automatic rollback the failure is history`() throws {
