@@ -8,7 +8,6 @@ start_servers 4
 make_packages "$SWARM_BIN" swarmd=git1.old next=git2.new
 add() { client swarmctl node add --package swarmd.deb "$@"; }
 upgrade() { client swarmctl swarm upgrade --package next.deb "$@"; }
-nodes() { ctl node ls --format "$1" | xargs; }
 # before_dpkg SERVER COMMAND: apt runs COMMAND first, and gives up if it fails.
 before_dpkg() { echo "DPkg::Pre-Invoke { \"$2\"; };" | on_server "$1" tee /etc/apt/apt.conf.d/hook >/dev/null; }
 
@@ -104,6 +103,10 @@ is "the results at the published port" 200 "$(sort -u "$home/requests")"
 is "the tasks" "$tasks" "$(ctl service ps --quiet web)"
 is "a third run" "Nothing to upgrade." "$(upgrade | tail -1)"
 refused 'newer than' upgrade --package swarmd.deb server4
+
+echo "== a server that has left returns beside its former node (at $SECONDS s)"
+cluster ctl 4 swarm leave >/dev/null
+add --package next.deb root@server4 | finds 'ready as the worker'
 
 echo "== the backup opens with its passphrase (at $SECONDS s)"
 backup=$(grep -o '/[^ ]*\.backup' "$home/output")

@@ -24,8 +24,6 @@ struct NodeAdd: Sendable {
         }
     }
 
-    private static let pendingWork: String = "add"
-
     let invocation: Invocation
     let package: DebianPackage
     let wait: FleetWait
@@ -55,7 +53,7 @@ struct NodeAdd: Sendable {
             } else {
                 server.report("already in this swarm, and keeps its version until `swarmctl swarm upgrade`")
             }
-            try await finish(isNew: !isMember || state.pending == Self.pendingWork)
+            try await finish(isNew: !isMember || state.isBeingAdded)
         } catch {
             throw CommandFailure("cannot add \(server.address): \(FleetWait.text(of: error))\n\(outcome)")
         }
@@ -91,20 +89,21 @@ struct NodeAdd: Sendable {
         if swarm != nil {
             if try await manager.nodes().contains(where: { $0.id == id }) { return true }
         } else if membership?.controlAvailable == true {
-            if state.pending == Self.pendingWork || FleetContexts(invocation).savedName(of: server) != nil {
+            if state.isBeingAdded || FleetContexts(invocation).savedName(of: server) != nil {
                 return true
             }
         }
         throw CommandFailure(
-            "it is a node of another swarm, or was removed from this one. Run `swarmctl swarm leave` there, or select "
-                + "its swarm with `swarmctl context`.")
+            "it is a node of another swarm, or was removed from this one. To manage that swarm, run `swarmctl context "
+                + "create NAME --docker host=ssh://root@MANAGER`. To give the node up, run `swarmctl swarm leave` there."
+        )
     }
 
     private func enter(_ request: SwarmJoinBody?) async throws {
         let report: DoctorReport = try await wait.retry { try await server.client.get("/swarmd/doctor") }
         warn(about: report.findings.filter { $0.status == .note && $0.check == .firewall })
         try refuse(report.problems, "`swarmctl doctor` found problems there")
-        try await server.setPending(Self.pendingWork)
+        try await server.set(.adding, to: "")
         guard let request else {
             server.report("starting a new swarm")
             var body: SwarmInitBody = SwarmInitBody()
@@ -140,8 +139,10 @@ struct NodeAdd: Sendable {
         if spec != node.spec { try await manager.editNode(node) { edit(&$0) } }
         let hostname: String = node.description.hostname ?? node.id
         if spec.role == "manager" { try await finishManager(node.id, hostname: hostname) }
-        if isNew { try await server.setPending(nil) }
+        if isNew { try await server.set(.adding, to: nil) }
         server.report("ready as the \(spec.role) \(hostname)")
+        guard spec.availability != "active" else { return }
+        invocation.console.complain("Warning: it gets no tasks, because its availability is \(spec.availability).")
     }
 
     private func testPorts(of node: Node, isNew: Bool) async throws {
@@ -149,10 +150,11 @@ struct NodeAdd: Sendable {
         let query: Query = ["node": node.id, "role": wantsManager ? "manager" : node.spec.role]
         let report: DoctorReport = try await manager.get("/swarmd/doctor/cluster", query)
         let findings: [Finding] = report.findings.filter { $0.status != .ok }
-        let name: String = node.description.hostname ?? node.id
         // A path that could not be probed is only a note, but is not known to work either.
+        // A silent node is known by the ID in the remedy, because a former node may have the same name.
         func isBlocking(_ finding: Finding) -> Bool {
-            [.paths, .mtu].contains(finding.check) || finding.check == .nodes && finding.nodes?.contains(name) == true
+            [.paths, .mtu].contains(finding.check)
+                || finding.check == .nodes && finding.remedy?.contains(node.id) == true
         }
         warn(about: findings.filter { !isBlocking($0) })
         let consequence: String = isNew ? ", so it stays a paused worker" : ""

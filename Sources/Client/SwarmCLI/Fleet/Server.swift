@@ -56,10 +56,11 @@ struct Server: Sendable {
         await Deadline.value(within: Self.commandTimeout) { try? await client.info().swarm } ?? nil
     }
 
-    func setPending(_ work: String?) async throws(SwarmError) {
-        let command: String = work == nil ? "rm -f" : "install -D -m 644 /dev/stdin"
+    /// Nil removes the marker.
+    func set(_ marker: ServerScripts.Marker, to text: String?) async throws(SwarmError) {
+        let command: String = text == nil ? "rm -f" : "install -D -m 644 /dev/stdin"
         try await session.run(
-            "\(command) \(ServerScripts.pendingFile)", input: .bytes(Array((work ?? "").utf8)),
+            "\(command) \(marker.path)", input: .bytes(Array((text ?? "").utf8)),
             timeout: Self.commandTimeout)
     }
 

@@ -1,8 +1,15 @@
 /// The shell scripts that run as root on a server. They arrive on the shell's standard input.
 enum ServerScripts {
     static let directory: String = "/var/lib/swarmd-install"
-    /// Holds `add` or the node's ID, from the first change until the command has finished with the server.
-    static let pendingFile: String = directory + "/pending"
+    /// A file that exists from a command's first change until it has finished with the server.
+    enum Marker: String {
+        case adding
+        /// Holds the node's ID.
+        case upgrading
+
+        var path: String { "\(directory)/\(rawValue)" }
+    }
+
     private static let unit: String = "swarmd-install"
     /// What builds and the edge run on a manager.
     private static let managerPrograms: String = "buildah git lego"
@@ -17,7 +24,8 @@ enum ServerScripts {
         ! systemctl is-active --quiet \(unit) || echo installing=yes
         [ ! -e /usr/local/bin/swarmd ] || echo unpackaged=yes
         [ ! -e /var/lib/swarmd/swarm/node.json ] || echo member=yes
-        [ ! -e \(pendingFile) ] || echo "pending=$(cat \(pendingFile))"
+        [ ! -e \(Marker.adding.path) ] || echo adding=yes
+        echo "upgrading=$(cat \(Marker.upgrading.path) 2>/dev/null)"
         echo "free=$(df -Pm /usr /var/lib | awk 'NR > 1 { print $4 }' | sort -n | head -n 1)"
         echo missing=$(for name in \(managerPrograms); do command -v $name >/dev/null || echo $name; done)
         set -- $(dpkg-query --show --showformat '${db:Status-Status} ${Version}' swarmd 2>/dev/null)

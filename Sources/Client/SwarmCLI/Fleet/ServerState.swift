@@ -19,8 +19,9 @@ package struct ServerState: Sendable {
     var isInstalling: Bool { values["installing"] != nil }
     /// Whether the default data directory belongs to a swarm.
     var hasSwarmData: Bool { values["member"] != nil }
-    /// The content of ``ServerScripts/pendingFile``.
-    var pending: String? { values["pending"] }
+    var isBeingAdded: Bool { values["adding"] != nil }
+    /// The ID of the node whose upgrade is unfinished.
+    var upgradingNode: String? { values["upgrading"] }
     var missingManagerPrograms: String? { values["missing"] }
 
     /// Why the package cannot be installed, or nil if it can.

@@ -32,7 +32,8 @@ struct SwarmUpgrade: Sendable {
         let nodes: [Node] = all.filter { chosen.isEmpty || chosen.contains($0.id) }
         var (remaining, unfinished): (Set<ObjectID>, Set<ObjectID>) = try await check(nodes)
         guard !remaining.isEmpty else { return invocation.console.print("Nothing to upgrade.") }
-        if all.count(where: { $0.managerStatus != nil }) < 3 {
+        let managers: [ObjectID] = all.filter { $0.managerStatus != nil }.map(\.id)
+        if managers.count < 3, !remaining.isDisjoint(with: managers) {
             invocation.console.complain(
                 "Warning: with fewer than three managers, the API pauses while one restarts. Containers keep running.")
         }
@@ -67,8 +68,8 @@ struct SwarmUpgrade: Sendable {
             do {
                 try await connect(to: node) { server in
                     let state: ServerState = try await inspect(node, on: server)
-                    if state.pending == node.id { unfinished.insert(node.id) }
-                    guard state.pending == node.id || version != package.version else {
+                    if state.upgradingNode == node.id { unfinished.insert(node.id) }
+                    guard state.upgradingNode == node.id || version != package.version else {
                         return server.report("\(name) is up to date")
                     }
                     if let obstacle = state.obstacle(to: package) { throw CommandFailure(obstacle) }
@@ -89,11 +90,15 @@ struct SwarmUpgrade: Sendable {
     /// Throws unless the server is that node. A private address may lead the client to another machine.
     private func inspect(_ node: Node, on server: Server) async throws -> ServerState {
         let state: ServerState = try await server.inspect(for: package)
-        if state.pending == node.id { return state }
+        if state.upgradingNode == node.id { return state }
         guard let membership = await server.membership(), membership.state != "locked" else {
             throw CommandFailure("swarmd does not answer there, or is locked. Start or unlock it.")
         }
-        guard membership.nodeID == node.id else { throw CommandFailure("that is another machine, \(state.hostname).") }
+        guard membership.nodeID == node.id else {
+            throw CommandFailure(
+                "the machine there, \(state.hostname), is not this node. If the node has left the swarm, run "
+                    + "`swarmctl node rm \(node.id)`.")
+        }
         return state
     }
 
@@ -103,13 +108,12 @@ struct SwarmUpgrade: Sendable {
         if state.version != package.version || running != package.version {
             try await server.install(package) {
                 try await awaitQuorum(without: node.id, on: server)
-                try await server.setPending(node.id)
+                try await server.set(.upgrading, to: node.id)
             }
         }
         server.report("waiting for \(UpgradeOrder.name(of: node))")
         try await wait.retry { try await requireReady(node, on: server, unlockKey: unlockKey) }
-        // An unfinished `node add` keeps its marker.
-        try await server.setPending(state.pending == node.id ? nil : state.pending)
+        try await server.set(.upgrading, to: nil)
         server.report("\(UpgradeOrder.name(of: node)) is ready")
     }
 
