@@ -95,7 +95,7 @@ struct NodeAdd: Sendable {
         }
         throw CommandFailure(
             "it is a node of another swarm, or was removed from this one. To manage that swarm, run `swarmctl context "
-                + "create NAME --docker host=ssh://root@MANAGER`. To give the node up, run `swarmctl swarm leave` there."
+                + "create NAME --docker host=ssh://root@MANAGER`. To reuse the node, run `swarmctl swarm leave` there."
         )
     }
 
