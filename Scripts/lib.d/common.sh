@@ -1,10 +1,12 @@
 # Shared by the scripts that install, lint, package and test upgrades. Source it from the repository's root.
 # shellcheck disable=SC2034 # the scripts that source this file use its variables
 
-# The releases, oldest first. Upgrades from each are tested.
-releases=(bc68bebb1c5f27cc25867afa9849f1485eb15aae 0d01c63f03db78e2442c962203a2cb330c2fae20)
+# The releases and their commits. Upgrades from each are tested.
+declare -A releases=([0.1]=bc68bebb1c5f27cc25867afa9849f1485eb15aae [0.2]=0d01c63f03db78e2442c962203a2cb330c2fae20
+  [0.3]=47d21b862f862402d6e582f405437c861d54d5c3)
+newest_release=0.3
 # The first release. Its files are exempt from lint.
-released_commit=${releases[0]}
+released_commit=${releases[0.1]}
 # Everything in the cache can be deleted: it is rebuilt on demand.
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd
 python_linters=(ruff==0.17.8 mypy==2.5.0)

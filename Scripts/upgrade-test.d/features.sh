@@ -45,9 +45,9 @@ has_levels() {
 # check_feature_level NODE OUTDATED: the upgraded manager NODE refuses a new feature while any host is outdated.
 check_feature_level() {
   local message
-  # A release with extensions has level 5, so none of these features is refused beside it.
+  # A release with extensions has at least level 5, so none of these features is refused beside it.
   if [ -z "$2" ] || has_extensions; then
-    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? 5 : 11)) ""
+    eventually 30 "the feature level to rise" has_levels "$1" $((${#2} ? ${release_levels[$release]} : tree_level)) ""
     SWARM_BIN=$new cluster ctl "$1" swarm features
     return
   fi
@@ -75,10 +75,12 @@ check_new_feature() {
   finds 'supports level 1: upgrade it' <<<"$message" || fail "the old release was refused without the reason"
 }
 
-# The swarm finds the volume of a task that the release started, and keeps failing over until its admin decides.
+# The swarm finds the volume of a task that the release started, and does with lost volumes what the release did.
 check_volumes() {
+  local on_loss=start-empty
   eventually 30 "the running service's volume to be tracked" reports '/swarmd/volumes?name=data' \
     '.Volumes[0] | .State == "ok" and .Node == "node1" and .Generation == 1 and .Users[0].Running'
-  is "the swarm's setting for lost volumes" start-empty "$(api 1 /swarmd/volume-settings | jq -r .OnLoss)"
+  if has_volumes; then on_loss="wait"; fi
+  is "the swarm's setting for lost volumes" $on_loss "$(api 1 /swarmd/volume-settings | jq -r .OnLoss)"
   is "containers after their volumes were tracked" "$containers_before" "$(containers)"
 }

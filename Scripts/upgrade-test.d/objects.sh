@@ -1,6 +1,13 @@
 # The objects that must survive an upgrade: how to create them, and how to compare them afterwards.
 # Source it after Tests/ClusterTests/Scenarios/common.sh.
 objects_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# The feature level of each release, and of this tree.
+declare -A release_levels=([0.1]=1 [0.2]=5 [0.3]=11)
+# shellcheck disable=SC2034
+tree_level=11
+# Whether `release` has the objects of extensions.sh, and those of volumes.sh and credentials.sh.
+has_extensions() { [ "${release_levels[$release]}" -ge 5 ]; }
+has_volumes() { [ "${release_levels[$release]}" -ge 11 ]; }
 
 # create_objects NODES: one of every kind of object, in a cluster of NODES nodes.
 create_objects() {

@@ -4,9 +4,12 @@ source Scripts/upgrade-test.d/fixture.sh
 # Every kind of custom resource that is stored. The other kinds are requests to the leader.
 resource_kinds=(token certificate-role stack-policy image-policy persisted-file peer peer-cross-signature removed-slots
   feature-level)
+# `volume-survey` exists only during a restore.
+! has_volumes || resource_kinds+=(volume: volume-operation backup-target AccountKey edge-certificate edge-service
+  identity-provider RetiredValues)
 
 # containerd's own files, with the image, are left out for their size.
-archive() { tar -C "$data" --exclude ./containerd --sort name -c . | gzip -9n; }
+archive() { tar -C "$data" --exclude ./containerd --exclude ./restic-cache --sort name -c . | gzip -9n; }
 
 record_first_release() {
   # A short interval puts the objects into a snapshot. The config that follows is only in the log.
@@ -47,6 +50,7 @@ create_remote_objects() {
   ctl service rm removed
   ctl service scale --detach sticky=1
   eventually 60 "the worker's task" runs sticky 1
+  if has_volumes; then link_repository 1; create_volumes; fi
   # The only manager of a swarm saves no assignments, so agent.db is recorded on the worker.
   cluster stop 3 TERM
   data=$CLUSTER_DIR/n3/data archive >"$output/worker.tar.gz"
@@ -77,6 +81,20 @@ create_local_objects() {
   eventually 30 "the saved certificate roles" finds alice "$data/certificate-roles.json"
 }
 
+# A cancelled run that an alert started, and the log of a removed task.
+create_run_history() {
+  create_service response --mode replicated-job --cron-alerts
+  jq -n '{alerts: [{status: "firing", startsAt: (now | todate), labels: {alertname: "OddTraffic"}}]}' |
+    curl -fsS -m 30 --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" --json @- http://localhost/swarmd/services/response/alert
+  program='echo last words; exec sleep 1000000' create_service departed
+  eventually 60 "the alert's run" reports /swarmd/services/response/runs '.Runs[0].State == "running"'
+  eventually 60 "the task that logs" runs departed 1
+  ctl service cancel response
+  ctl service rm departed
+  eventually 60 "the removed task's log" grep -r "last words" "$data/task-logs"
+  eventually 60 "the removal of tasks" reports /tasks 'all(.DesiredState != "remove")'
+}
+
 # Records one state three times: as log entries after a crash, as a snapshot under autolock, and as a backup.
 record_with_extensions() {
   local first_snapshots kind
@@ -96,6 +114,11 @@ record_with_extensions() {
   create_objects 1
   create_extensions
   create_local_objects
+  if has_volumes; then
+    create_credentials
+    create_run_history
+    tar -C "$repository" --sort name -c . | gzip -9n >"$output/repository.tar.gz"
+  fi
   describe_fixture | gzip -9n >"$output/objects.json.gz"
   back_up
   for kind in "${resource_kinds[@]}"; do backup_holds "$kind" || fail "the state has no $kind"; done
@@ -121,7 +144,7 @@ require_release
 output=$CLUSTER_DIR/fixture
 mkdir "$output"
 if has_extensions; then
-  fixture=$fixtures/$from
+  fixture=$fixtures/$release
   record_with_extensions >/dev/null
 else
   fixture=$fixtures

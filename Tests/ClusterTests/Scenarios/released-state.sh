@@ -5,12 +5,16 @@ source "$(dirname "$0")/common.sh"
 source "$root/Scripts/upgrade-test.d/objects.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/extensions.sh
 source "$root/Scripts/upgrade-test.d/extensions.sh"
+# shellcheck source=../../../Scripts/upgrade-test.d/volumes.sh
+source "$root/Scripts/upgrade-test.d/volumes.sh"
+# shellcheck source=../../../Scripts/upgrade-test.d/credentials.sh
+source "$root/Scripts/upgrade-test.d/credentials.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/fixture.sh
 source "$root/Scripts/upgrade-test.d/fixture.sh"
 recorded=$CLUSTER_DIR/recorded.json
 
-step() { echo "[$SECONDS s] $*"; }
-# boot [ARCHIVE]: reboots the node with only the image and the archive's files. `days` and `address` are optional.
+step() { echo "[$SECONDS s] release $release: $*"; }
+# boot [ARCHIVE]: reboots the node with only the image and the archive's files. `hours` and `address` are optional.
 boot() {
   local shift
   cluster kill 1
@@ -19,9 +23,10 @@ boot() {
   [ $# = 0 ] || tar -C "$data" -xf "$1"
   # Whatever today's date, the daemon's clock is a year after the recording: the node's certificate has expired, and
   # the CA's has not.
-  shift=$(($(date -d "$(jq -r .swarm.CreatedAt "$recorded")" +%s) + ${days:-366} * 86400 - $(date +%s)))
+  shift=$(($(date -d "$(jq -r .swarm.CreatedAt "$recorded")" +%s) + ${hours:-366 * 24} * 3600 - $(date +%s)))
   DAEMON_WRAP="env LD_PRELOAD=$CLUSTER_DIR/clock.so CLOCK_SHIFT=$shift" \
     cluster start 1 --address "${address:-198.18.0.11}"
+  if has_volumes; then link_repository 1; start_issuer; fi
 }
 # compare DESCRIBE [FILTER]: that function reports the recorded objects, as the jq filter changes them.
 compare() {
@@ -40,7 +45,7 @@ check_services() {
   eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
   ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
   # A recorded node that is down keeps its level.
-  is "the feature level of the upgraded node" 11 "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
+  is "the feature level of the upgraded node" "$tree_level" "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
 }
 check_node() {
   is "the standalone container's log" "single started" "$(ctl logs single)"
@@ -57,59 +62,91 @@ check_peers_and_slots() {
   eventually 30 "the sticky slot to wait for its node" waits_for_node sticky
 }
 
+# An expired session is deleted.
+without_sessions='del(.tokens[] | select(.Name | startswith("jobs.")))'
+
+open_log() {
+  step "every object in the log"
+  DAEMON_ARGS=$(tls_flags) boot "$fixture/log.tar.gz"
+  cluster run 1 setsid --fork socat -u TCP-LISTEN:5514,bind=127.0.0.1,fork - >"$CLUSTER_DIR/syslog" 2>&1
+  start_volume_plugin remote
+  compare describe_fixture "$without_sessions"
+  check_node
+  eventually 60 "the run that was missed during the year" has_succeeded upload 2
+  check_extensions
+  check_peers_and_slots
+  is "the certificate's role" viewer "$(certificate_role)"
+  is "the log of the driver local" "local line" "$(ctl logs local-log)"
+  is "a container on the local network" "local line" "$(ctl run --rm --network local busybox:latest echo local line)"
+  is "the options of two volumes" "size=64k 1" "$(ctl volume inspect scratch remote | jq '.[].Options | .o // .size' | xargs)"
+  ctl service runs --logs 1 dump | finds dumped || fail "the log of the recorded run is missing"
+  eventually 30 "the buffered log line" finds "buffered line" "$CLUSTER_DIR/syslog"
+  has_volumes || return 0
+  check_copies
+  check_credentials
+  await_volume stranded '.State == "lost"'
+}
+
+open_snapshot() {
+  # A backup holds a snapshot, so what only a running task can show of one is checked once, after the restore.
+  step "every object in a snapshot, under autolock"
+  hours=1 DAEMON_ARGS=$dashboard_flags boot "$fixture/snapshot.tar.gz"
+  start_volume_plugin remote
+  refuses unlock ctl node ls
+  ctl swarm unlock <"$credentials/unlock-key" >/dev/null
+  compare describe_fixture '.swarm.Spec.EncryptionConfig.AutoLockManagers = true'
+  with_token deployer whoami >/dev/null || fail "the token is refused"
+  is "the dashboard's certificate" "$(tar -xOf "$fixture/snapshot.tar.gz" ./dashboard.pem | openssl x509)" \
+    "$(cluster client timeout 30 openssl s_client -connect 198.18.0.11:9000 </dev/null 2>/dev/null | openssl x509)"
+  has_volumes || return 0
+  check_session
+  ctl service logs departed 2>&1 | finds "last words" || fail "the removed task's log is missing"
+}
+
+restore_backup() {
+  step "the backup"
+  boot
+  ctl swarm restore "$fixture/swarm.backup" --passphrase-file "$credentials/passphrase" --advertise-addr 198.18.0.11 >/dev/null
+  compare describe_fixture "$without_sessions"' | del(.audit, .volumes, .oldCopies, .localNetworks, .containers)
+    | .nodes[].Spec.Role = "worker"'
+  ctl node rm --force "$(jq -r '.nodes[] | select(.Spec.Role == "manager").ID' "$recorded")" >/dev/null
+  if has_volumes; then
+    for volume in data bank_files; do eventually 30 "an empty volume $volume" volume_verb start-empty $volume; done
+    check_snapshot
+    check_credentials
+  fi
+  check_services row
+  check_extensions
+  check_peers_and_slots
+}
+
+open_worker() {
+  step "a worker without a manager"
+  hours=24 address=198.18.0.13 boot "$fixture/worker.tar.gz"
+  worker=$(jq '.nodes[] | select(.Spec.Role == "worker").ID' "$recorded")
+  eventually 30 "the worker's identity" reports /info ".Swarm.NodeID == $worker"
+  # It listens once it has read agent.db.
+  eventually 30 "the worker's port" cluster client busybox nc -w 1 198.18.0.13 2377 -e true
+  ! cluster logs 1 | grep "task assignments" || fail "the worker cannot read its assignments"
+}
+
 cluster up 1 >/dev/null
 cluster kill 1
 mv "$data/containerd" "$CLUSTER_DIR"
 "$(command -v clang || command -v cc)" -shared -fPIC -o "$CLUSTER_DIR/clock.so" "$root/Scripts/trials.d/shifted-clock.c"
 
-fixture=$fixtures/0d01c63 credentials=$fixtures/0d01c63
-zcat "$fixture/objects.json.gz" >"$recorded"
+for release in 0.3 0.2; do
+  fixture=$fixtures/$release credentials=$fixtures/$release
+  zcat "$fixture/objects.json.gz" >"$recorded"
+  if has_volumes; then mkdir "$repository" && tar -C "$repository" -xf "$fixture/repository.tar.gz"; fi
+  open_log
+  open_snapshot
+  restore_backup
+  open_worker
+done
 
-step "0d01c63: every object in the log"
-DAEMON_ARGS=$(tls_flags) boot "$fixture/log.tar.gz"
-cluster run 1 setsid --fork socat -u TCP-LISTEN:5514,bind=127.0.0.1,fork - >"$CLUSTER_DIR/syslog" 2>&1
-start_volume_plugin remote
-compare describe_fixture
-check_node
-eventually 60 "the run that was missed during the year" has_succeeded upload 2
-check_extensions
-check_peers_and_slots
-is "the certificate's role" viewer "$(certificate_role)"
-is "the log of the driver local" "local line" "$(ctl logs local-log)"
-is "a container on the local network" "local line" "$(ctl run --rm --network local busybox:latest echo local line)"
-is "the options of two volumes" "size=64k 1" "$(ctl volume inspect scratch remote | jq '.[].Options | .o // .size' | xargs)"
-ctl service runs --logs 1 dump | finds dumped || fail "the log of the recorded run is missing"
-eventually 30 "the buffered log line" finds "buffered line" "$CLUSTER_DIR/syslog"
-
-# A backup holds a snapshot, so what only a running task can show of one is checked once, after the restore.
-step "0d01c63: every object in a snapshot, under autolock"
-DAEMON_ARGS=$dashboard_flags boot "$fixture/snapshot.tar.gz"
-start_volume_plugin remote
-refuses unlock ctl node ls
-ctl swarm unlock <"$credentials/unlock-key" >/dev/null
-compare describe_fixture '.swarm.Spec.EncryptionConfig.AutoLockManagers = true'
-with_token deployer whoami >/dev/null || fail "the token is refused"
-is "the dashboard's certificate" "$(tar -xOf "$fixture/snapshot.tar.gz" ./dashboard.pem | openssl x509)" \
-  "$(cluster client timeout 30 openssl s_client -connect 198.18.0.11:9000 </dev/null 2>/dev/null | openssl x509)"
-
-step "0d01c63: the backup"
-boot
-ctl swarm restore "$fixture/swarm.backup" --passphrase-file "$credentials/passphrase" --advertise-addr 198.18.0.11 >/dev/null
-compare describe_fixture 'del(.audit, .volumes, .localNetworks, .containers) | .nodes[].Spec.Role = "worker"'
-ctl node rm --force "$(jq -r '.nodes[] | select(.Spec.Role == "manager").ID' "$recorded")" >/dev/null
-check_services row
-check_extensions
-check_peers_and_slots
-
-step "0d01c63: a worker without a manager"
-days=1 address=198.18.0.13 boot "$fixture/worker.tar.gz"
-worker=$(jq '.nodes[] | select(.Spec.Role == "worker").ID' "$recorded")
-eventually 30 "the worker's identity" reports /info ".Swarm.NodeID == $worker"
-# It listens once it has read agent.db.
-eventually 30 "the worker's port" cluster client busybox nc -w 1 198.18.0.13 2377 -e true
-! cluster logs 1 | grep "task assignments" || fail "the worker cannot read its assignments"
-
-step bc68beb
+release=0.1
+step "the data directory"
 cp "$fixtures/objects.json" "$recorded"
 boot "$fixtures/data.tar.gz"
 compare describe_objects
