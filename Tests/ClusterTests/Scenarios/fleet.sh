@@ -92,13 +92,13 @@ cluster client sh -c 'until [ -e "$0" ]; do
 load=$!
 before_dpkg "$failing" false
 refused "stopped at server$failing" upgrade
-is "the failed node and the worker" "0.1.0+git1.old 0.1.0+git1.old" \
+is "the failed node and the worker" "0.4.0+git1.old 0.4.0+git1.old" \
   "$(ctl node inspect --format '{{.Description.Engine.SwarmdVersion}}' "server$failing" server4 | xargs)"
 before_dpkg "$failing" true
 upgrade --backup-dir "$home/backups" | tee "$home/output"
 touch "$home/stop"
 wait $load
-is "the versions" 0.1.0+git2.new "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
+is "the versions" 0.4.0+git2.new "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
 is "the results at the published port" 200 "$(sort -u "$home/requests")"
 is "the tasks" "$tasks" "$(ctl service ps --quiet web)"
 is "a third run" "Nothing to upgrade." "$(upgrade | tail -1)"

@@ -1,3 +1,4 @@
+import APITypes
 import GoTemplate
 import SwarmClient
 package import SwarmCore
@@ -6,7 +7,7 @@ import SwarmModel
 /// `swarmctl version`, `info` and `events`.
 enum SystemVerbs {
     /// The version of this program; the daemon's is in its answer.
-    static let clientVersion = "0.1.0"
+    static let clientVersion = Release.version
     /// The newest version of Docker's API whose words this program speaks.
     static let apiVersion = "1.50"
 
