@@ -46,11 +46,18 @@ package struct AuditJournal {
         var newest = Timestamp.zero
         /// Decides which file goes first. A date in the future does not protect a file.
         var age = Timestamp.zero
+        /// Two recent offsets, and the records before each. For a peer that has those, only the rest is read.
+        var marks: [(offset: Int, coverage: AuditCoverage)] = []
 
         var size: Int { writtenBytes + unwritten.count }
         var name: String {
             let digits = String(number)
             return "\(category.rawValue)-\(String(repeating: "0", count: max(0, 8 - digits.count)))\(digits).jsonl"
+        }
+
+        mutating func markEnd() {
+            guard size >= (marks.last?.offset ?? 0) + 2048 else { return }
+            marks = Array(marks.suffix(1)) + [(size, coverage)]
         }
 
         mutating func note(_ position: AuditPosition, at time: Timestamp, now: Timestamp) {
@@ -117,6 +124,7 @@ package struct AuditJournal {
         if !coverage.contains(position.sequence, of: position.stream) {
             let category = position.isInRaftLog ? .changes : AuditCategory(of: record.result)
             guard let index = segmentWithRoom(for: category) else { return false }
+            segments[index].markEnd()
             AuditLine.append(record, to: &segments[index].unwritten)
             segments[index].note(position, at: record.time, now: now)
         }
@@ -205,7 +213,8 @@ package struct AuditJournal {
         func isSent(_ stream: String) -> Bool { AuditPosition.isShared(stream) && isWanted(stream) }
         var page: [UInt8] = []
         for segment in segments where !other.covers(segment.coverage.keeping(isSent)) {
-            for line in AuditLine.lines(in: read(segment, 0..<segment.size))
+            let start: Int = segment.marks.last { other.covers($0.coverage.keeping(isSent)) }?.offset ?? 0
+            for line in AuditLine.lines(in: read(segment, start..<segment.size))
             where !other.covers(line.position) && isSent(line.position.stream) {
                 page += line.bytes
                 if page.count >= limit { return page }

@@ -57,6 +57,16 @@ import Testing
         #expect(returning.names() == names(1...20))
     }
 
+    @Test(arguments: [1, 150, 180, 190, 200])
+    func `a missing record is found anywhere, and the newest without reading its whole file`(missing: Int) {
+        var (source, peer) = (AuditJournal(files), AuditJournal(MemoryFiles()))
+        source.write((1...200).map(AuditRecord.change))
+        peer.write((1...200).filter { $0 != missing }.map(AuditRecord.change))
+        #expect(fetch(into: &peer, from: source) == 1)
+        #expect(peer.coverage == source.coverage)
+        #expect(missing < 200 || files.lastReadBytes < 3000)
+    }
+
     @Test func `removed records are not fetched again, also after a restart`() {
         var (journal, other) = (AuditJournal.small(files), AuditJournal.small(MemoryFiles()))
         other.write((1...10).map(AuditRecord.change))

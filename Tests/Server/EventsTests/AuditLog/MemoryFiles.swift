@@ -6,9 +6,14 @@ import SwarmCore
 final class MemoryFiles: AuditFiles {
     var contents: [String: [UInt8]] = [:]
     var isFull = false
+    var lastReadBytes = 0
 
     func names() -> [String] { Array(contents.keys) }
-    func read(_ name: String, from offset: Int) -> [UInt8] { Array((contents[name] ?? []).dropFirst(offset)) }
+    func read(_ name: String, from offset: Int) -> [UInt8] {
+        let bytes = Array((contents[name] ?? []).dropFirst(offset))
+        lastReadBytes = bytes.count
+        return bytes
+    }
     func remove(_ name: String) { contents[name] = nil }
 
     func append(_ bytes: [UInt8], to name: String, at offset: Int) throws(SwarmError) {
