@@ -36,7 +36,12 @@ package struct Command: Sendable {
     /// What follows the name in the usage line.
     package var usage: String
     package var arguments: ArgumentCount
-    package var flags: [Flag]
+    /// Made on demand, because a run of the program needs those of one command only.
+    package var flags: [Flag] {
+        get { makeFlags() }
+        set { makeFlags = { newValue } }
+    }
+    private var makeFlags: @Sendable () -> [Flag]
     /// Whether flags may follow the first argument.
     package var isInterspersed = true
     package var isHidden = false
@@ -51,15 +56,17 @@ package struct Command: Sendable {
 
     package init(
         _ name: String, _ summary: String, usage: String = "[OPTIONS]", arguments: ArgumentCount = .none,
-        flags: [Flag] = [], action: @escaping Action
+        flags: @autoclosure @escaping @Sendable () -> [Flag] = [], action: @escaping Action
     ) {
         (self.name, self.summary, self.usage) = (name, summary, usage)
-        (self.arguments, self.flags, self.action) = (arguments, flags, action)
+        (self.arguments, self.action) = (arguments, action)
+        makeFlags = flags
     }
 
     package init(_ name: String, _ summary: String, children: [Command]) {
         (self.name, self.summary, self.children) = (name, summary, children)
-        (usage, arguments, flags) = ("COMMAND", .any, [])
+        (usage, arguments) = ("COMMAND", .any)
+        makeFlags = { [] }
     }
 
     package func aliased(_ names: String...) -> Command {

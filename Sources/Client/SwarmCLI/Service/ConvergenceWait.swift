@@ -22,9 +22,6 @@ enum Interrupt {
 
 /// Waits until a service is what was asked for, showing how far it is.
 enum ConvergenceWait {
-    /// How often the service is read.
-    static let pollMilliseconds: Int64 = 200
-
     static func run(
         _ serviceID: String, name: String, _ invocation: Invocation, quiet: Bool, isRollback: Bool = false
     ) async throws {
@@ -38,6 +35,7 @@ enum ConvergenceWait {
         defer { Interrupt.ignore() }
         console.flush()
         while true {
+            let pacer: PollPacer = PollPacer()
             let seen: ServiceObservation = try await observe(serviceID, name: name, client)
             let (service, tasks) = (seen.service, seen.tasks)
             guard !service.spec.isExternal else { return }
@@ -69,7 +67,7 @@ enum ConvergenceWait {
                 console.print("Use `swarmctl service ps \(name)` to check progress.")
                 return
             }
-            try await Task.sleep(for: .milliseconds(pollMilliseconds))
+            try await pacer.pause()
         }
     }
 

@@ -148,6 +148,7 @@ struct StackDeployment {
                 continue
             }
             if rollout.isApplied && (!waits || rollout.hasFailed) { break }
+            let pacer = PollPacer()
             let services = try await observe()
             rollout.receive(.observed(keyed(services)))
             await pulls.refresh(invocation, isDone: rollout.isSettled)
@@ -183,7 +184,7 @@ struct StackDeployment {
                     unfinished("--timeout (\(time)) has expired", rollout), about: wait.subjects,
                     status: StackStatus.timedOut)
             }
-            try await Task.sleep(for: .milliseconds(Self.pollMilliseconds))
+            try await pacer.pause()
         }
         for (key, message) in rollout.held { say("The update of \(stack)_\(key) is not finished: \(message)") }
         let failures = rollout.failures.map { "service \(stack)_\($0.key): \($0.reason)" }

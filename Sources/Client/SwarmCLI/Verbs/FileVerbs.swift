@@ -21,10 +21,11 @@ package enum FileVerbs {
             Flag("template-driver", .string, "Template driver"),
         ]
         if isSecret { flags.append(Flag("driver", short: "d", .string, "Secret driver")) }
+        let allFlags = flags
         return Command(
             "create", "Create a \(kind) from a file or STDIN" + (isSecret ? " as content" : ""),
             usage: isSecret ? "[OPTIONS] SECRET [file|-]" : "[OPTIONS] CONFIG file|-",
-            arguments: isSecret ? .between(1...2) : .exactly(2), flags: flags
+            arguments: isSecret ? .between(1...2) : .exactly(2), flags: allFlags
         ) { invocation in
             let path = invocation.arguments.count == 2 ? invocation.arguments[1] : nil
             let driver = invocation.flag("driver")
