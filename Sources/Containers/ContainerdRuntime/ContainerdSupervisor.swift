@@ -114,6 +114,10 @@ package actor ContainerdSupervisor {
             oom_score = -500
             [grpc]
               address = "\(socket)"
+            [plugins."io.containerd.gc.v1.scheduler"]
+              # containerd 1.6 wakes after a collection's duration divided by this, so on a fast disk the default of
+              # 0.02 keeps it busy. swarmd asks for a collection itself when it has removed something.
+              pause_threshold = 0.002
             [timeouts]
               # A starting containerd kills the container of a shim that takes longer to answer. The default is 5s.
               "io.containerd.timeout.shim.load" = "90s"

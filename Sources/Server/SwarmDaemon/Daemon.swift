@@ -134,7 +134,13 @@ package enum Daemon {
             server,
             StopAction { logger.info("swarmd is stopping; containers keep running") },
         ]
-        try await ServiceGroup(services: services, gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
+        // The default name describes all of a service's fields by reflection, which takes a tenth of the start.
+        let named: [ServiceGroupConfiguration.ServiceConfiguration] = services.map {
+            .init(service: $0, serviceName: "\(type(of: $0))")
+        }
+        try await ServiceGroup(
+            configuration: .init(services: named, gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
+        ).run()
     }
 
     /// Finds the damage that the kernel sends no notification of.

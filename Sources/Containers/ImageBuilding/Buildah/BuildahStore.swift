@@ -20,9 +20,11 @@ struct BuildahStore: Sendable {
 
     func command(_ arguments: [String]) -> Subprocess {
         let global = ["--root", folder + "/root", "--runroot", folder + "/run", "--cgroup-manager", "cgroupfs"]
+        // With Go's default heap of 4 MB, a third of buildah's start is garbage collection.
         return Subprocess(
             arguments: ["buildah", "--storage-driver", "overlay"] + global + arguments,
-            environment: ["TMPDIR": temporary, "HOME": folder], mountsOf: mountsOf)
+            environment: ["TMPDIR": temporary, "HOME": folder, "GOGC": "500", "GOMEMLIMIT": "128MiB"],
+            mountsOf: mountsOf)
     }
 
     func open() async throws {
