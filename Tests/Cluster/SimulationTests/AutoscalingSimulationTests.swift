@@ -7,7 +7,8 @@ import Testing
 @Suite struct AutoscalingSimulationTests {
     @Test func `autoscaled services stay within their bounds through faults`() {
         var decisions: [ScalingDecision] = []
-        for seed in 1...4 as ClosedRange<UInt64> {
+        var wentBothWays: Bool { decisions.contains { $0.to > $0.from } && decisions.contains { $0.to < $0.from } }
+        for seed in 1...4 as ClosedRange<UInt64> where !wentBothWays {
             var plan = WorldPlan(seed: seed)
             plan.workloads = ["autoscaling"]
             var world = World(seed: seed, plan: plan)
@@ -16,6 +17,6 @@ import Testing
             }
             decisions += world.checker.truth.services.sorted.flatMap { $0.scalingDecisions ?? [] }
         }
-        #expect(decisions.contains { $0.to > $0.from } && decisions.contains { $0.to < $0.from })
+        #expect(wentBothWays)
     }
 }

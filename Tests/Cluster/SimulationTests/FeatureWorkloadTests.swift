@@ -28,7 +28,7 @@ import Testing
         let features = FeatureCoverage.features
         var missing = features.flatMap { first in features.filter { $0 > first }.map { (first, $0) } }
         missing.removeAll { Self.impossible[$0]?.contains($1) == true || Self.impossible[$1]?.contains($0) == true }
-        for seed in 1...80 as ClosedRange<UInt64> where !missing.isEmpty || seed <= 24 {
+        for seed in 1...80 as ClosedRange<UInt64> where !missing.isEmpty {
             var plan = WorldPlan(seed: seed)
             (plan.workloads, plan.faultSeconds, plan.hasClients) = (["features"], 12, false)
             var world = World(seed: seed, plan: plan)

@@ -21,7 +21,7 @@ import Testing
 
     private static func play(_ mutant: Mutant, isPlanted: Bool) -> Violation? {
         var plan = WorldPlan()
-        (plan.hasFaults, plan.hasClients) = (false, false)
+        (plan.hasFaults, plan.hasClients, plan.settleSeconds) = (false, false, 40)
         mutant.plant(in: &plan, isPlanted: isPlanted)
         var world = World(seed: 7, plan: plan)
         world.begin()
