@@ -18,7 +18,11 @@ import Testing
         return parts.dropLast(3).joined(separator: "/")
     }()
 
-    static func files(under folder: String) -> [SourceFile] {
+    private static let sources = read("Sources")
+
+    static func files(under folder: String) -> [SourceFile] { folder == "Sources" ? sources : read(folder) }
+
+    private static func read(_ folder: String) -> [SourceFile] {
         let top = root + "/" + folder
         guard let names = try? FileManager.default.subpathsOfDirectory(atPath: top) else { return [] }
         return names.filter { $0.hasSuffix(".swift") && !$0.contains("Generated") }.sorted().compactMap { name in

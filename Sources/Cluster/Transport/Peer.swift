@@ -3,8 +3,6 @@ import SwarmCore
 
 /// One node as this one talks to it: what waits for it, and the connection over which it goes.
 final class Peer {
-    static let backoffInitial = Duration.milliseconds(50)
-    static let backoffMax = Duration.seconds(1)
     /// A connection that lived so long was a success: the next attempt comes at once.
     static let successAfter = TimeAmount.seconds(1)
     /// So many rounds must fail, for a second or so, before it is worth a warning: a daemon that is just coming up
@@ -46,7 +44,7 @@ final class Peer {
     var next: PeerConnection?
     var dial: Dial?
     var retry: Scheduled<Void>?
-    var backoff = Backoff(initial: Peer.backoffInitial, maximum: Peer.backoffMax)
+    var backoff: Backoff
     /// Rounds over all addresses that failed, one after another.
     var failedRounds = 0
     var wantedUntil = NIODeadline.distantPast
@@ -58,7 +56,9 @@ final class Peer {
     /// Those of ``calls`` that may take their time.
     var patientCalls = 0
 
-    init(nodeID: String, queue: OutgoingQueue) { (self.nodeID, self.queue) = (nodeID, queue) }
+    init(nodeID: String, queue: OutgoingQueue, backoff: Backoff) {
+        (self.nodeID, self.queue, self.backoff) = (nodeID, queue, backoff)
+    }
 
     var isIdle: Bool {
         current == nil && next == nil && dial == nil && retry == nil && queue.isEmpty && calls.isEmpty

@@ -29,6 +29,7 @@ package final class PeerTransport: Sendable {
         /// Messages of one peer that wait to be decoded; nothing more is read from it meanwhile.
         package var bytesInWorkMax = 32 << 20
         package var connectTimeout: Duration = .seconds(1)
+        package var dialBackoff: Backoff = Backoff(initial: .milliseconds(50), maximum: .seconds(1))
         package var handshakeTimeout: Duration = .seconds(2)
         package var callTimeout: Duration = .seconds(10)
         /// A connection without messages is closed after so long.

@@ -155,7 +155,7 @@ final class TransportCore {
         if let peer = peers[nodeID] { return peer }
         let queue = OutgoingQueue(
             framesMax: configuration.queueFramesMax, bytesMax: configuration.queueBytesMax)
-        let peer = Peer(nodeID: nodeID, queue: queue)
+        let peer = Peer(nodeID: nodeID, queue: queue, backoff: configuration.dialBackoff)
         peers[nodeID] = peer
         return peer
     }

@@ -136,8 +136,7 @@ import Testing
         ])
         for name in ["laughs", "large", "loop", "deep", "self", "out"] {
             let path = "\(folder.path)/\(name).yml"
-            // Loading alone is timed: the rest waits for the threads that other tests keep busy.
-            let taken = ContinuousClock().measure {
+            let taken = threadTime {
                 #expect(throws: StackFileErrors.self, "\(name)") {
                     _ = try StackLoader.load([path], StackOptions(workingDirectory: "/"), from: StackDisk())
                 }

@@ -489,9 +489,10 @@ import Testing
             }
         }
         move("t10000", to: .failed)
-        let start = threadTime()
-        let sent = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["n200"], services: ["s110"], at: now).count
-        let time = threadTime() - start
+        var sent = 0
+        let time = threadTime {
+            sent = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["n200"], services: ["s110"], at: now).count
+        }
         #expect(sent >= 300)
         print("one of 9,000 tasks ends, 300 nodes told: \(time)")
         #expect(time < .seconds(1))

@@ -1,8 +1,10 @@
 import Glibc
 
-/// The calling thread's CPU time. These tests get only what the scenarios leave, so the wall clock says nothing.
-func threadTime() -> Duration {
-    var time = timespec()
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+/// The CPU time that this thread spends in `body`, which other programs do not change. Several targets link this file.
+func threadTime(of body: () -> Void) -> Duration {
+    var (start, end) = (timespec(), timespec())
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &start)
+    body()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &end)
+    return .seconds(end.tv_sec - start.tv_sec) + .nanoseconds(end.tv_nsec - start.tv_nsec)
 }

@@ -193,7 +193,7 @@ import Testing
 }
 
 /// A disk of 2 MiB, really full.
-@Suite(.enabled(if: getuid() == 0), .serialized) struct FullDiskTests {
+@Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct FullDiskTests {
     /// A file system in memory, for as long as the test.
     private final class SmallDisk {
         let scratch = Scratch()

@@ -180,12 +180,11 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
             assignment.services.put(service)
         }
         send(.peers(Dictionary(uniqueKeysWithValues: (2..<12).map { ("n\($0)", ip("198.18.0.\($0)")) })))
-        let clock = ContinuousClock()
-        let first = clock.measure { send(.assigned(assignment)) }
+        let first = threadTime { send(.assigned(assignment)) }
         assignment.services[7].endpoints[3].isServing = false
-        let change = clock.measure { send(.assigned(assignment)) }
+        let change = threadTime { send(.assigned(assignment)) }
         var operations: [NetworkOperation] = []
-        let planning = clock.measure {
+        let planning = threadTime {
             operations = NetworkPlanner.plan(networking, from: ObservedNetworking()).operations
         }
         #expect(operations.count >= 160)

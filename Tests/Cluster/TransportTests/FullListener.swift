@@ -30,24 +30,18 @@ final class FullListener: Sendable {
         close(waiting)
     }
 
-    /// Whether somebody has asked and waits for an answer: state 2, SYN_SENT, in proc_net_tcp.
-    var hasIgnoredSomebody: Bool {
-        guard let table = fopen("/proc/net/tcp", "r") else { return false }
+    /// The inodes of the sockets that wait for an answer: state 2, SYN_SENT, in proc_net_tcp.
+    var ignoredSockets: Set<Substring> {
+        guard let table = fopen("/proc/net/tcp", "r") else { return [] }
         defer { fclose(table) }
         let digits = String(port, radix: 16, uppercase: true)
         let sought = "0100007F:" + String(repeating: "0", count: 4 - digits.count) + digits + " 02 "
         var line = [CChar](repeating: 0, count: 512)
+        var found: Set<Substring> = []
         while fgets(&line, Int32(line.count), table) != nil {
-            if strstr(line, sought) != nil { return true }
+            guard strstr(line, sought) != nil else { continue }
+            found.insert(String(decoding: line.map { UInt8($0) }, as: UTF8.self).split(separator: " ")[9])
         }
-        return false
-    }
-
-    /// Takes the next connection, if there is one, and ends it.
-    func accept() -> Bool {
-        let connection = Glibc.accept(listener, nil, nil)
-        guard connection >= 0 else { return false }
-        close(connection)
-        return true
+        return found
     }
 }

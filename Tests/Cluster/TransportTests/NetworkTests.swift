@@ -35,25 +35,18 @@ import Transport
 
     @Test func `a node that gossip finds again is dialed at once`() async throws {
         let cluster = try TestCluster()
-        let a = try await TestNode(cluster.identity(manager("a"))).start()
+        let a = try await TestNode(cluster.identity(manager("a"))) {
+            $0.dialBackoff = Backoff(initial: .seconds(3600), maximum: .seconds(3600))
+            $0.staleAfter = .seconds(3600)
+        }.start()
         let b = try await TestNode(cluster.identity(manager("b"))).start()
         let route = b.route
         await b.transport.shutdown()
         a.transport.send(.refused(number: 1), to: route)
-        // From then on half a second or more lies between two rounds.
-        #expect(await eventually { a.transport.statistics.dialsFailed >= 8 })
-        let clock = ContinuousClock()
-        var isAtOnce = false
-        // On a busy machine one attempt may come late.
-        for _ in 0..<5 where !isAtOnce {
-            let failed = a.transport.statistics.dialsFailed
-            #expect(await eventually { a.transport.statistics.dialsFailed > failed })
-            let found = clock.now
-            a.transport.returned(route)
-            #expect(await eventually { a.transport.statistics.dialsFailed > failed + 1 })
-            isAtOnce = clock.now - found < .milliseconds(300)
-        }
-        #expect(isAtOnce)
+        // The backoff begins after the second failure.
+        #expect(await eventually { a.transport.statistics.dialsFailed == 2 })
+        a.transport.returned(route)
+        #expect(await eventually { a.transport.statistics.dialsFailed > 2 })
         await a.transport.shutdown()
     }
 
@@ -107,20 +100,16 @@ import Transport
     }
 
     @Test func `what was dialed in vain is dialed anew as soon as anybody is back`() async throws {
-        let a = try await TestNode(TestCluster().identity(manager("a"))).start()
-        var isAtOnce = false
-        // On a busy machine one attempt may come late.
-        for round in 0..<5 where !isAtOnce {
-            let listener = try FullListener()
-            let route = PeerRoute(nodeID: "silent\(round)", addresses: ["127.0.0.1:\(listener.port)"])
-            a.transport.send(.refused(number: 1), to: route)
-            #expect(await eventually { listener.hasIgnoredSomebody })
-            #expect(listener.accept())
-            a.transport.returned(PeerRoute(nodeID: "another"))
-            // The kernel repeats what was ignored after a second.
-            isAtOnce = await eventually(.milliseconds(300)) { listener.accept() }
-        }
-        #expect(isAtOnce)
+        let a = try await TestNode(TestCluster().identity(manager("a"))) {
+            ($0.connectTimeout, $0.handshakeTimeout) = (.seconds(600), .seconds(600))
+            ($0.unacknowledgedMax, $0.staleAfter) = (.seconds(600), .seconds(600))
+        }.start()
+        let listener = try FullListener()
+        a.transport.send(.refused(number: 1), to: PeerRoute(nodeID: "b", addresses: ["127.0.0.1:\(listener.port)"]))
+        #expect(await eventually { !listener.ignoredSockets.isEmpty })
+        let first = listener.ignoredSockets
+        a.transport.returned(PeerRoute(nodeID: "another"))
+        #expect(await eventually { !listener.ignoredSockets.isSubset(of: first) })
         await a.transport.shutdown()
     }
 

@@ -6,7 +6,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct CommitTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct CommitTests {
     @Test func `a container's changes become an image on top of its own`() async throws {
         try await withRuntime { runtime, _ in
             var worker = request(["sh", "-c", "echo more >/new; rm /bin/vi; exit 0"]) { $0.env = ["A=1", "B=2"] }

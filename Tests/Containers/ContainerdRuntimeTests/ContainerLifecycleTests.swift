@@ -60,13 +60,10 @@ extension ContainerdRuntimeService {
                 break
             }
         }
-        let deadline = ContinuousClock.now + .seconds(2)
-        var lines: [LogLine] = []
+        var (lines, options) = ([LogLine](), LogOptions())
         // The last bytes may still be in the pipe when the exit is reported.
-        repeat {
-            lines = []
-            for try await line in try await logs(request.id, LogOptions()) { lines.append(line) }
-        } while lines.isEmpty && ContinuousClock.now < deadline
+        options.follow = true
+        for try await line in try await logs(request.id, options) { lines.append(line) }
         func text(_ stream: LogLine.Stream) -> [String] {
             lines.filter { $0.stream == stream }.map { String(decoding: $0.text, as: UTF8.self) }
         }
@@ -74,7 +71,7 @@ extension ContainerdRuntimeService {
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct ContainerLifecycleTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct ContainerLifecycleTests {
     @Test func `a snapshot that is removed while containerd collects does not keep its files`() async throws {
         try await withRuntime { runtime, configuration in
             let directory = configuration.dataDirectory

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.enabled(if: getuid() == 0)) final class ContainerTreeTests {
+@Suite(.enabled(if: getuid() == 0, "needs root")) final class ContainerTreeTests {
     private let folder = NSTemporaryDirectory() + "/tree-" + UUID().uuidString
 
     init() throws { try Shell.run("mkdir -p \(folder)/root/to \(folder)/outside") }

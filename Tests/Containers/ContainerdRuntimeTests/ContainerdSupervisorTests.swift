@@ -25,7 +25,7 @@ func withContainerd(_ body: (ContainerdSupervisor, String) async throws -> Void)
     try? FileManager.default.removeItem(atPath: base)
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0)) struct ContainerdSupervisorTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root")) struct ContainerdSupervisorTests {
     @Test func `a containerd of our own answers`() async throws {
         try await withContainerd { supervisor, _ in
             let client = try ContainerdClient(socket: supervisor.socket)

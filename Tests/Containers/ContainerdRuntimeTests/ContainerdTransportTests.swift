@@ -8,7 +8,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0)) struct ContainerdTransportTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root")) struct ContainerdTransportTests {
     private func ask(_ client: ContainerdClient, _ options: CallOptions = ContainerdClient.slow) async throws {
         #expect(try await !client.version.version(Google_Protobuf_Empty(), options: options).version.isEmpty)
     }

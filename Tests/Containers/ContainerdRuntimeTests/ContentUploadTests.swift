@@ -8,7 +8,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.enabled(if: getuid() == 0)) struct ContentUploadTests {
+@Suite(.enabled(if: getuid() == 0, "needs root")) struct ContentUploadTests {
     /// Each message waits for its reply, so that containerd sends a ping for nearly every one.
     @Test func `an upload survives more round trips than NIO allows pings`() async throws {
         try await withContainerd { supervisor, _ in

@@ -47,7 +47,7 @@ extension ContainerdRuntimeService {
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct ExecTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct ExecTests {
     @Test func `streams are kept apart, input ends, and the exit code is that of the process`() async throws {
         try await withRuntime { runtime, _ in
             let id = try await runtime.sleeper()

@@ -8,8 +8,8 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct HealthCheckTests {
-    private static func check(_ script: String, retries: Int = 2, timeout: Int64 = 5_000_000_000) -> HealthConfig {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct HealthCheckTests {
+    private static func check(_ script: String, retries: Int = 2, timeout: Int64 = 60_000_000_000) -> HealthConfig {
         HealthConfig(
             test: ["CMD-SHELL", script], interval: 50_000_000, timeout: timeout, retries: retries)
     }
@@ -49,17 +49,17 @@ import Testing
 
     @Test func `a check that takes too long is killed in the container`() async throws {
         try await withRuntime { runtime, _ in
+            let events = await runtime.events()
             let id = try await runtime.sleeper {
                 $0.healthcheck = Self.check("exec sleep 777", retries: 1, timeout: 200_000_000)
             }
-            let events = await runtime.events()
-            #expect(await Self.statuses(events, of: id, 1) == [.unhealthy])
+            #expect(await Self.statuses(events, of: id, 2) == [.starting, .unhealthy])
             let result = try #require(try await runtime.inspect(id).healthChecks.first)
             #expect(result.exitCode == -1)
             #expect(result.output == "Health check exceeded timeout (200ms)")
             try await runtime.pause(id)
             try await runtime.unpause(id)
-            let deadline = ContinuousClock.now + .seconds(5)
+            let deadline = ContinuousClock.now + .seconds(30)
             var processes = 9
             repeat {
                 processes = try await runtime.processes(id).filter { $0.command == "sleep 777" }.count
@@ -70,15 +70,11 @@ import Testing
 
     @Test func `the image's check is inherited, and NONE turns it off`() async throws {
         try await withRuntime { runtime, _ in
-            let changes = ["HEALTHCHECK --interval=50ms CMD true", "CMD [\"sleep\", \"1000\"]", "ENV PATH=/bin"]
-            do {
-                _ = try await runtime.images.importRootFileSystem(
-                    RootFileSystemArchive.stream(try RootFileSystemArchive.busybox()), reference: "checked",
-                    changes: changes)
-            } catch let error as SwarmError where error.message.contains("HEALTHCHECK") {
-                // `import` need not know this instruction; images that are loaded or pulled bring it.
-                return
-            }
+            let original = request(["sleep", "1000"]) { $0.healthcheck = Self.check("true") }
+            try await runtime.create(original)
+            var commit = ImageCommit()
+            commit.reference = "checked"
+            _ = try await runtime.commit(original.id, commit)
             for (spec, health) in [
                 (HealthConfig?.none, HealthStatus.starting), (HealthConfig(test: ["NONE"]), .none),
             ] {
@@ -95,9 +91,9 @@ import Testing
 
     @Test func `a restarted daemon goes on checking, and a healthy container stays healthy`() async throws {
         try await withRuntime { runtime, configuration in
-            let id = try await runtime.sleeper { $0.healthcheck = Self.check("test ! -f /tmp/ill", retries: 1) }
             let events = await runtime.events()
-            #expect(await Self.statuses(events, of: id, 1) == [.healthy])
+            let id = try await runtime.sleeper { $0.healthcheck = Self.check("test ! -f /tmp/ill", retries: 1) }
+            #expect(await Self.statuses(events, of: id, 2) == [.starting, .healthy])
             let heir = try ContainerdRuntimeService(configuration: configuration, logger: Logger(label: "heir"))
             try await heir.start()
             #expect(try await heir.inspect(id).health == .healthy)

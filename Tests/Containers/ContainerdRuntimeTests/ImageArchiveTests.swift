@@ -11,7 +11,8 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Archives of images: read, written, and refused.
-@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled)) struct ImageArchiveTests {
+@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled, "needs root and docker-registry"))
+struct ImageArchiveTests {
     private static func withService(_ body: (ImageService) async throws -> Void) async throws {
         try await withContainerd { supervisor, _ in
             let client = try ContainerdClient(socket: supervisor.socket)

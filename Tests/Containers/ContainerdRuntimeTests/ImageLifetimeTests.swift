@@ -8,7 +8,8 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Moved tags and image collection, with Debian's docker-registry and a containerd of the test's own.
-@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled)) struct ImageLifetimeTests {
+@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled, "needs root and docker-registry"))
+struct ImageLifetimeTests {
     private func withService(_ body: (ImageService, RegistryFixture) async throws -> Void) async throws {
         try await RegistryFixture.with(.none) { registry in
             try await withContainerd { supervisor, _ in

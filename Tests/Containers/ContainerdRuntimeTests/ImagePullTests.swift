@@ -12,7 +12,8 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Images from Debian's docker-registry into a containerd of the test's own.
-@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled)) struct ImagePullTests {
+@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled, "needs root and docker-registry"))
+struct ImagePullTests {
     /// An image service on a fresh containerd.
     private static func withService(
         certificates: String = "/nonexistent", _ body: (ImageService) async throws -> Void

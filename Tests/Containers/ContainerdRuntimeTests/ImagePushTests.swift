@@ -7,7 +7,8 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Images to Debian's docker-registry, and back from it into another containerd.
-@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled)) struct ImagePushTests {
+@Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled, "needs root and docker-registry"))
+struct ImagePushTests {
     private static func withService(_ body: (ImageService) async throws -> Void) async throws {
         try await withContainerd { supervisor, _ in
             let client = try ContainerdClient(socket: supervisor.socket)

@@ -67,7 +67,7 @@ enum RootFileSystemArchive {
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0)) struct ImageServiceTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root")) struct ImageServiceTests {
     @Test func `an imported root file system is an image that is there again, and gone when removed`() async throws {
         try await withContainerd { supervisor, _ in
             let client = try ContainerdClient(socket: supervisor.socket)

@@ -9,7 +9,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct InspectionTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct InspectionTests {
     @Test func `processes and resources of a container are read from the kernel`() async throws {
         try await withRuntime { runtime, _ in
             let id = try await runtime.sleeper()

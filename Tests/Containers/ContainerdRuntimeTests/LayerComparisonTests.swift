@@ -6,7 +6,7 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Layers as the kernel writes them: each is what a shell did in a mount of those before.
-@Suite(.enabled(if: getuid() == 0)) struct LayerComparisonTests {
+@Suite(.enabled(if: getuid() == 0, "needs root")) struct LayerComparisonTests {
     /// In memory, where an overlay can write whatever `/tmp` lies on.
     private final class Layers {
         private let base = "/dev/shm/swarm-layers-\(UUID().uuidString)"

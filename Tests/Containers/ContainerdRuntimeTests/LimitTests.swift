@@ -8,7 +8,7 @@ import Testing
 @testable import ContainerdRuntime
 
 /// `docker update` of containers that are there.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct LimitTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct LimitTests {
     private static let before: Int64 = 64 << 20
     private static let after: Int64 = 100 << 20
 

@@ -8,7 +8,7 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Real containers under two wrappers of runc that log their calls. `apart` hides its state, as a sandbox does.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct OtherRuntimeTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct OtherRuntimeTests {
     private let scratch: ScratchDirectory
     private var runtimes = NodeRuntimes()
 

@@ -49,7 +49,7 @@ private final class Holders: ImagePeers {
     func objections(to removal: ImageRemovalQuery) -> [String: String] { [:] }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(3))) struct PeerFetchTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(3))) struct PeerFetchTests {
     /// Nothing listens there, so a query of the registry fails at once.
     private static let repository = "127.0.0.1:1/app"
     private let tag = Self.repository + ":1"
@@ -144,7 +144,8 @@ private final class Holders: ImagePeers {
         }
     }
 
-    @Test(.enabled(if: RegistryFixture.isInstalled)) func `an image from a registry is not offered`() async throws {
+    @Test(.enabled(if: RegistryFixture.isInstalled, "needs docker-registry"))
+    func `an image from a registry is not offered`() async throws {
         try await RegistryFixture.with(.none) { registry in
             try await withService { service in
                 let layout = try ImageLayout("private")

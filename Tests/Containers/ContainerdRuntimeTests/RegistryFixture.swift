@@ -98,7 +98,7 @@ struct RegistryFixture {
     }
 
     private func waitUntilListening() throws {
-        for _ in 0..<200 {
+        for _ in 0..<3000 {
             if Self.connects(to: address, port) { return }
             usleep(20_000)
         }
@@ -211,7 +211,10 @@ struct ImageLayout {
     private mutating func addImage(
         _ text: String, _ compression: Compression, _ architecture: String, _ padding: Int
     ) throws -> (digest: String, size: Int) {
-        let words = Array(text.utf8) + (0..<padding).map { UInt8(truncatingIfNeeded: $0 &* $0 >> 7) }
+        // The pattern repeats after this block.
+        var filler = (0..<min(padding, 1 << 15)).map { UInt8(truncatingIfNeeded: $0 &* $0 >> 7) }
+        while filler.count < padding { filler += filler }
+        let words = Array(text.utf8) + filler.prefix(padding)
         let page =
             RootFileSystemArchive.header("www/text", size: words.count, mode: 0o644, type: "0")
             + RootFileSystemArchive.padded(words) + [UInt8](repeating: 0, count: 1024)

@@ -49,7 +49,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
     return short
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct ReleaseTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct ReleaseTests {
     @Test func `an ended container keeps its exit code and log but no shim, mount or control group`() async throws {
         try await withRuntime { runtime, configuration in
             let short = request(["sh", "-c", "echo words; exit 7"])
@@ -228,7 +228,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct PrivacyTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct PrivacyTests {
     @Test func `nothing that a task was given lies in the data directory, and an heir still knows it`() async throws {
         try await withRuntime { runtime, configuration in
             var marked = request(["/bin/tool", "MARKARGUMENT"]) {

@@ -8,7 +8,7 @@ import Testing
 @testable import ContainerdRuntime
 
 /// What containers have in common with this machine and with one another.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(3))) struct SharingTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(3))) struct SharingTests {
     private static func container(
         _ script: String, privileged: Bool = false, _ change: (inout HostSettings) -> Void
     ) -> ContainerRequest {

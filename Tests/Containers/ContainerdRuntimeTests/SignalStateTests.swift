@@ -9,7 +9,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct SignalStateTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct SignalStateTests {
     private static let none = "0000000000000000"
 
     /// A signal set of a process, as `/proc/PID/status` shows it.

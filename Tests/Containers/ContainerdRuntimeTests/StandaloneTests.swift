@@ -29,7 +29,7 @@ extension ProcessStreams {
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(3))) struct StandaloneTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(3))) struct StandaloneTests {
     @Test func aContainerRunsAsOftenAsItIsStartedAndKeepsItsFiles() async throws {
         try await withRuntime { runtime, _ in
             let asked = standalone(["sh", "-c", "echo run >>/runs; cat /runs; exit $(wc -l </runs)"])

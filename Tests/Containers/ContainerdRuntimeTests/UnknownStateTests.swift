@@ -12,7 +12,7 @@ import Testing
 @testable import ContainerdRuntime
 
 /// Real containers, while containerd, a shim or a record cannot tell their state.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct UnknownStateTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct UnknownStateTests {
     private func containerdPID(_ configuration: RuntimeConfiguration) throws -> pid_t {
         let text: String = TextFile.read(configuration.runDirectory + "/containerd/containerd.pid") ?? ""
         return try #require(pid_t(text.filter(\.isNumber)))

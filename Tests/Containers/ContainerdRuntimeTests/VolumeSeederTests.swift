@@ -3,7 +3,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.enabled(if: getuid() == 0)) struct VolumeSeederTests {
+@Suite(.enabled(if: getuid() == 0, "needs root")) struct VolumeSeederTests {
     private let scratch: ScratchDirectory
 
     init() throws {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct VolumeTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct VolumeTests {
     /// Runs `script` in `base` and commits the result as the image `name`.
     private static func build(
         _ name: String, from base: String, _ script: String, changes: [String] = [], _ runtime: ContainerdRuntimeService

@@ -12,6 +12,15 @@ import Testing
         [Program.find("restic") ?? "restic"]
         + [ProcessInfo.processInfo.environment["NEWER_RESTIC"]].compactMap(\.self)
 
+    @Test(.enabled(if: programs.count == 2, "needs a newer restic, which Scripts/test installs with micromamba"))
+    func `the suite runs two versions of restic`() throws {
+        let versions = try Self.programs.map { program in
+            try Program(program, ["version"], environment: nil).start()
+                .wait(timeout: .seconds(60), output: .keepLast(4096)).text
+        }
+        #expect(Set(versions).count == 2)
+    }
+
     /// Each start of restic spends half a second on a usual key. So the tests write an empty repository whose key, for
     /// the password `sesame`, has the cheapest derivation.
     private struct Bench {

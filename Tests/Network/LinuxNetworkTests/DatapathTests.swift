@@ -63,7 +63,7 @@ final class TestNode {
     func keep(_ process: String) { servers.append(process) }
 
     /// An HTTP server that answers with its name and the address it sees its client under.
-    func serve(_ sandbox: String, port: Int) throws {
+    func serve(_ sandbox: String, port: Int) async throws {
         let root = "\(directory)/www-\(sandbox)"
         shell(
             """
@@ -74,8 +74,7 @@ final class TestNode {
         let process = background(
             "nsenter --net=\(directory)/netns/\(sandbox) busybox httpd -f -p 0.0.0.0:\(port) -h \(root)")
         servers.append(process)
-        let deadline = Date().addingTimeInterval(5)
-        while inside(sandbox, "curl -s -m 1 http://127.0.0.1:\(port)/cgi-bin/who") == "", Date() < deadline {}
+        await waitWhile { inside(sandbox, "curl -s -m 1 http://127.0.0.1:\(port)/cgi-bin/who") == "" }
     }
 
     func stop() {
@@ -127,7 +126,7 @@ extension DesiredNetworking {
     }
 }
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct DatapathTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct DatapathTests {
     func withNode(_ body: (TestNode, KernelNetwork) async throws -> Void) async throws {
         let node = TestNode()
         let network = node.makeNetwork()
@@ -143,7 +142,7 @@ extension DesiredNetworking {
         try await withNode { node, network in
             let report = await network.apply(.example())
             #expect(report == NetworkReport())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             let answers = (0..<10).map { _ in node.inside("c1", "\(Self.fetch)10.0.1.5/cgi-bin/who") }
             #expect(answers.filter { $0 == "b1 10.0.1.10" }.count == 5, "\(answers)")
             #expect(answers.filter { $0 == "b2 10.0.1.10" }.count == 5, "\(answers)")
@@ -156,7 +155,7 @@ extension DesiredNetworking {
     @Test func `a published port answers on every address of the node and keeps the client's`() async throws {
         try await withNode { node, network in
             _ = await network.apply(.example())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             let outside = (0..<6).map { _ in node.client("\(Self.fetch)198.18.0.11:8080/cgi-bin/who") }
             #expect(Set(outside) == ["b1 198.18.0.200", "b2 198.18.0.200"])
             #expect(node.host("\(Self.fetch)127.0.0.1:8080/cgi-bin/who").hasPrefix("b"))
@@ -168,7 +167,7 @@ extension DesiredNetworking {
     @Test func `a task that goes takes no new connection, and without tasks the address refuses at once`() async throws {
         try await withNode { node, network in
             _ = await network.apply(.example())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             _ = await network.apply(.example(backends: ["10.0.1.22"]))
             let answers = (0..<6).map { _ in node.inside("c1", "\(Self.fetch)10.0.1.5/cgi-bin/who") }
             #expect(Set(answers) == ["b2 10.0.1.10"])
@@ -181,7 +180,7 @@ extension DesiredNetworking {
     @Test func `a connection that a silent task never answered does not lead its client's port there again`() async throws {
         try await withNode { node, network in
             _ = await network.apply(.example())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             let drop = "add chain ip silent i { type filter hook input priority 0; policy drop; }"
             #expect(node.inside("b1", "nft 'add table ip silent; \(drop)'") == "")
             // Tasks alternate, so one of two ports meets the silent one. After a second the SYN would go to the other task.
@@ -200,7 +199,7 @@ extension DesiredNetworking {
     @Test func `a published port sends a SYN that a dead task has not answered to another one`() async throws {
         try await withNode { node, network in
             _ = await network.apply(.example())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             let drop = "add chain ip silent i { type filter hook input priority 0; policy drop; }"
             #expect(node.inside("b1", "nft 'add table ip silent; \(drop)'") == "")
             let all = (0..<4).map { _ in node.client("curl -s -m 6 http://198.18.0.11:8080/cgi-bin/who") }
@@ -224,7 +223,7 @@ extension DesiredNetworking {
             }
             let report = await network.apply(desired)
             #expect(report == NetworkReport())
-            try node.serve("b9", port: 80)
+            try await node.serve("b9", port: 80)
             let answers = (0..<20).map { _ in node.inside("c1", "\(Self.fetch)10.0.1.21/cgi-bin/who") }
             #expect(Set(answers) == ["b9 10.0.1.10"])
         }
@@ -236,7 +235,7 @@ extension DesiredNetworking {
             desired.networks["other"] = DesiredNetworking.network("other", "10.0.2.0/24", isInternal: true)
             desired.sandboxes["o1"] = DesiredNetworking.sandbox("o1", on: "other", "10.0.2.10", way: nil)
             #expect(await network.apply(desired).isClean)
-            try node.serve("b1", port: 80)
+            try await node.serve("b1", port: 80)
             #expect(node.inside("c1", "busybox ping -c1 -W5 198.18.0.200").contains("1 packets received"))
             #expect(node.inside("o1", "busybox ping -c1 -W5 10.0.2.1").contains("1 packets received"))
             #expect(!node.inside("o1", "busybox ping -c1 -W1 198.18.0.200 2>&1").contains("1 packets received"))
@@ -248,7 +247,7 @@ extension DesiredNetworking {
     @Test func `a restarted daemon adopts what is there and no connection notices`() async throws {
         try await withNode { node, network in
             _ = await network.apply(.example())
-            for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+            for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
             let before = node.inside("c1", "ip -o link show eth0")
             // A second daemon on the same directory, as after `kill -9` of the first.
             await network.shutdown(removeEverything: false)
@@ -270,8 +269,7 @@ extension DesiredNetworking {
             // As a kernel that is slow to clear namespaces away: a process holds this one.
             let holder = node.background("nsenter --net=\(node.directory)/netns/c1 sleep 60")
             node.keep(holder)
-            let deadline = Date().addingTimeInterval(5)
-            while shell("cat /proc/\(holder)/comm") != "sleep", Date() < deadline {}
+            await waitWhile { shell("cat /proc/\(holder)/comm") != "sleep" }
             desired.sandboxes["c1"] = nil
             _ = await network.apply(desired)
             #expect(await network.repair() == [])
@@ -298,8 +296,7 @@ extension DesiredNetworking {
         _ = await network.apply(.example())
         #expect(node.host("ip -o link | wc -l") != links)
         await network.shutdown(removeEverything: true)
-        let deadline = Date().addingTimeInterval(3)
-        while node.host("ip -o link | wc -l") != links, Date() < deadline {}
+        await waitWhile { node.host("ip -o link | wc -l") != links }
         #expect(node.host("ip -o link | wc -l") == links)
         #expect(node.host("nft list ruleset") == "")
         #expect(shell("grep -c \(node.directory) /proc/mounts") == "0")
@@ -308,8 +305,7 @@ extension DesiredNetworking {
     @Test func `a port that another process holds is reported by name`() async throws {
         try await withNode { node, network in
             node.keep(node.background("nsenter --net=/run/netns/\(node.name)h busybox nc -l -p 8080"))
-            let deadline = Date().addingTimeInterval(5)
-            while !node.host("ss -ltn").contains(":8080"), Date() < deadline {}
+            await waitWhile { !node.host("ss -ltn").contains(":8080") }
             let report = await network.apply(.example())
             #expect(report.ports.values.first?.contains("8080") == true, "\(report)")
             #expect(report.ports.values.first?.contains("in use") == true, "\(report)")

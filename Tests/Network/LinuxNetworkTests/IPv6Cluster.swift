@@ -107,14 +107,4 @@ final class IPv6Cluster {
     func fromCaller(_ arguments: String) -> String { cluster.inside(Self.caller, peer(arguments)) }
 
     func setting(_ node: Int, _ name: String) -> String { cluster.host(node, "sysctl -n net.ipv6.conf.\(name)") }
-
-    /// Yields between attempts, because repairs and the removal of flows need a thread of the pool too.
-    func eventually(_ condition: () -> Bool) async -> Bool {
-        let deadline: Date = Date().addingTimeInterval(20)
-        while Date() < deadline {
-            if condition() { return true }
-            await Task.yield()
-        }
-        return false
-    }
 }

@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 /// The routing mesh with real packets: who may use it, small links, connection tracking, and restarts.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct IngressTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct IngressTests {
     private let mesh: MeshTests = MeshTests()
 
     @Test(arguments: [1, 2])
@@ -53,7 +53,7 @@ import Testing
 
             removeFilter(from: 2)
             sendDirectlyAndThroughGateways()
-            #expect(await nodes.eventually { !cluster.inside(server, "nft list table inet t").contains("packets 0 ") })
+            #expect(await eventually { !cluster.inside(server, "nft list table inet t").contains("packets 0 ") })
         }
     }
 

@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 /// Real packets between nodes.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct MeshTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct MeshTests {
     static let a = TestCluster.Workload(id: "a", node: 1, number: 21)
     static let b = TestCluster.Workload(id: "b", node: 2, number: 22)
     static let fetch = "curl -s -m 3 http://"
@@ -103,7 +103,7 @@ import Testing
                     #expect(cluster.client(fetch).hasPrefix("a "), "\(client) through node \(node)")
                 }
                 let ask = "sh -c 'echo x | socat -t 0.3 - UDP4:198.18.0.1:5353,bind=\(client)'"
-                #expect((0..<5).contains { _ in cluster.client(ask).hasPrefix("a ") }, "\(client) by UDP")
+                #expect(await eventually { cluster.client(ask).hasPrefix("a ") }, "\(client) by UDP")
             }
             #expect(!cluster.host(1, "ip route show table all").contains("10.0."))
             #expect(cluster.pings(Self.a, address(TestCluster.clientAddress)))
@@ -197,7 +197,7 @@ import Testing
                 chat("/run/netns/\(cluster.name)x", "198.18.0.3", 5353, "outside"),
                 chat(cluster.path(Self.b), "10.0.1.5", 53, "inside"),
             ]
-            for log in logs { wait(for: ".", in: log) }
+            for log in logs { await wait(for: ".", in: log) }
             for (index, log) in logs.enumerated() {
                 let first = shell("head -c1 \(log)")
                 tasks = [Self.a, Self.b]
@@ -205,16 +205,14 @@ import Testing
                 await cluster.apply(tasks)
                 let other = first == "a" ? "b " : "a "
                 // Old flows are forgotten behind the rules' back.
-                let limit = Date().addingTimeInterval(5)
-                while !shell("tail -n1 \(log)").hasPrefix(other), Date() < limit {}
+                await waitWhile { !shell("tail -n1 \(log)").hasPrefix(other) }
                 #expect(shell("tail -n1 \(log)").hasPrefix(other), "\(index): \(shell("tail -n3 \(log)"))")
                 // Nobody for a while, then somebody again.
                 for position in tasks.indices { tasks[position].isServing = false }
                 await cluster.apply(tasks)
                 let lines = shell("wc -l < \(log)")
                 await cluster.apply([Self.a, Self.b])
-                let deadline = Date().addingTimeInterval(3)
-                while shell("wc -l < \(log)") == lines, Date() < deadline {}
+                await waitWhile { shell("wc -l < \(log)") == lines }
                 #expect(shell("wc -l < \(log)") != lines, "\(index): nobody was found again")
             }
         }
@@ -250,7 +248,7 @@ import Testing
 
     @Test func `frames from nodes that are no members are dropped`() async throws {
         try await withCluster(2, [Self.a, Self.b]) { cluster in
-            let log = listen(7000, in: cluster.path(Self.a), of: cluster)
+            let log = await listen(7000, in: cluster.path(Self.a), of: cluster)
             _ = cluster.client(Self.forge())
             let receiver = "socat -u - UDP4-SENDTO:\(Self.a.app):7000"
             func send(_ word: String) { _ = cluster.client("sh -c 'echo \(word) | \(receiver)'") }
@@ -258,17 +256,17 @@ import Testing
             send("forged")
             // A member's frame that comes later shows that the forged one would have been there by now.
             sendHonestly("honest")
-            wait(for: "honest", in: log)
+            await wait(for: "honest", in: log)
             #expect(shell("cat \(log)") == "honest")
             await cluster.apply([Self.a, Self.b], strangers: [TestCluster.clientAddress])
             send("accepted")
-            wait(for: "accepted", in: log)
+            await wait(for: "accepted", in: log)
             #expect(shell("cat \(log)") == "honest\naccepted")
             // Out again, by the small step rather than by a whole new table.
             await cluster.apply([Self.a, Self.b])
             send("late")
             sendHonestly("last")
-            wait(for: "last", in: log)
+            await wait(for: "last", in: log)
             #expect(shell("cat \(log)") == "honest\naccepted\nlast")
         }
     }
@@ -277,13 +275,13 @@ import Testing
     @Test func `a container forges no frames through its own node, whatever address it takes`() async throws {
         let c = TestCluster.Workload(id: "c", node: 2, number: 23)
         try await withCluster(3, [Self.a, Self.b, c]) { cluster in
-            let log = listen(7000, in: cluster.path(Self.a), of: cluster)
-            let stranger = listen(4789, in: "/run/netns/\(cluster.name)x", of: cluster)
+            let log = await listen(7000, in: cluster.path(Self.a), of: cluster)
+            let stranger = await listen(4789, in: "/run/netns/\(cluster.name)x", of: cluster)
             func send(_ word: String, from task: TestCluster.Workload, to target: String) {
                 _ = cluster.inside(task, "sh -c 'echo \(word) | socat -u - UDP4-SENDTO:\(target)'")
             }
             send("free", from: c, to: "\(TestCluster.clientAddress):4789")
-            wait(for: "free", in: stranger)
+            await wait(for: "free", in: stranger)
             #expect(shell("cat \(stranger)") == "free", "who is no member may be spoken to on that port")
             _ = cluster.inside(c, "ip addr add 198.18.0.3/32 dev lo")
             for source in ["", "local 198.18.0.3"] {
@@ -292,7 +290,7 @@ import Testing
                 _ = cluster.inside(c, "ip link del vx0")
             }
             send("honest", from: Self.b, to: "\(Self.a.app):7000")
-            wait(for: "honest", in: log)
+            await wait(for: "honest", in: log)
             #expect(shell("cat \(log)") == "honest")
         }
     }
@@ -310,17 +308,15 @@ import Testing
     }
 
     /// Whatever comes to that port, in a file.
-    private func listen(_ port: Int, in namespace: String, of cluster: TestCluster) -> String {
+    private func listen(_ port: Int, in namespace: String, of cluster: TestCluster) async -> String {
         let log = "\(cluster.directory)/heard-\(port)"
         cluster.background("nsenter --net=\(namespace) socat -u UDP4-RECV:\(port) OPEN:\(log),creat,append")
-        let ready = Date().addingTimeInterval(5)
-        while !shell("nsenter --net=\(namespace) ss -lun").contains(":\(port)"), Date() < ready {}
+        await waitWhile { !shell("nsenter --net=\(namespace) ss -lun").contains(":\(port)") }
         return log
     }
 
-    private func wait(for word: String, in file: String) {
-        let deadline = Date().addingTimeInterval(3)
-        while !shell("cat \(file)").contains(word), Date() < deadline {}
+    private func wait(for word: String, in file: String) async {
+        await waitWhile { !shell("cat \(file)").contains(word) }
     }
 
     /// An address that is used again elsewhere was lost for five minutes: a late frame had moved it behind the tunnel.
@@ -401,9 +397,8 @@ import Testing
             desired.tunnel?.address = home
             #expect(await cluster.networks[0].apply(desired) == NetworkReport())
             let mac = MACAddress(bridgeOf: home).description
-            let deadline = Date().addingTimeInterval(3)
             func isKnown() -> Bool { cluster.inside(Self.a, "ip neigh show \(gateway)").contains(mac) }
-            while !isKnown(), Date() < deadline {}
+            await waitWhile { !isKnown() }
             #expect(isKnown())
         }
     }
@@ -421,8 +416,7 @@ import Testing
             #expect(cluster.pings(Self.a, Self.b.app))
             await cluster.networks[1].shutdown(removeEverything: true)
             #expect(cluster.host(2, "nft list ruleset") == "")
-            let deadline = Date().addingTimeInterval(3)
-            while cluster.host(2, "ip -o link 2>/dev/null | wc -l") != "2", Date() < deadline {}
+            await waitWhile { cluster.host(2, "ip -o link 2>/dev/null | wc -l") != "2" }
             #expect(cluster.host(2, "ip -o link 2>/dev/null | wc -l") == "2")
         }
     }
@@ -438,18 +432,30 @@ import Testing
                     (address("10.9.0.0").advanced(by: $0), address("198.18.1.0").advanced(by: $0 % 200))
                 })
         }
-        let clock = ContinuousClock()
         desired.networks["app"]?.remotes = RemoteTasks(remotes(1000))
         let network = cluster.networks[0]
-        let whole = await clock.measure { #expect(await network.apply(desired) == NetworkReport()) }
+        func cost(of desired: DesiredNetworking) async -> Duration {
+            let start = await network.threadTime
+            #expect(await network.apply(desired) == NetworkReport())
+            return await network.threadTime - start
+        }
+        let whole = await cost(of: desired)
         #expect(cluster.sandbox(1, "app", "ip neigh show dev vx0 | wc -l") == "1000")
         desired.networks["app"]?.remotes = RemoteTasks(remotes(1001))
-        let one = await clock.measure { #expect(await network.apply(desired) == NetworkReport()) }
-        let look = await clock.measure { _ = await network.repair() }
-        let again = await clock.measure { #expect(await network.repair() == []) }
-        print("1000 endpoints: \(whole), one more: \(one), repair: \(look), \(again)")
+        let one = await cost(of: desired)
+        _ = await network.repair()
+        #expect(await network.repair() == [])
         #expect(whole < .seconds(1))
         #expect(one < .milliseconds(100))
         await cluster.stop()
+    }
+}
+
+extension KernelNetwork {
+    /// The CPU time of the actor's own thread, which other programs do not change.
+    fileprivate var threadTime: Duration {
+        var time = timespec()
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+        return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
     }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import LinuxNetwork
 
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(1))) struct ParentTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(1))) struct ParentTests {
     private static func desired(_ addresses: [String]) -> DesiredNetworking {
         var lan = DesiredNetworking.network("lan", "198.18.0.0/24")
         lan.parent = DesiredParent(link: "lan0")
@@ -54,7 +54,7 @@ import Testing
             desired.sandboxes["b\(number)"]?.interfaces += link
         }
         #expect(await network.apply(desired) == NetworkReport())
-        for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+        for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
         let fetch = "curl -s -m 3 http://"
         let seen = (0..<4).map { _ in node.client("\(fetch)198.18.0.11:8080/cgi-bin/who") }
         #expect(Set(seen) == ["b1 198.18.0.200", "b2 198.18.0.200"], "\(seen)")

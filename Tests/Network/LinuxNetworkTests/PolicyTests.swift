@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 /// Counts real connections under each balancing policy, at the VIP and at the published port.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(5))) struct PolicyTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(5))) struct PolicyTests {
     private static let tasks = [("a", 1, 21), ("b", 1, 22), ("c", 1, 23), ("caller", 1, 24)].map {
         TestCluster.Workload(id: $0.0, node: $0.1, number: $0.2)
     }

@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 /// The daemon replaces a table when the kernel refuses a change, which would hide a wrong command.
-@Suite(.enabled(if: getuid() == 0)) struct RuleChangeTests {
+@Suite(.enabled(if: getuid() == 0, "needs root")) struct RuleChangeTests {
     private var random = SeededGenerator(seed: 34)
 
     private mutating func backends(_ range: ClosedRange<UInt32>) -> [IPv4Address] {

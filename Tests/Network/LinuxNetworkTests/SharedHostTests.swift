@@ -7,7 +7,7 @@ import Testing
 @testable import LinuxNetwork
 
 /// A node beside firewalls, Docker and an administrator, with real packets.
-@Suite(.serialized, .enabled(if: getuid() == 0), .timeLimit(.minutes(2))) struct SharedHostTests {
+@Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct SharedHostTests {
     private static let client = "198.18.0.200"
 
     /// Two servers behind port 8080, and a watcher that repairs.
@@ -22,19 +22,9 @@ import Testing
         #expect(await network.apply(.example()) == NetworkReport())
         let watcher = Task.detached { await NetworkWatcher.run(network) }
         defer { watcher.cancel() }
-        for server in ["b1", "b2"] { try node.serve(server, port: 80) }
+        for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
         try await body(node, network)
         await network.shutdown(removeEverything: true)
-    }
-
-    /// Yields between attempts: the watcher needs a thread of the pool too.
-    private func eventually(_ condition: () -> Bool) async -> Bool {
-        let deadline = Date().addingTimeInterval(10)
-        while Date() < deadline {
-            if condition() { return true }
-            await Task.yield()
-        }
-        return false
     }
 
     /// The published port leads to both servers, and the virtual address and egress work.

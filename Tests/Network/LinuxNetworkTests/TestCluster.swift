@@ -114,7 +114,7 @@ final class TestCluster {
     func start(_ tasks: [Workload]) async throws {
         for network in networks { try await network.start() }
         await apply(tasks)
-        for task in tasks { try serve(task) }
+        for task in tasks { try await serve(task) }
     }
 
     // MARK: - Programs
@@ -139,7 +139,7 @@ final class TestCluster {
     }
 
     /// Answers on 80/tcp and 53/udp with its name and the address it sees its client under.
-    private func serve(_ task: Workload) throws {
+    private func serve(_ task: Workload) async throws {
         let root = "\(directory)/www-\(task.id)"
         shell(
             """
@@ -159,9 +159,8 @@ final class TestCluster {
             """
         shell("cat > \(answer) <<'END'\nuse Socket;\n\(program)\nEND")
         background("nsenter --net=\(path(task)) perl \(answer)")
-        let deadline = Date().addingTimeInterval(5)
-        while inside(task, "curl -s -m 1 http://127.0.0.1:80/cgi-bin/who") == "", Date() < deadline {}
-        while !inside(task, "ss -lun").contains(":53"), Date() < deadline {}
+        await waitWhile { inside(task, "curl -s -m 1 http://127.0.0.1:80/cgi-bin/who") == "" }
+        await waitWhile { !inside(task, "ss -lun").contains(":53") }
     }
 
     func stop() async {

@@ -3,7 +3,7 @@ import Glibc
 import Testing
 
 /// One real daemon in a network namespace of its own: real containers, names, balancing and ports.
-@Suite(.enabled(if: getuid() == 0), .serialized) struct OneNodeTests {
+@Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct OneNodeTests {
     /// Runs bash and gives what it printed; no `Process`, whose waiting spins on pool threads.
     private func bash(_ script: String) -> String {
         let path = "/tmp/swarmd-test-\(getpid()).sh"

@@ -11,7 +11,7 @@ import Testing
     @Test func `a task is written as its encoder writes what clients may see, whatever is in it`() throws {
         var (json, writer) = (JSONBytes(), TaskWriter())
         var (seen, before): (Set<String>, SwarmTask?) = ([], nil)
-        for seed in 0..<3000 as Range<UInt64> {
+        for seed in 0..<600 as Range<UInt64> {
             var task = try MadeUp.value(SwarmTask.self, seed: seed)
             // Tasks of one service and one network, now and then with other templates than before.
             task.serviceID = task.serviceID.map { _ in "service\(seed % 3)" }

@@ -56,7 +56,7 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
     }
 }
 
-@Suite(.enabled(if: getuid() == 0), .serialized) struct ForwardingTests {
+@Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct ForwardingTests {
     /// Creates two namespaces with only loopback, and a name server whose container IDs are their names.
     private func withContainers(
         _ file: TemporaryResolverFile, port: Int = 53, _ body: (NameServer, String, String) async throws -> Void

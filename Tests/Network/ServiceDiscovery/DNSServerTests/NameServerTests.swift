@@ -7,7 +7,7 @@ import Testing
 @testable import DNSServer
 
 /// The resolver at 127.0.0.11 in a real network namespace, asked by `dig`.
-@Suite(.enabled(if: getuid() == 0), .serialized) struct NameServerTests {
+@Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct NameServerTests {
     private let loopback: TemporaryResolverFile
     private let unusable: TemporaryResolverFile
 

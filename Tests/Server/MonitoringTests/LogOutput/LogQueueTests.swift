@@ -11,6 +11,7 @@ import Testing
     private final class Output: Sendable {
         let lines = Mutex<[String]>([])
         let isBlocked = Atomic(false)
+        let hasBegun = Atomic(false)
         let isFailing = Atomic(false)
         let now = Mutex(Instant.zero)
 
@@ -24,6 +25,7 @@ import Testing
         }
 
         private func write(_ line: String) -> Bool {
+            hasBegun.store(true, ordering: .releasing)
             while isBlocked.load(ordering: .acquiring) { usleep(1000) }
             if isFailing.load(ordering: .acquiring) { return false }
             lines.withLock { $0.append(line) }
@@ -52,7 +54,11 @@ import Testing
     @Test func `a blocked output does not block callers, and lines beyond the buffer are counted`() {
         let queue = output.queue(maximumBytes: 500)
         output.isBlocked.store(true, ordering: .releasing)
-        for number in 100..<200 { queue.add(LogEntry(.debug, "\(number)"), from: "a") }
+        queue.add(LogEntry(.debug, "100"), from: "a")
+        // A writer that starts later would report the lines that were dropped until then as a count of their own.
+        let deadline = ContinuousClock.now + timeout
+        while !output.hasBegun.load(ordering: .acquiring), ContinuousClock.now < deadline { usleep(1000) }
+        for number in 101..<200 { queue.add(LogEntry(.debug, "\(number)"), from: "a") }
         #expect(!queue.flush(timeout: .milliseconds(10)))
         output.isBlocked.store(false, ordering: .releasing)
         #expect(queue.flush(timeout: timeout))

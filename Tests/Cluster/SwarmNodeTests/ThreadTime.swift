@@ -1,0 +1,1 @@
+../DispatchingTests/ThreadTime.swift
