@@ -5,9 +5,10 @@ import sys
 from pathlib import Path
 
 MAX_LINES: int = 32
+MAX_FAILURES: int = 6
 MAX_COLUMNS: int = 400
 ISSUE: re.Pattern[str] = re.compile(r"^✘ .* recorded an issue")
-OTHER_EVENT: re.Pattern[str] = re.compile(r"^[◇✔✘➜━] |^\S+\.sh (passed|failed|timed out|was killed) ")
+OTHER_EVENT: re.Pattern[str] = re.compile(r"^[◇✔✘➜━] |^\S+\.sh (passed|failed|timed out|was killed|skipped) ")
 CRASH: re.Pattern[str] = re.compile(r"[Ff]atal error|Precondition failed|Program crashed|^(/.*: |\S+: )?error: ")
 TEST_EVENT: re.Pattern[str] = re.compile(
     r"^[◇✔✘━] Test (?!case |run )(.*?) (started\.|(with \d+ test cases? )?(passed|failed) after)"
@@ -37,20 +38,22 @@ def early_end(name: str, lines: list[str]) -> list[str]:
             running[event[1]] = event[2] == "started."
     causes = list(dict.fromkeys(line for line in lines if CRASH.search(line))) or lines[-5:]
     unfinished = [f"unfinished: {test}" for test, is_running in running.items() if is_running]
-    return [f"{name} ended early:", *causes, *unfinished]
+    return [f"{name} ended early:" if running else f"{name} failed:", *causes, *unfinished]
 
 
 def failures_in(log: Path) -> list[list[str]]:
     lines = re.sub(r"\x1b\[[0-9;]*m", "", log.read_text(errors="replace")).splitlines()
     issues = recorded_issues(lines)
-    is_complete = any(line.startswith("✘ Test run ") for line in lines)
+    runs = sum(line.startswith("◇ Test run started") for line in lines)
+    is_complete = sum(line.startswith("✘ Test run ") for line in lines) >= max(runs, 1)
     return issues if issues and is_complete else [early_end(log.name, lines), *issues]
 
 
 def main() -> None:
     by_log = [failures_in(Path(path)) for path in sys.argv[1:]]
     # Every log gets its share, however many failures another one has.
-    shown = [failure for failures in by_log for failure in failures[: 6 // len(by_log)]]
+    share = max(MAX_FAILURES // len(by_log), 1)
+    shown = [failure for failures in by_log for failure in failures[:share]][:MAX_FAILURES]
     for failure in shown:
         for line in failure[: (MAX_LINES - 1) // len(shown)]:
             print(line[:MAX_COLUMNS])

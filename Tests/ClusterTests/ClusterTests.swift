@@ -5,14 +5,14 @@ import Testing
 /// Whole clusters made by `Scripts/cluster`, driven from outside by `docker` and `swarmctl`.
 ///
 /// Each file of `Scenarios` is a bash script that starts a cluster of its own, and ends with status 0 or says what was
-/// wrong. They often wait, so one more runs than there are cores.
-@Suite(.enabled(if: getuid() == 0)) struct ClusterTests {
+/// wrong. One runs for each core. More would stretch them all, and their daemons and polls cost CPU time meanwhile.
+@Suite(.enabled(if: getuid() == 0, "needs root")) struct ClusterTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().path + "/Scenarios"
 
     /// These start first, so that none of them runs alone at the end.
     private static let longest = [
         "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh",
-        "containers.sh",
+        "containers.sh", "released-state.sh", "rotation.sh",
     ]
 
     static let scenarios: [String] = {
@@ -26,13 +26,14 @@ import Testing
     /// All scenarios are queued in order on first use. Each is reported as it ends, in case the run is cut off.
     private static let results: [String: AsyncStream<Scenario.Result>] = {
         let queue = OperationQueue()
-        queue.maxConcurrentOperationCount = ProcessInfo.processInfo.activeProcessorCount + 1
+        queue.maxConcurrentOperationCount = max(ProcessInfo.processInfo.activeProcessorCount, 2)
         var results: [String: AsyncStream<Scenario.Result>] = [:]
         for name in scenarios {
             results[name] = AsyncStream { continuation in
                 queue.addOperation {
                     let result = Scenario(path: "\(folder)/\(name)").run()
                     FileHandle.standardError.write(Data("\(name) \(result.summary)\n".utf8))
+                    record(result, of: name)
                     continuation.yield(result)
                     continuation.finish()
                 }
@@ -41,9 +42,18 @@ import Testing
         return results
     }()
 
+    /// Adds to the summary of `Scripts/test`, in the format of `Scripts/test.d/records.py`.
+    private static func record(_ result: Scenario.Result, of name: String) {
+        guard let path = ProcessInfo.processInfo.environment["TEST_RECORDS"] else { return }
+        guard let file = fopen(path, "ae") else { fatalError("cannot write \(path), so skips would go unreported") }
+        fputs("test\t\(name)\t\(result.cpuSeconds)\n" + result.skips.map { "skipped\t\(name): \($0)\n" }.joined(), file)
+        fclose(file)
+    }
+
     @Test(arguments: scenarios) func `scenario`(name: String) async throws {
         let result = try #require(await Self.results[name]?.first { _ in true })
         if !result.passed { Issue.record("\(name) \(result.summary). It printed:\n\(result.excerpt)") }
+        if result.passed, !result.skips.isEmpty { try Test.cancel("\(name) skipped \(result.skips)") }
     }
 
     @Test func `there are scenarios`() { #expect(Self.scenarios.count > Self.longest.count) }

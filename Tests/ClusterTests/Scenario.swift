@@ -8,13 +8,19 @@ struct Scenario: Sendable {
         /// How it ended and how long it took.
         var summary: String
         var output: String
+        /// Of all its processes that ended before it did.
+        var cpuSeconds: Double = 0
+        /// What it left out, a tab, and why.
+        var skips: [String] = []
 
         /// The failed checks and the script's last lines, then more of the output. Long reports get cut off.
         var excerpt: String {
-            let failures = output.split(separator: "\n").filter { $0.contains("FAILED: ") }.prefix(3)
+            let failures = output.split(separator: "\n").filter { $0.contains("FAILED: ") }.prefix(8)
             let own = output.split(separator: "\n").prefix { !$0.hasPrefix("--- the end of ") }
             let last = own.filter { !$0.contains("FAILED: ") }.suffix(2)
-            return ((failures + last).map { $0.prefix(1000) } + ["--- its output ended with:", output.suffix(2500)])
+            // Later parts go on after a failure, so the end of the output may not show it.
+            let context = output.split(separator: "\n").prefix(own.count + 9).joined(separator: "\n") + "\n"
+            return ((failures + last).map { $0.prefix(1000) } + ["--- its output until then:", context.suffix(2500)])
                 .joined(separator: "\n")
         }
     }
@@ -27,25 +33,39 @@ struct Scenario: Sendable {
     /// The output goes to a file. A pipe would stay open for as long as any background job of the script lives.
     func run() -> Result {
         let log = NSTemporaryDirectory() + "swarm-scenario-\(UUID().uuidString).log"
-        defer { unlink(log) }
+        let skipsFile: String = log + ".skips"
+        defer { for file in [log, skipsFile] { unlink(file) } }
         let started = ContinuousClock.now
         // After the limit, the script's exit trap has a minute to remove its cluster.
-        guard let pid = Self.spawn(["timeout", "--kill-after=60", "\(timeLimitSeconds)", "bash", path], log: log) else {
+        let limited: [String] = ["timeout", "--kill-after=60", "\(timeLimitSeconds)", "bash", path]
+        // tini adopts the daemons that detach, so that their CPU time counts. `timeout` leads the script's group.
+        let sweep: String = #""$@" & wait $!; status=$?; kill -KILL -$! 2>/dev/null; exit $status"#
+        let command: [String] = ["env", "SCENARIO_SKIPS=\(skipsFile)", "tini", "-s", "--", "bash", "-c", sweep, "-"]
+        guard let pid = Self.spawn(command + limited, log: log) else {
             return Result(passed: false, summary: "could not be started", output: "")
         }
         var status: Int32 = -1
-        while waitpid(pid, &status, 0) < 0, errno == EINTR {}
-        kill(-pid, SIGKILL)
+        var usage: rusage = rusage()
+        while wait4(pid, &status, 0, &usage) < 0, errno == EINTR {}
+        let cpu: Double = [usage.ru_utime, usage.ru_stime].reduce(0) { $0 + Self.seconds($1) }
+        let skips: [String] = Self.text(of: skipsFile).split(separator: "\n").map(String.init)
         let ending =
             switch (signal: status & 0x7f, code: status >> 8) {
-            case (0, 0): "passed"
+            case (0, 0): skips.isEmpty ? "passed" : "skipped checks, and ended"
             case (0, 124): "timed out"
             case (0, let code): "failed with status \(code)"
             case (let signal, _): "was killed by signal \(signal)"
             }
+        let elapsed: Int64 = started.duration(to: .now).components.seconds
         return Result(
-            passed: status == 0, summary: "\(ending) after \(started.duration(to: .now).components.seconds) s",
-            output: String(decoding: FileManager.default.contents(atPath: log) ?? Data(), as: UTF8.self))
+            passed: status == 0, summary: "\(ending) after \(elapsed) s (\(Int(cpu)) s of CPU time)",
+            output: Self.text(of: log), cpuSeconds: cpu, skips: skips)
+    }
+
+    private static func seconds(_ time: timeval) -> Double { Double(time.tv_sec) + Double(time.tv_usec) / 1e6 }
+
+    private static func text(of file: String) -> String {
+        String(decoding: FileManager.default.contents(atPath: file) ?? Data(), as: UTF8.self)
     }
 
     private static func spawn(_ arguments: [String], log: String) -> pid_t? {

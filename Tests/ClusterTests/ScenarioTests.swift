@@ -5,7 +5,7 @@ import Testing
 @Suite struct ScenarioTests {
     private let root = URL(filePath: #filePath).appending(path: "../../..").standardized.path
 
-    private func run(_ script: String, timeLimitSeconds: Int = 60) throws -> Scenario.Result {
+    func run(_ script: String, timeLimitSeconds: Int = 60) throws -> Scenario.Result {
         let path = NSTemporaryDirectory() + "swarm-script-\(UUID().uuidString).sh"
         try script.write(toFile: path, atomically: false, encoding: .utf8)
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -41,7 +41,7 @@ import Testing
         #expect(result.excerpt.count < 5000)
     }
 
-    @Test(.enabled(if: getuid() == 0)) func `a command that fails outside a check is named`() throws {
+    @Test(.enabled(if: getuid() == 0, "needs root")) func `a command that fails outside a check is named`() throws {
         let result = try run(
             """
             source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
@@ -53,7 +53,8 @@ import Testing
         #expect(lines[1].hasPrefix("cluster: "))
     }
 
-    @Test(.enabled(if: getuid() == 0)) func `a wait that ends without success shows what it found`() throws {
+    @Test(.enabled(if: getuid() == 0, "needs root"))
+    func `a wait that ends without success shows what it found`() throws {
         let result = try run(
             """
             source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
@@ -77,6 +78,43 @@ import Testing
         #expect(result.output.split(separator: "\n").count <= 32)
         #expect(result.output.hasPrefix("✘ Test t1 recorded an issue\nFAILED: check 1\n"))
         #expect(result.output.hasSuffix("early:\nFatal error: range\nunfinished: b\n47 more failures are above.\n"))
+    }
+
+    @Test(.enabled(if: getuid() == 0, "needs root")) func `a scenario that skips is not reported as passed`() throws {
+        let result = try run(
+            """
+            source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
+            has_program bash "the shell"
+            (has_program no-such-program "the edge" || exit 0; fail "it went on") &>/dev/null
+            """)
+        #expect(result.summary.hasPrefix("skipped checks"))
+        #expect(result.skips == ["the edge\tno-such-program is missing"])
+    }
+
+    @Test(.enabled(if: getuid() == 0, "needs root"))
+    func `a part stops at its error, and the later ones run on a new cluster`() throws {
+        let result = try run(
+            """
+            source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
+            source "$root/Tests/ClusterTests/Scenarios/lib/sequence.sh"
+            cd "$scenario_dir"
+            echo 'false; echo +unreachable' >a; echo 'echo +b' >b; echo 'touch leftover' >c; echo 'echo +d' >d
+            start() { echo +start; rm -f leftover; }
+            check() { test ! -e leftover; true; }
+            run_in_sequence start check ./a ./b ./c ./d
+            """)
+        let steps = result.output.split(separator: "\n").filter { $0.hasPrefix("+") }
+        #expect(steps == ["+start", "+start", "+b", "+start", "+d"])
+        #expect(!result.passed && result.excerpt.contains("FAILED: the parts a c\n"))
+    }
+
+    @Test func `the CPU time includes a process that has detached`() throws {
+        let result = try run(
+            """
+            pid=$(setsid --fork perl -e 'print $$; 1 while (times)[0] + (times)[1] < 0.5')
+            while [ -e /proc/$pid ]; do sleep 0.05; done
+            """)
+        #expect(result.cpuSeconds >= 0.5)
     }
 
     @Test func `a background job does not delay the result, and is killed`() throws {

@@ -23,7 +23,7 @@ fi
 cluster up 1 >/dev/null
 socket=$CLUSTER_DIR/n1/swarmd.sock
 
-if command -v micromamba >/dev/null; then
+if has_program micromamba "Compose and buildx"; then
   # Compose copies inline configs and secrets into the container before it starts.
   compose=$(conda_program docker-compose) buildx=$(conda_program docker-buildx)
   mkdir "$CLUSTER_DIR/inline"
@@ -48,8 +48,6 @@ END
   echo 'FROM busybox:latest' >"$CLUSTER_DIR/inline/Dockerfile"
   if output=$(inline "$buildx" build .); then fail "buildx built without BuildKit"; fi
   finds DOCKER_BUILDKIT=0 <<<"$output" || fail "buildx does not show the remedy: $output"
-else
-  echo "SKIPPED: Compose and buildx, because micromamba is missing"
 fi
 
 # The SDK: creates, reads back, changes, follows, removes.

@@ -11,19 +11,29 @@ export SWARMD_GOSSIP_PROFILE=${SWARMD_GOSSIP_PROFILE:-wan}
 # The machine's proxy cannot be reached from the cluster's namespaces.
 unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 [ -n "${SWARM_BIN:-}" ] || export SWARM_BIN=$root/.build/debug
-cluster() { "$root/Scripts/cluster" "$@"; }
+# The three most frequent commands go without the start of that script.
+cluster() {
+  local node=$CLUSTER_DIR/n${2:-}
+  if [[ ${1:-} = ctl && -d $node && -x $SWARM_BIN/swarmctl ]]; then
+    "$SWARM_BIN/swarmctl" --host "unix://$node/swarmd.sock" "${@:3}"
+  elif [[ ${1:-} = docker && -d $node ]]; then command docker -H "unix://$node/swarmd.sock" "${@:3}"
+  elif [[ ${1:-} = client && $# -gt 1 ]]; then nsenter --net="/run/netns/$CLUSTER_NAME-client" "${@:2}"
+  else "$root/Scripts/cluster" "$@"; fi
+}
 ctl() { cluster ctl 1 "$@"; }
 docker() { cluster docker 1 "$@"; }
 # For a scenario that needs one node and leaves its daemon as it is. The tests run it through one-node.sh.
 share_one_node() { [ -d "$CLUSTER_DIR/n1" ] || cluster up 1 >/dev/null; }
 
+explain_failure() {
+  [ -n "${has_failed:-}" ] || tail -2 "$scenario_dir/errors" 2>/dev/null || true
+  echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -8 | cut -c 17-220 || true
+}
 finish() {
   local status=$?
   trap - EXIT
-  if [ $status != 0 ]; then
-    [ -n "${has_failed:-}" ] || tail -2 "$scenario_dir/errors" 2>/dev/null || true
-    echo "--- the end of node 1's log:"; cluster logs 1 2>/dev/null | tail -8 | cut -c 17-220 || true
-  fi
+  [ $status = 0 ] || explain_failure
+  [ -z "${later_parts:-}" ] || skip "$later_parts" "the scenario ended before them"
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
   rm -f "$scenario_dir/errors"
   [ -n "${ON_DISK:-}" ] || umount --lazy "$scenario_dir"
@@ -47,6 +57,13 @@ set -E
 trap 'error_status=$?; [[ $- != *e* ]] || record_error "status $error_status" || true' ERR
 
 fail() { has_failed=1; echo "FAILED: $*" >&2; exit 1; }
+# skip WHAT WHY: notes checks that cannot run on this machine. Scripts/test lists them, and CI fails.
+skip() {
+  echo "SKIPPED: $1, because $2" >&2
+  printf '%s\t%s\n' "$1" "$2" >>"${SCENARIO_SKIPS:-/dev/null}"
+}
+# has_program NAME WHAT: false if the program is missing, and WHAT then counts as skipped.
+has_program() { command -v "$1" >/dev/null || { skip "$2" "$1 is missing"; false; }; }
 # is WHAT EXPECTED ACTUAL
 is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
 # finds WORDS...: grep that reads to the end. With -q it leaves early, and who writes to it may die of that: with pipefail a

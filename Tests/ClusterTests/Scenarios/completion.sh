@@ -59,10 +59,10 @@ keys "bash --norc --noprofile -i" "$load" 'swarmctl serv\t' 'swarmctl service '
 keys "bash --norc --noprofile -i" "$load" 'swarmctl service rm web\t' 'swarmctl service rm webfront '
 keys "bash --norc --noprofile -i" "$load" 'swarmctl service create --network=back\t' '--network=backbone '
 keys "bash --norc --noprofile -i" "$load" 'swarmctl -H '"$SWARM_HOST"' service scale data\t3' 'scale database=3'
-if command -v zsh >/dev/null; then
-  keys "zsh -f -i" 'autoload -U compinit; compinit -u -D; source <(swarmctl completion zsh)' 'swarmctl service rm web\t-end' 'webfront -end'
+if has_program zsh "completion in zsh"; then
+  keys "zsh -f -i" 'unsetopt prompt_sp; autoload -U compinit; compinit -u -D; source <(swarmctl completion zsh)' 'swarmctl service rm web\t-end' 'webfront -end'
 fi
-if command -v fish >/dev/null; then
+if has_program fish "completion in fish"; then
   found=$(HOME=$CLUSTER_DIR fish -c "swarmctl completion fish | source; complete -C 'swarmctl service create --network=back'" | cut -f1)
   is "fish's candidates" "--network=backbone" "$found"
 fi

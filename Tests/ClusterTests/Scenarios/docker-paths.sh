@@ -53,7 +53,7 @@ services:
         - traefik.http.services.web.loadbalancer.server.port=80
 YAML
 traefik=''
-if command -v micromamba >/dev/null; then
+if has_program micromamba "Traefik"; then
   traefik=$(conda_program traefik)
   mkdir "$CLUSTER_DIR/lib"
   # The image has no dynamic loader, and ldd names one only for a program that uses libraries.
@@ -76,8 +76,6 @@ if command -v micromamba >/dev/null; then
       - $traefik:/traefik:ro
       - $CLUSTER_DIR/lib:/libraries:ro
 YAML
-else
-  echo "skipped: Traefik, because micromamba is missing"
 fi
 echo "volumes: {data: {}}" >>"$CLUSTER_DIR/stack.yml"
 ctl stack deploy --resolve-image never -c "$CLUSTER_DIR/stack.yml" t >/dev/null

@@ -25,9 +25,9 @@ state() {
 before=$(state)
 probe=$(on 1 service ps only --no-trunc --format '{{.ID}}')
 watch() { # what DNS says of web on node 5, ten times a second
-  while [ -e "$CLUSTER_DIR/watching" ]; do
-    cluster enter 5 "$probe" dig +short +time=1 +tries=1 tasks.web @127.0.0.11 2>/dev/null | wc -l; sleep 0.1
-  done >"$CLUSTER_DIR/names"
+  cluster enter 5 "$probe" sh -c 'while [ -e "$CLUSTER_DIR/watching" ]; do
+    dig +short +time=10 +tries=1 tasks.web @127.0.0.11 2>/dev/null | wc -l; sleep 0.1
+  done' >"$CLUSTER_DIR/names"
 }
 touch "$CLUSTER_DIR/watching"; watch & watcher=$!
 status=0

@@ -1,5 +1,7 @@
 # Runs the scenarios that have the line `share_one_node` on one cluster. Each starts without services or other objects.
 source "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/sequence.sh
+source "$(dirname "$0")/lib/sequence.sh"
 mapfile -t sharing < <(grep -lx share_one_node "$(dirname "$0")"/*.sh)
 [ ${#sharing[@]} != 0 ] || fail "no scenario shares the node"
 
@@ -12,9 +14,5 @@ remove_objects() {
     [ "$(docker network ls --format '{{.Name}}' | sort | xargs)$(docker ps -aq)" = "bridge host ingress none" ]
 }
 
-for scenario in "${sharing[@]}"; do
-  [ "$scenario" = "${sharing[0]}" ] || eventually 20 "the objects to be removed" remove_objects
-  echo "== ${scenario##*/} (at $SECONDS s)"
-  # shellcheck source=/dev/null
-  (source "$scenario")
-done
+await_removal() { [ -z "$later_parts" ] || eventually 20 "the objects to be removed" remove_objects; }
+run_in_sequence share_one_node await_removal "${sharing[@]}"

@@ -19,10 +19,13 @@ first=$(root_of) token=$(docker swarm join-token -q worker)
 cp "$identity" "$CLUSTER_DIR/stolen.pem"
 
 # Clients go on creating while roots come and go.
+touch "$CLUSTER_DIR/creates"
 ( failed=0 made=0
   while [ ! -e "$CLUSTER_DIR/enough" ]; do
-    if docker config create "c$made" - <<<x >/dev/null 2>>"$CLUSTER_DIR/creates"; then made=$((made + 1)); else failed=$((failed + 1)); fi
-    sleep 0.1
+    if answer=$(curl -sS --fail-with-body --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" \
+      --json "{\"Name\": \"c$made\", \"Data\": \"eAo=\"}" http://localhost/configs/create 2>&1); then made=$((made + 1))
+    else failed=$((failed + 1)); echo "$answer" >>"$CLUSTER_DIR/creates"; fi
+    sleep 0.2
   done
   echo "$made $failed" >"$CLUSTER_DIR/created" ) &
 

@@ -2,7 +2,7 @@
 # Volumes from a real plugin, `rclone serve docker`, that runs on one of two nodes.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "$0")/common.sh"
-command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no rclone"; exit 0; }
+has_program micromamba "all checks, which use rclone" || exit 0
 [ -c /dev/fuse ] || fail "rclone needs /dev/fuse"
 rclone=$(conda_program rclone)
 cluster up 2 >/dev/null

@@ -83,7 +83,7 @@ is "findings without a remedy" 0 \
   "$(jq '[.Findings[] | select(.Status != "ok" and .Remedy == null)] | length' <<<"$report")"
 refused "PROBLEM +7.3 +overlay networks without encryption.*ingress" ctl doctor --cis
 
-if command -v micromamba >/dev/null; then
+if has_program micromamba "signatures"; then
   echo "-- signatures"
   program=$(conda_program cosign)
   # The client's namespace has no route beyond the test's LAN.
@@ -126,7 +126,6 @@ if command -v micromamba >/dev/null; then
   cluster docker 4 pull -q "$app:classic" >/dev/null
   is "a signed standalone container" classic "$(run_on_worker "$app:classic")"
 else
-  echo "skipped: signatures, because micromamba is missing"
   publish bundle >/dev/null
 fi
 

@@ -1,14 +1,13 @@
 # shellcheck shell=bash disable=SC2154
 # PostgreSQL under a client's writes, through a drain, a backup to S3, the loss of its node and a restore.
 shared=$root/Scripts/trials.d acknowledged=$CLUSTER_DIR/acknowledged
-if command -v micromamba >/dev/null; then
+if has_program micromamba "the backup to S3"; then
   weed=$(conda_program weed seaweedfs) address=s3:http://198.18.0.200:8333/backups
   mkdir "$CLUSTER_DIR/s3"
   serve_in_background client "$weed" server -s3 -ip=198.18.0.200 -dir="$CLUSTER_DIR/s3" -master.telemetry=false \
     -master.volumeSizeLimitMB=64 -volume.max=30 -volume.minFreeSpace=0 -volume.preStopSeconds=0 \
     -filer.localSocket="$CLUSTER_DIR/s3/filer.sock" -s3.localSocket="$CLUSTER_DIR/s3/s3.sock"
 else
-  echo "skipped: S3, because micromamba is missing. The backup goes to a directory."
   address=$CLUSTER_DIR/offsite
 fi
 "$shared/database-image" "$(cluster sock 1)" "$(cluster sock 2)" "$(cluster sock 3)"

@@ -1,6 +1,6 @@
 # Two teams on the edge, with real Traefik, lego and keepalived, and an ACME test server.
 # shellcheck shell=bash disable=SC2154  # common.sh sets $root
-command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no Traefik"; exit 0; }
+has_program micromamba "the edge" || exit 0
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh
 source "$root/Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/floating.sh

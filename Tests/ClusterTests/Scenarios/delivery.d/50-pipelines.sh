@@ -73,7 +73,7 @@ done
 ctl stack rm --wait shop >/dev/null
 
 echo "-- Terraform"
-if command -v micromamba >/dev/null; then
+if has_program micromamba "the Terraform module"; then
   program=$(conda_program tofu opentofu)
   cp -r "$root/Compose/terraform/stack" "$files/stack"
   cat >"$files/shop.yml" <<'END'
@@ -115,7 +115,5 @@ END
   echo '# changed' >>"$files/shop.yml"
   is "the plan after a change of the file" 2 "$(plan_status)"
   run destroy -auto-approve
-else
-  echo "SKIPPED: the Terraform module, because micromamba is missing"
 fi
 ctl token rm shop-ci >/dev/null

@@ -51,7 +51,7 @@ make_packages() (
   package_files "$home/tree" "$1" libc6
   for package in "${@:2}"; do
     package_version "$home/tree" "${package#*=}" >/dev/null
-    TMPDIR=$home dpkg-deb -Znone --build "$home/tree" "$home/${package%=*}.deb" >/dev/null
+    TMPDIR=$home dpkg-deb -Zzstd -z1 --build "$home/tree" "$home/${package%=*}.deb" >/dev/null
   done
   rm -r "$home/tree"
 )

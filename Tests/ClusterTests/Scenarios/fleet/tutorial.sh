@@ -1,6 +1,6 @@
 # Runs the tutorial's blocks after the first, with real Traefik and an ACME test server.
 # shellcheck shell=bash disable=SC2154  # common.sh sets $root
-command -v micromamba >/dev/null || { echo "skipped: micromamba is missing, so there is no Traefik"; exit 0; }
+has_program micromamba "the tutorial's edge" || exit 0
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh
 source "$root/Tests/ClusterTests/Scenarios/delivery.d/edge/setup.sh"
 is "the section's blocks" 6 "$(find "$home/sh" -type f | wc -l)"

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # Node 3 gets a real crun. Sourced by placement.sh.
-if ! command -v micromamba >/dev/null; then
-  echo "SKIPPED: crun, because micromamba is missing"
-  return
-fi
+has_program micromamba crun || return 0
 crun=$CLUSTER_DIR/crun
 ln -s "$(conda_program crun)" "$crun"
 third() { cluster docker 3 "$@"; }
@@ -13,6 +10,7 @@ status_of() { "$@" >/dev/null 2>&1 && echo 0 || echo $?; }
 if [ -e /sys/fs/cgroup/cgroup.controllers ] && ! "$crun" --version | finds +EBPF; then
   restart_third --add-runtime "crun=$crun"
   is "the runtime beside a crun that cannot restrict devices" runc "$(third info -f '{{.DefaultRuntime}}')"
+  skip "containers under crun" "this crun cannot restrict devices with cgroup v2"
   return
 fi
 if grep -qs . /sys/fs/cgroup/unified/cgroup.controllers; then

@@ -2,6 +2,8 @@
 # Each part runs in a subshell and removes what it created. It may leave any manager as the leader.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "$0")/common.sh"
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/sequence.sh
+source "$(dirname "$0")/lib/sequence.sh"
 unset SWARMCTL_TOKEN
 
 # refused PATTERN CMD...: CMD fails, and its output matches the extended regular expression.
@@ -49,21 +51,20 @@ template() (
   cd "$(mktemp -d "$CLUSTER_DIR/template-XXXXXX")" && "$SWARM_BIN/swarmctl" stack init "$1" >/dev/null && pwd
 )
 
-# run_parts FOLDER NODES: starts a cluster in which nodes 1 to 3 are managers, and runs the parts in FOLDER.
+# run_parts FOLDER NODES [CHECK]: starts a cluster in which nodes 1 to 3 are managers, and runs the parts in FOLDER.
 run_parts() {
   parts=$(cd "$(dirname "$0")" && pwd)/$1 node_count=$2
-  local part names=("$parts"/*.sh)
-  [ -z "${PARTS:-}" ] || read -ra names <<<"$PARTS"
-  cluster up "$node_count" --managers 3 >/dev/null
-  for part in "${names[@]}"; do
-    part=$(basename "$part" .sh)
-    echo "== $part (at $SECONDS s)"
-    # shellcheck source=/dev/null
-    (source "$parts/$part.sh")
-    await_healthy
-    is "the services that $part left" "" "$(ctl service ls --format '{{.Name}}')"
-  done
-  echo "== done (at $SECONDS s)"
+  local names files=("$parts"/*.sh)
+  if [ -n "${PARTS:-}" ]; then
+    read -ra names <<<"${PARTS//.sh/}"
+    names=("${names[@]/%/.sh}") files=("${names[@]/#/$parts/}")
+  fi
+  run_in_sequence start_managers "${3:-check_leftovers}" "${files[@]}"
+}
+start_managers() { cluster up "$node_count" --managers 3 >/dev/null; }
+check_leftovers() {
+  await_healthy
+  is "the services that ${part##*/} left" "" "$(ctl service ls --format '{{.Name}}')"
 }
 
 # blocks PAGE SECTION LANGUAGE: writes the code blocks under the heading "## SECTION" to $work/LANGUAGE/1, 2 and so on.

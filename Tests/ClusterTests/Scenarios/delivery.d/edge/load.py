@@ -37,7 +37,7 @@ def client(host, keeps_connection):
         if not keeps_connection:
             connection.close()
         (directory / "load.started").touch()
-        time.sleep(0.03)
+        time.sleep(0.06)
     return results
 
 
