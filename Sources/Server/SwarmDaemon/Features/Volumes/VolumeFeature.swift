@@ -50,10 +50,11 @@ final class VolumeFeature: DaemonFeature {
     func volumeWasRemoved() { local?.agent.reportSoon(evenIfEmpty: false) }
 
     func didStep() {
-        guard let machine = node.driver.machine, machine.session.session != nil else { return }
+        // This runs after every step, and a copy of the machine is costly.
+        guard node.driver.machine?.session.session != nil, let epoch = node.driver.machine?.epoch else { return }
         let generation = UInt64(node.driver.generation)
-        guard reportedSession?[0] != generation || reportedSession?[1] != machine.epoch else { return }
-        reportedSession = [generation, machine.epoch]
+        guard reportedSession?[0] != generation || reportedSession?[1] != epoch else { return }
+        reportedSession = [generation, epoch]
         local?.agent.reportSoon(evenIfEmpty: false)
     }
 
