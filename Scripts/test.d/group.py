@@ -13,13 +13,16 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 from typing import Any
 
 import records
 
 END: bytes = b"end\n"
+INTERRUPTS: list[int] = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 MAX_CRASHES: int = 5
+PR_SET_PDEATHSIG: int = 1
 PR_SET_CHILD_SUBREAPER: int = 36
 # The scenarios run side by side, and record their own times and skips.
 SCENARIOS: str = "ClusterTests.ClusterTests"
@@ -35,6 +38,29 @@ def cpu_seconds(process: int) -> float:
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
 
 
+def end_children(grace_seconds: float) -> None:
+    """Ends what the tests have left running. As each child ends, this process adopts that one's children."""
+    deadline = time.monotonic() + grace_seconds
+    asked: set[int] = set()
+    while time.monotonic() < deadline + 5:
+        children = set(map(int, subprocess.run(["pgrep", "-P", str(os.getpid())], capture_output=True).stdout.split()))
+        if not children:
+            return
+        is_late = time.monotonic() > deadline
+        for child in children:
+            with contextlib.suppress(ChildProcessError, ProcessLookupError):
+                if os.waitpid(child, os.WNOHANG)[0] == 0 and (is_late or child not in asked):
+                    os.kill(child, signal.SIGKILL if is_late else signal.SIGTERM)
+        asked |= children
+        time.sleep(0.2)
+
+
+def interrupt(number: int, _: object) -> None:
+    for each in INTERRUPTS:
+        signal.signal(each, signal.SIG_IGN)
+    sys.exit(128 + number)
+
+
 class Run:
     """One runner process, and what its events have said."""
 
@@ -45,13 +71,12 @@ class Run:
         self.has_ended: bool = False
         self.counted_seconds: float = 0
         self.events, writer = os.pipe()
-        stream = ["--event-stream-version", "0", "--event-stream-output-path", f"/proc/{os.getpid()}/fd/{writer}"]
+        stream = ["--event-stream-version", "6.3", "--event-stream-output-path", f"/proc/{os.getpid()}/fd/{writer}"]
         self.writer: int = writer
         self.process: subprocess.Popen[bytes] = subprocess.Popen([*command, "--no-parallel", *stream])
 
     def follow(self) -> int:
         """Returns the runner's exit status."""
-        signal.signal(signal.SIGTERM, lambda *_: self.stop())
         threading.Thread(target=self.reap, daemon=True).start()
         with open(self.events, "rb") as events:
             for line in iter(events.readline, END):
@@ -60,15 +85,13 @@ class Run:
                     self.handle(json.loads(line)["payload"])
         return self.process.wait()
 
-    def stop(self) -> None:
-        self.process.terminate()
-        sys.exit(1)
-
     def reap(self) -> None:
         """Waits for orphans, such as containerd's shims, until the runner ends. One of them may keep the pipe open."""
-        while (child := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)) and child.si_pid != self.process.pid:
-            os.waitpid(child.si_pid, 0)
-        os.write(self.writer, b"\n" + END)
+        # After an interrupt, `end_children` waits too, and nothing reads the pipe.
+        with contextlib.suppress(ChildProcessError, BrokenPipeError):
+            while (child := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)) and child.si_pid != self.process.pid:
+                os.waitpid(child.si_pid, 0)
+            os.write(self.writer, b"\n" + END)
 
     def lap(self) -> float:
         before, self.counted_seconds = self.counted_seconds, cpu_seconds(os.getpid()) + cpu_seconds(self.process.pid)
@@ -90,6 +113,8 @@ class Run:
                 name, seconds = self.unfinished.pop(test), self.lap()
                 if suite_of(test) != SCENARIOS:
                     records.add("test", name, f"{seconds:.2f}")
+            case "testCancelled" | "testCaseCancelled" if test in self.unfinished and suite_of(test) != SCENARIOS:
+                records.add("skipped", self.unfinished[test], "it was cancelled")
             case "testSkipped" if test in self.unfinished:
                 self.begun_suites.add(suite_of(test))
                 reason = " ".join(message["text"] for message in event["messages"]).partition(" skipped: ")[2]
@@ -105,7 +130,8 @@ def run_all(command: list[str]) -> bool:
         if run.has_ended and not run.has_tests:
             print("error: no test matches the pattern", flush=True)
             return False
-        print(f"error: the test runner ended early, with status {status}", flush=True)
+        hint = "" if run.has_tests else ", before it had listed a test. Is the pattern a valid regular expression?"
+        print(f"error: the test runner ended early, with status {status}{hint}", flush=True)
         can_continue = bool(run.begun_suites) and crashes + 1 < MAX_CRASHES
         lost = [name for test, name in run.unfinished.items() if not can_continue or suite_of(test) in run.begun_suites]
         for name in lost:
@@ -119,7 +145,14 @@ def run_all(command: list[str]) -> bool:
 def main() -> None:
     # Daemons that detach from a test then count towards its time.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-    has_passed = run_all(sys.argv[2:])
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0)
+    for each in INTERRUPTS:
+        signal.signal(each, interrupt)
+    try:
+        has_passed = run_all(sys.argv[2:])
+    finally:
+        # Enough for a scenario to remove its cluster.
+        end_children(grace_seconds=30)
     records.add("group", sys.argv[1], f"{cpu_seconds(os.getpid()):.2f}")
     sys.exit(0 if has_passed else 1)
 

@@ -38,7 +38,7 @@ def print_omissions(kind: records.Kind, title: str) -> None:
 
 
 def main() -> None:
-    print(f"Tests and scenarios that ran: {len(seconds_by_name('test'))}")
+    print(f"Tests and scenarios that were started: {len(seconds_by_name('test'))}")
     print_costs()
     print_omissions("not-run", "Not finished")
     print_omissions("skipped", "Skipped")

@@ -91,9 +91,6 @@ import Testing
     @Test(arguments: CompletionScript.allCases)
     func `scripts are what their shell can read`(script: CompletionScript) throws {
         #expect(script.text.contains("__complete --"))
-        let shell = "/usr/bin/\(script.rawValue)"
-        // Of the three, only bash is on every machine that runs the tests.
-        guard script == .bash || FileManager.default.isExecutableFile(atPath: shell) else { return }
         let folder = FileManager.default.temporaryDirectory.path
         let path = "\(folder)/completion-\(UUID().uuidString).\(script.rawValue)"
         try Data(script.text.utf8).write(to: URL(filePath: path))

@@ -10,7 +10,10 @@ import Testing
 
     /// The children come first, as they may from Docker's client.
     private mutating func createDiamond() throws {
-        guard case .created(_, let warnings) = try swarm.create("d", ["after": "b,c"], stack: "s") else { return }
+        guard case .created(_, let warnings) = try swarm.create("d", ["after": "b,c"], stack: "s") else {
+            Issue.record("the job was not created")
+            return
+        }
         #expect(warnings.count == 2)
         for name in ["b", "c"] { try swarm.create(name, ["after": "a"], stack: "s") }
         try swarm.create("a", ["schedule": "@hourly"], stack: "s")

@@ -457,7 +457,10 @@ private func attachment(_ id: String, of container: String) -> ContainerAttachme
             }
             #expect(error.message.contains(words))
         }
-        guard case .created(let id, _)? = try harness.request(attach("c1", "app"))?.get() else { return }
+        guard case .created(let id, _)? = try harness.request(attach("c1", "app"))?.get() else {
+            Issue.record("the container was not attached")
+            return
+        }
         try harness.demand(.attachment(nodeID: "n2", .detach(attachment: id)))
         #expect(harness.machine.store.tasks[id] != nil)
     }
