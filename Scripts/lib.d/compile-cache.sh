@@ -3,13 +3,13 @@
 # fixed path, where only files with new contents are rewritten.
 cached_tree=$(realpath -m "${cache:?}/build/swarm")
 cached_products=$cached_tree/.build/debug
+# Huge pages and larger free lists, for programs that allocate much, such as the compiler.
+fast_malloc=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=16777216
 
 # swift_build ARGS...: `swift build`, in the environment that every build should have.
 swift_build() {
   # SwiftPM writes swift-protobuf's flags in the order of a set, and another order would compile it again.
-  # The compiler runs faster with huge pages and larger free lists.
-  SWIFT_DETERMINISTIC_HASHING=1 \
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=16777216 swift build "$@"
+  SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=$fast_malloc swift build "$@"
 }
 
 # Locks the cache until this script ends, on descriptor 9, and makes its copy equal to this checkout.

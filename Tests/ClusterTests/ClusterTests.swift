@@ -12,7 +12,7 @@ import Testing
     /// These start first, so that none of them runs alone at the end.
     private static let longest = [
         "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh",
-        "containers.sh", "released-state.sh", "rotation.sh",
+        "dockerfiles.sh", "containers.sh", "released-state.sh", "rotation.sh",
     ]
 
     static let scenarios: [String] = {
@@ -45,9 +45,11 @@ import Testing
     /// Adds to the summary of `Scripts/test`, in the format of `Scripts/test.d/records.py`.
     private static func record(_ result: Scenario.Result, of name: String) {
         guard let path = ProcessInfo.processInfo.environment["TEST_RECORDS"] else { return }
-        guard let file = fopen(path, "ae") else { fatalError("cannot write \(path), so skips would go unreported") }
-        fputs("test\t\(name)\t\(result.cpuSeconds)\n" + result.skips.map { "skipped\t\(name): \($0)\n" }.joined(), file)
-        fclose(file)
+        let lines = "test\t\(name)\t\(result.cpuSeconds)\n" + result.skips.map { "skipped\t\(name): \($0)\n" }.joined()
+        guard let file = fopen(path, "ae"), fputs(lines, file) >= 0, fclose(file) == 0 else {
+            // No test owns this thread, so nothing else could fail the run.
+            fatalError("cannot write \(path), so skips would go unreported")
+        }
     }
 
     @Test(arguments: scenarios) func `scenario`(name: String) async throws {

@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 import SwarmCore
 
 @testable import Compose
@@ -56,8 +57,15 @@ enum DockerClient {
 
     /// What `docker stack config` prints, or why it refuses.
     static func config(_ files: [String], in directory: String) throws -> (output: String?, complaint: String) {
-        try run(path ?? "", ["stack", "config"] + files.flatMap { ["-c", $0] }, in: directory)
+        let isCorpus = directory == Fixtures.corpus
+        if isCorpus, let known = corpusResults.withLock({ $0[files] }) { return known }
+        let result = try run(path ?? "", ["stack", "config"] + files.flatMap { ["-c", $0] }, in: directory)
+        if isCorpus { corpusResults.withLock { $0[files] = result } }
+        return result
     }
+
+    /// Two suites ask for each project of the corpus.
+    private static let corpusResults = Mutex<[[String]: (output: String?, complaint: String)]>([:])
 
     private static func run(
         _ path: String, _ arguments: [String], in directory: String

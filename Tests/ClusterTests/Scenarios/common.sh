@@ -33,7 +33,7 @@ finish() {
   local status=$?
   trap - EXIT
   [ $status = 0 ] || explain_failure
-  [ -z "${later_parts:-}" ] || skip "$later_parts" "the scenario ended before them"
+  [ -z "${later_parts:-}" ] || echo "FAILED: the scenario ended before the parts $later_parts"
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
   rm -f "$scenario_dir/errors"
   [ -n "${ON_DISK:-}" ] || umount --lazy "$scenario_dir"
@@ -60,7 +60,7 @@ fail() { has_failed=1; echo "FAILED: $*" >&2; exit 1; }
 # skip WHAT WHY: notes checks that cannot run on this machine. Scripts/test lists them, and CI fails.
 skip() {
   echo "SKIPPED: $1, because $2" >&2
-  printf '%s\t%s\n' "$1" "$2" >>"${SCENARIO_SKIPS:-/dev/null}"
+  printf '%s\t%s\n' "$1" "$2" >>"${SCENARIO_SKIPS:-/dev/null}" || fail "the skip could not be recorded"
 }
 # has_program NAME WHAT: false if the program is missing, and WHAT then counts as skipped.
 has_program() { command -v "$1" >/dev/null || { skip "$2" "$1 is missing"; false; }; }
@@ -79,7 +79,7 @@ eventually() {
   until "$@" >/dev/null 2>&1; do
     [ $SECONDS -lt $deadline ] || fail "$what: not within $seconds s. One more try: $(trace_of "$@")"
     # Each try starts several programs, which take the CPU from whatever is awaited.
-    if ((++tries < 4)); then sleep 0.2; elif ((tries < 12)); then sleep 0.4; else sleep 0.8; fi
+    if ((++tries < 3)); then sleep 0.3; elif ((tries < 7)); then sleep 0.5; else sleep 1; fi
   done
 }
 # running SERVICE: how many of its tasks run and are wanted.

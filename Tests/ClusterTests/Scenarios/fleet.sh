@@ -6,6 +6,7 @@ source "$(dirname "$0")/lib/parts.sh"
 source "$root/Tests/ClusterTests/Scenarios/fleet/servers.sh"
 start_servers 4
 make_packages "$SWARM_BIN" swarmd=git1.old next=git2.new
+version=$("$SWARM_BIN/swarmctl" --version | cut -d' ' -f3)
 add() { client swarmctl node add --package swarmd.deb "$@"; }
 upgrade() { client swarmctl swarm upgrade --package next.deb "$@"; }
 # before_dpkg SERVER COMMAND: apt runs COMMAND first, and gives up if it fails.
@@ -92,13 +93,13 @@ cluster client sh -c 'until [ -e "$0" ]; do
 load=$!
 before_dpkg "$failing" false
 refused "stopped at server$failing" upgrade
-is "the failed node and the worker" "0.4.0+git1.old 0.4.0+git1.old" \
+is "the failed node and the worker" "$version+git1.old $version+git1.old" \
   "$(ctl node inspect --format '{{.Description.Engine.SwarmdVersion}}' "server$failing" server4 | xargs)"
 before_dpkg "$failing" true
 upgrade --backup-dir "$home/backups" | tee "$home/output"
 touch "$home/stop"
 wait $load
-is "the versions" 0.4.0+git2.new "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
+is "the versions" "$version+git2.new" "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
 is "the results at the published port" 200 "$(sort -u "$home/requests")"
 is "the tasks" "$tasks" "$(ctl service ps --quiet web)"
 is "a third run" "Nothing to upgrade." "$(upgrade | tail -1)"
