@@ -32,6 +32,8 @@ explain_failure() {
 finish() {
   local status=$?
   trap - EXIT
+  # `timeout` signals the script and then its group, and the second signal must not end the removal.
+  trap "" TERM
   [ $status = 0 ] || explain_failure
   [ -z "${later_parts:-}" ] || echo "FAILED: the scenario ended before the parts $later_parts"
   cluster down >/dev/null || { echo "cluster down failed"; status=1; }
