@@ -131,7 +131,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Edge", .pure, ["Admission", "APITypes"]),
         Module("Allocation", .pure, ["Store"]),
         Module("Scheduling", .pure, ["Store"], [heap]),
-        Module("Orchestration", .pure, ["Jobs", "Allocation", "Scheduling"]),
+        Module("Orchestration", .pure, ["Jobs", "Admission", "Scheduling"]),
         Module("Dispatching", .pure, ["Store"]),
         Module(
             "SwarmNode", .pure,
@@ -147,14 +147,14 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Persistence", .adapter, ["Consensus", "Dispatching", "HostSystem", "ClusterSecurity", "CSQLite"]),
     ],
     .server: [
-        Module("Diagnostics", .pure, ["SwarmNode"]),
+        Module("Diagnostics", .pure, ["SwarmNode", "Edge"]),
         Module("Events", .pure, ["SwarmNode"], [deque]),
         Module("OTLPMessages", .adapter, [], [protobuf]),
         Module(
             "Monitoring", .adapter, ["Events", "HostSystem", "Telemetry", "OTLPMessages"],
             nio + [nioHTTP, nioSSL, httpClient, logging, metrics, tracing, protobuf]),
         Module(
-            "DockerAPI", .adapter, ["SwarmNode", "APITypes", "EngineHTTP", "LogDrivers", "Telemetry"],
+            "DockerAPI", .adapter, ["Diagnostics", "EngineHTTP", "LogDrivers", "Telemetry"],
             nio + [nioHTTP, metrics]),
         Module("Dashboard", .adapter, ["DockerAPI"], nio + [nioHTTP]),
         Module("CDashboard", .c),

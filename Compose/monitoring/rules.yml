@@ -102,6 +102,19 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations: {summary: "Service {{ $labels.service }} has no running task."}
+      - alert: ServiceUnreachable
+        expr: |
+          max by (stack, service, reason) (
+            (
+              swarmd_service_verdict{verdict="unreachable"}
+              or swarmd_service_verdict{
+                verdict="degraded", reason=~"loopback-only|wrong-address|wrong-port|not-listening|bad-route|edge-down"
+              }
+            ) and on (instance) swarmd_raft_has_leader == 1
+          )
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "Clients cannot reach service {{ $labels.service }}: {{ $labels.reason }}."}
       - alert: ServiceDegraded
         expr: (service:swarmd_running_replicas:max > 0) < service:swarmd_desired_replicas:max
         for: 10m

@@ -98,14 +98,30 @@ import Testing
     /// Text from other programs is classified where it enters, as in ContainerdErrors.swift and EngineRefusal.swift.
     @Test func `no code tests the text of an error`() throws {
         let test = try Regex(
-            #"\b(error|failure|refusal)\??\.(message|description|cause)\??(\.lowercased\(\))?"#
+            #"(\b(error|failure|refusal)\??\.(message|description|cause)|([sS]tatus|finding)\??\.message"#
+                + #"|\.(err|error|errorCause|reasonText))\??(\.lowercased\(\))?"#
                 + #"(\.(contains|hasPrefix|hasSuffix|starts|firstRange)\(| [!=]= ")"#
         ).wordBoundaryKind(.simple)
         for file in Self.files(under: "Sources") {
             // Matching the expression against every line is slow.
             for (index, line) in file.lines.enumerated()
-            where [".message", ".description", ".cause"].contains(where: { line.containsBytes(of: $0) }) && line.contains(test) {
+            where [".message", ".description", ".cause", ".err", ".reasonText"].contains(where: { line.containsBytes(of: $0) })
+                && line.contains(test) {
                 Issue.record("\(file.path):\(index + 1) tests an error's text: use its code or reason")
+            }
+        }
+    }
+
+    /// This also finds a text that was put into a variable first. `StatusText` reads those of earlier releases.
+    @Test func `planners, explanations and waits search no text for a phrase`() throws {
+        let search = try Regex(#"\.(contains|hasPrefix|hasSuffix)\("[^"]*[a-z:] [^"]*"\)"#)
+        let folders = [
+            "/Orchestration/", "/Scheduling/", "/Store/", "/SwarmNode/", "/Diagnostics/Explaining/", "/Verdicts/",
+            "/DaemonLog/", "/Deployment/", "/Waiting/", "/Service/", "/Stack/", "/Verbs/Node/", "/Verbs/Volume/",
+        ]
+        for file in Self.files(under: "Sources") where folders.contains(where: { file.path.contains($0) }) {
+            for (index, line) in file.lines.enumerated() where line.containsBytes(of: "(\"") && line.contains(search) {
+                Issue.record("\(file.path):\(index + 1) searches a text for a phrase: use a StatusReason")
             }
         }
     }

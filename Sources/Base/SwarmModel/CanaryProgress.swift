@@ -49,7 +49,7 @@ extension SwarmTask {
 }
 
 extension UpdateStatus {
-    /// How the message begins while a canary's steps run. Clients recognize a canary by it.
+    /// How the message begins while a canary's steps run. Clients up to 0.3 recognize a canary by it.
     package static let canaryPrefix: String = "canary "
     /// Part of the message while a manual step holds.
     package static let promotionNotice: String = "waiting for promotion"
@@ -59,6 +59,26 @@ extension UpdateStatus {
     package var isInProgress: Bool { state == "updating" || state == "rollback_started" }
     package var isPaused: Bool { state == "paused" || state == "rollback_paused" }
     package var isRollback: Bool { state?.hasPrefix("rollback") == true }
-    package var describesCanary: Bool { state == "updating" && message?.hasPrefix(Self.canaryPrefix) == true }
-    package var awaitsPromotion: Bool { describesCanary && message?.contains(Self.promotionNotice) == true }
+    package var describesCanary: Bool {
+        state == "updating" && [.canaryRunning, .canaryAwaitsPromotion, .canaryQuarantined].contains(reason)
+    }
+    package var awaitsPromotion: Bool { state == "updating" && reason == .canaryAwaitsPromotion }
+    /// Whether an update has ended with all of its tasks.
+    package var hasSucceeded: Bool { state == "completed" && reason == nil }
+}
+
+extension Service {
+    /// The warning for an update after which the service will wait for a promotion.
+    package var promotionWarning: String? {
+        guard stableSpec != nil, let canary else { return nil }
+        return spec.promotionWarning(fromStep: canary.step)
+    }
+}
+
+extension ServiceSpec {
+    package func promotionWarning(fromStep first: Int) -> String? {
+        guard let step = options.canarySteps.dropFirst(first).first(where: { $0.hold == nil }) else { return nil }
+        return "service \(name) has a canary that waits at \(step.share) for `swarmctl service promote` "
+            + "or `docker service update --label-add \(ServiceOptionTable.prefix)do=promote`"
+    }
 }

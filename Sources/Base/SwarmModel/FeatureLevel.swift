@@ -26,8 +26,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let healthProbes = FeatureLevel(rawValue: 10)
     /// Searching logs on their nodes, rotating secrets, runs that alerts start, and cancelling runs.
     package static let operations = FeatureLevel(rawValue: 11)
+    /// The options about listening ports, and addresses for single published ports.
+    package static let reachability = FeatureLevel(rawValue: 12)
     /// The level of this build.
-    package static let newest = operations
+    package static let newest = reachability
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

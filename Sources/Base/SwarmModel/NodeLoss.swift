@@ -13,3 +13,8 @@ extension Node {
     /// Whether nothing should wait for the node to stop the task.
     package func cannotStop(_ task: SwarmTask) -> Bool { status.state == "down" || hasLost(task) }
 }
+
+extension NodeStatus {
+    /// The stored mark of a node that has left, which every release writes.
+    package static let leftMessage: String = "the node left the swarm"
+}

@@ -213,6 +213,9 @@ package struct UpdateStatus: Sendable, Hashable, Codable {
     package var message: String?
     /// Why a missed deadline or a failed canary started this rollback. Clients see it only as part of the message.
     package var cause: String?
+    /// Use ``reason``.
+    package var storedReason: StatusReason?
+    package var reasonDigest: UInt32?
 
     package init(
         state: String? = nil, startedAt: Timestamp? = nil, completedAt: Timestamp? = nil,
@@ -226,7 +229,7 @@ package struct UpdateStatus: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case state = "State", startedAt = "StartedAt", completedAt = "CompletedAt", message = "Message",
-            cause = "Cause"
+            cause = "Cause", storedReason = "Reason", reasonDigest = "ReasonDigest"
     }
 }
 
@@ -235,6 +238,7 @@ package struct ServiceStatus: Sendable, Hashable, Codable {
     package var runningTasks: UInt64
     package var desiredTasks: UInt64
     package var completedTasks: UInt64
+    package var verdict: ServiceVerdict?
 
     package init(runningTasks: UInt64, desiredTasks: UInt64, completedTasks: UInt64) {
         self.runningTasks = runningTasks
@@ -244,7 +248,7 @@ package struct ServiceStatus: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case runningTasks = "RunningTasks", desiredTasks = "DesiredTasks",
-            completedTasks = "CompletedTasks"
+            completedTasks = "CompletedTasks", verdict = "Verdict"
     }
 }
 

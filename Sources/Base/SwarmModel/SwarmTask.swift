@@ -42,6 +42,13 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var isNotReady: Bool?
     /// True if the task ended with its node, as in a reboot, and not by its own fault.
     package var isInterrupted: Bool?
+    /// True once the task has passed a health check, which may be its image's.
+    package var isChecked: Bool?
+    /// Nil if the task has no port to check, or its node cannot see its sockets.
+    package var listeners: Listeners?
+    /// Use ``reason``.
+    package var storedReason: StatusReason?
+    package var reasonDigest: UInt32?
 
     package init(
         timestamp: Timestamp = .zero, state: TaskState = .new, message: String? = nil,
@@ -60,14 +67,18 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package static let unhealthy = "unhealthy container"
     /// How ``err`` begins while a node holds a prepared task back for another writer of its storage.
     package static let storageWaitPrefix = "waiting for "
-    package var awaitsStorage: Bool { state == .ready && err?.hasPrefix(Self.storageWaitPrefix) == true }
+    package var awaitsStorage: Bool { state == .ready && reason == .awaitsStorage }
     /// Whether the task runs, but only until its container has stopped.
-    package var isWithdrawn: Bool { state == .running && err == Self.unhealthy }
+    package var isWithdrawn: Bool { state == .running && err != nil && reason == .unhealthy }
+
+    /// Whether the task was taken from a node that no longer suits it, which is no failure of its own.
+    package var isNodeUnsuitable: Bool { err != nil && reason == .nodeUnsuitable }
 
     enum CodingKeys: String, CodingKey {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
-            isInterrupted = "Interrupted"
+            isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
+            reasonDigest = "ReasonDigest"
     }
 }
 
@@ -188,6 +199,10 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     /// The copies of its tracked volumes that the task must find on its node.
     package var volumeClaims: [VolumeClaim]?
     package var volumeWait: VolumeWait?
+    /// The ports that the service's Traefik labels name. The leader keeps them current.
+    package var edgePorts: [TaskPort]?
+    /// The ports that lead to a listener in the version that the task replaces.
+    package var requiredPorts: [TaskPort]?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -237,7 +252,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             imageRule = "ImageRule",
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
             secretGeneration = "SecretGeneration",
-            volumeWait = "VolumeWait", devices = "Devices"
+            volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts"
     }
 
     package var uniqueName: String? { nil }
@@ -251,7 +266,7 @@ extension SwarmTask {
     package var noLongerMeetingConstraints: SwarmTask {
         var task = self
         task.status.message = "task rejected by constraint enforcer"
-        task.status.err = Self.unfitError
+        task.status.setError(Self.unfitError, .nodeUnsuitable)
         return task
     }
 

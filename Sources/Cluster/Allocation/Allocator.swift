@@ -185,7 +185,7 @@ package struct Allocator {
         task.status.state = .pending
         task.status.timestamp = now
         task.status.message = "pending task scheduling"
-        task.status.err = nil
+        task.status.setError(nil)
         draft.put(.task(task))
     }
 
@@ -225,7 +225,8 @@ package struct Allocator {
             given = IPv4Subnet(address, prefixLength: subnet.prefixLength)
         }
         task.networksAttachments = [Self.attachment(to: network, at: given, asked?.aliases)]
-        (task.status.state, task.status.timestamp, task.status.err) = (.assigned, now, nil)
+        (task.status.state, task.status.timestamp) = (.assigned, now)
+        task.status.setError(nil)
         task.status.message = "address assigned"
         draft.put(.task(task))
     }
@@ -234,7 +235,7 @@ package struct Allocator {
         guard task.status.err != reason else { return }
         var task = task
         task.status.timestamp = now
-        task.status.err = reason
+        task.status.setError(reason, .noAddress)
         draft.put(.task(task))
     }
 

@@ -1,5 +1,6 @@
 package import APITypes
 import Admission
+import Store
 package import SwarmCore
 package import SwarmModel
 
@@ -7,22 +8,31 @@ package import SwarmModel
 package enum EdgeListing {
     /// `problems` are those that Traefik reports, by the routes' keys.
     package static func report(
-        _ state: EdgeState, problems: [String: String] = [:], for principal: Principal, at now: Timestamp
+        _ state: EdgeState, problems: [String: String] = [:], for principal: Principal, at now: Timestamp,
+        portProblem: (ObjectID) -> String? = { _ in nil }
     ) -> EdgeReport {
         var rows: [String: EdgeReport.Host] = [:]
-        let defined: Set<RouteLabels.Object> = Set(state.sites.filter { $0.problem == nil }.flatMap(\.labels.objects))
-        for site in state.sites.sorted(by: { $0.route.name < $1.route.name })
-        where principal.covers(stack: site.route.stack) {
-            var problem: String? =
-                site.problem ?? mistake(in: site.labels, defined: defined, edge: state.edge) ?? problems[site.route.key]
-            if !site.admitsEdge { problem = problem ?? "its allow.from needs the rule /edge" }
+        var review: RouteReview = RouteReview(state.store)
+        let refusals: [ObjectID: String] = state.byService(problems)
+        let isServed: [ObjectID: Bool] = state.sites.reduce(into: [:]) { $0[$1.route.serviceID] = $1.isServed }
+        for service in state.store.services.sorted.sorted(by: { $0.spec.name < $1.spec.name }) {
+            let (spec, stack): (ServiceSpec, String?) = (service.spec, service.spec.labels?[StackLabel.namespace])
+            guard principal.covers(stack: stack) else { continue }
+            let failure: RouteProblem? = review.review(spec).failure
+            guard failure != nil || isServed[service.id] != nil else { continue }
+            var problem: String? = failure?.sentence ?? refusals[service.id]
+            if state.serviceID == nil { problem = "the edge is disabled" }
+            if isServed[service.id] == false { problem = problem ?? "it is on no network of the edge" }
             if state.servingNodes.isEmpty { problem = problem ?? "the edge has no ready task" }
-            for host in site.labels.hosts.isEmpty && problem != nil ? [""] : site.labels.hosts {
-                let key: String = host.isEmpty ? " " + site.route.name : host
+            problem = problem ?? portProblem(service.id)
+            let hosts: Set<String> =
+                (RouteLabels(spec.labels) ?? RouteLabels(spec.taskTemplate.containerSpec?.labels))?.hosts ?? []
+            for host in hosts.isEmpty && problem != nil ? [""] : hosts {
+                let key: String = host.isEmpty ? " " + spec.name : host
                 var row: EdgeReport.Host = rows[key] ?? EdgeReport.Host(host)
-                row.services.append(site.route.name)
-                if let stack = site.route.stack, !row.stacks.contains(stack) { row.stacks.append(stack) }
-                row.error = row.error ?? problem.map { "\(site.route.name): \($0)" }
+                row.services.append(spec.name)
+                if let stack, !row.stacks.contains(stack) { row.stacks.append(stack) }
+                row.error = row.error ?? problem.map { "\(spec.name): \($0)" }
                 rows[key] = row
             }
         }
@@ -32,7 +42,9 @@ package enum EdgeListing {
         }
         let queue: OrderQueue = OrderQueue(state, at: now)
         let hosts: [EdgeReport.Host] = rows.sorted { $0.key < $1.key }.map {
-            withCertificate($1, state, queue, at: now)
+            // A route that only names another stack's host must not show its certificate.
+            state.owners[$1.name]?.contains(where: principal.covers) == false && !$1.services.isEmpty
+                ? $1 : withCertificate($1, state, queue, at: now)
         }
         return EdgeReport(isEnabled: state.serviceID != nil, directory: state.settings?.directory, hosts: hosts)
     }
@@ -57,32 +69,18 @@ package enum EdgeListing {
         return row
     }
 
-    /// Common reasons for which Traefik drops a route. Its API gives none for those that concern the labels.
-    private static func mistake(in labels: RouteLabels, defined: Set<RouteLabels.Object>, edge: ServiceSpec?) -> String?
+    /// The state of each routed host's certificate, in a few words.
+    package static func certificates(_ state: EdgeState, for principal: Principal, at now: Timestamp) -> [String:
+        String]
     {
-        let variables: [String] = edge?.taskTemplate.containerSpec?.env ?? []
-        for setting in labels.settings {
-            let subject: String = "the \(setting.object.kind.noun) \(setting.object.name)"
-            if setting.isRule, RouterRule(setting.value) == nil { return "\(subject) has an invalid rule" }
-            if setting.object.kind == .router, !routerFields.contains(setting.field.prefix { $0 != "." }) {
-                return "\(subject) has the unknown field \(setting.field)"
+        let queue: OrderQueue = OrderQueue(state, at: now)
+        return state.owners.filter { $0.value.contains(where: principal.covers) }.keys.reduce(into: [:]) { all, name in
+            let host: EdgeReport.Host = withCertificate(EdgeReport.Host(name), state, queue, at: now)
+            var text: String = host.certificate == "pending" ? "pending, self-signed until then" : "self-signed"
+            if let end = host.expiresAt {
+                text = (end > now ? "valid until " : "expired on ") + end.description.prefix(10)
             }
-            if let missing = setting.references.first(where: { !$0.name.contains("@") && !defined.contains($0) }) {
-                return "\(subject) names the \(missing.kind.noun) \(missing.name), which does not exist"
-            }
-            let prefixes: [String] = setting.listedValues.map { "TRAEFIK_ENTRYPOINTS_\($0.uppercased())_ADDRESS=" }
-            if setting.field == "entrypoints", !variables.contains(where: { prefixes.contains(where: $0.hasPrefix) }) {
-                return "\(subject) has no entry point of the edge: use https, or remove the label"
-            }
+            all[name] = text + (host.error.map { " (\($0))" } ?? "")
         }
-        let hasServer: Bool = labels.settings.contains {
-            ["loadbalancer.server.port", "loadbalancer.server.url"].contains($0.field)
-        }
-        return hasServer ? nil : "it needs the label traefik.http.services.NAME.loadbalancer.server.port"
     }
-
-    private static let routerFields: Set<Substring> = [
-        "entrypoints", "middlewares", "observability", "priority", "respondingtimeouts", "rule", "rulesyntax",
-        "service", "tls",
-    ]
 }

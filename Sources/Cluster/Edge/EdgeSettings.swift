@@ -23,6 +23,8 @@ package struct EdgeSettings: ResourcePayload, Equatable {
     package private(set) var skipsDNSCheck: Bool = false
     /// `NAME=VALUE` entries. The audit log would name the keys of a map.
     package private(set) var environment: [String] = []
+    /// Nil for an edge of release 0.3, whose routers on port 80 may rely on being redirected.
+    package private(set) var servesPlainHTTP: Bool? = true
     /// Counts the changes. Each gives failed orders another try.
     private(set) var revision: Int = 0
 
@@ -50,6 +52,7 @@ package struct EdgeSettings: ResourcePayload, Equatable {
             request.environment?.map { "\($0)=\($1)" }.sorted() ?? (request.dnsProvider == "" ? [] : environment)
         try new.validate()
         if new != self { new.revision += 1 }
+        new.servesPlainHTTP = request.servesPlainHTTP ?? servesPlainHTTP
         self = new
     }
 
@@ -89,5 +92,6 @@ package struct EdgeSettings: ResourcePayload, Equatable {
         case accountKey = "AccountKey", thumbprint = "Thumbprint", directory = "Directory", email = "Email"
         case caCertificates = "CACertificates", challenge = "Challenge", dnsProvider = "DNSProvider"
         case dnsResolvers = "DNSResolvers", skipsDNSCheck = "SkipDNSCheck", environment = "Env", revision = "Revision"
+        case servesPlainHTTP = "PlainHTTP"
     }
 }

@@ -10,9 +10,9 @@ package struct EdgeState: Sendable {
     struct Site: Sendable {
         let route: EdgeRoute
         let labels: RouteLabels
-        /// Why it is left out.
-        let problem: String?
-        let admitsEdge: Bool
+        /// False if it is kept from Traefik.
+        let isServed: Bool
+        let secureHosts: Set<String>
     }
 
     package private(set) var settings: EdgeSettings?
@@ -29,7 +29,9 @@ package struct EdgeState: Sendable {
     package private(set) var servingNodes: [ObjectID] = []
     private(set) var answersChallenges: Bool = false
     private(set) var sites: [Site] = []
-    private(set) var edge: ServiceSpec?
+    private(set) var store: ObjectStore = ObjectStore()
+    private var edge: ServiceSpec?
+    private var entryPoints: EntryPoints = EntryPoints(nil, nil)
     private var parsed: [Revision: Site?] = [:]
     private var decoded: [Revision: EdgeCertificate] = [:]
 
@@ -45,11 +47,11 @@ package struct EdgeState: Sendable {
     package init() {}
 
     package mutating func update(_ store: ObjectStore, at now: Timestamp) {
-        settings = try? store.resource(ofKind: EdgeSettings.kind, named: EdgeSettings.name)?.spec
-            .payload(as: EdgeSettings.self)
-        let service: Service? = store.services.named(EdgeService.name)
-            .flatMap { settings != nil && EdgeService.isEdge($0.spec) ? $0 : nil }
-        if service?.spec.attachments != edge?.attachments { parsed = [:] }
+        let service: Service?
+        (service, settings) = store.edge
+        let points: EntryPoints = EntryPoints(service?.spec, settings)
+        if service?.spec.attachments != edge?.attachments || points != entryPoints { parsed = [:] }
+        (entryPoints, self.store) = (points, store)
         (serviceID, edge) = (service?.id, service?.spec)
         let tasks: [SwarmTask] = store.tasks(ofService: serviceID ?? "")
         nodes = Set(tasks.filter { $0.status.state <= .running }.compactMap(\.nodeID))
@@ -59,10 +61,17 @@ package struct EdgeState: Sendable {
             && edge?.endpointSpec?.ports?.contains { $0.targetPort == 80 && $0.publishedPort ?? 0 != 0 } == true
         readSites(store)
         readCertificates(store)
-        choice = CertificateChoice(owners: owners, certificates: certificates, settings: settings, at: now)
+        let plain: Set<String> = Set(owners.keys).subtracting(sites.filter(\.isServed).flatMap(\.secureHosts))
+        choice = CertificateChoice(
+            owners: owners, plain: plain, certificates: certificates, settings: settings, at: now)
         table = EdgeTable(
-            thumbprint: settings?.thumbprint ?? "", routes: sites.filter { $0.problem == nil }.map(\.route),
+            thumbprint: settings?.thumbprint ?? "", routes: sites.filter(\.isServed).map(\.route),
             pairs: choice.served(at: now))
+    }
+
+    /// What Traefik has said by the routes' keys, by the services' IDs.
+    package func byService(_ problems: [String: String]) -> [ObjectID: String] {
+        sites.reduce(into: [:]) { $0[$1.route.serviceID] = problems[$1.route.key] }
     }
 
     private mutating func readSites(_ store: ObjectStore) {
@@ -72,11 +81,11 @@ package struct EdgeState: Sendable {
         for id in store.services.ids {
             store.services.visit(id) { service in
                 let revision: Revision = Revision(service)
-                let site: Site? = before[revision] ?? Self.site(of: service, edgeNetworks: networks)
+                let site: Site? = before[revision] ?? self.site(of: service, edgeNetworks: networks)
                 parsed[revision] = .some(site)
                 guard let site else { return }
                 sites.append(site)
-                for host in site.labels.hosts where site.problem == nil {
+                for host in site.labels.hosts where site.isServed {
                     owners[host, default: []].append(site.route.stack)
                 }
             }
@@ -95,19 +104,25 @@ package struct EdgeState: Sendable {
         }
     }
 
-    private static func site(of service: Service, edgeNetworks: [Network]) -> Site? {
+    private func site(of service: Service, edgeNetworks: [Network]) -> Site? {
         guard let labels = RouteLabels(service.spec.labels), labels.isEnabled != false else { return nil }
         let shared: [Network] = edgeNetworks.filter { network in
             service.spec.attachments.contains { $0.target == network.id }
         }
         let network: Network? = shared.first { $0.spec.name == labels.network } ?? shared.first
-        var problem: String? = labels.malformedKeys.first.map { "Traefik cannot read the key of the label \($0)" }
-        if labels.isEnabled == nil { problem = "the label traefik.enable must be true or false" }
-        if network == nil {
-            problem = edgeNetworks.isEmpty ? "the edge is disabled" : "it is on no network of the edge"
-        }
         return Site(
-            route: EdgeRoute(service, network: network?.id ?? ""), labels: labels, problem: problem,
-            admitsEdge: EdgeService.mayConnect(to: service.spec))
+            route: EdgeRoute(service, labels, network: network?.id ?? "", entryPoints), labels: labels,
+            isServed: labels.malformedKeys.isEmpty && labels.isEnabled == true && network != nil,
+            secureHosts: entryPoints.secureHosts(in: labels))
+    }
+}
+
+extension ObjectStore {
+    /// The service is nil while the edge is disabled, and the settings if it has never been enabled.
+    var edge: (service: Service?, settings: EdgeSettings?) {
+        let settings: EdgeSettings? = try? resource(ofKind: EdgeSettings.kind, named: EdgeSettings.name)?.spec
+            .payload(as: EdgeSettings.self)
+        let service: Service? = settings == nil ? nil : services.named(EdgeService.name)
+        return (service.flatMap { EdgeService.isEdge($0.spec) ? $0 : nil }, settings)
     }
 }

@@ -14,11 +14,11 @@ package struct EdgeRoute: Sendable, Codable {
     let createdAt: Timestamp
     let labels: [String: String]
 
-    init(_ service: Service, network: ObjectID) {
+    init(_ service: Service, _ parsed: RouteLabels, network: ObjectID, _ entryPoints: EntryPoints) {
         (serviceID, self.network, name, createdAt) = (service.id, network, service.spec.name, service.createdAt)
-        key = "\(service.id)/\(service.version.index)/\(service.updatedAt.nanoseconds)/\(network)"
+        key = "\(service.id)/\(service.version.index)/\(service.updatedAt.nanoseconds)/\(network)/\(entryPoints.key)"
         stack = service.spec.labels?[StackLabel.namespace]
-        labels = service.spec.labels?.filter { RouteLabels.isTraefik($0.key) } ?? [:]
+        labels = entryPoints.adapt(service.spec.labels?.filter { RouteLabels.isTraefik($0.key) } ?? [:], parsed)
     }
 }
 

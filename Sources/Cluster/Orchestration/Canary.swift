@@ -39,7 +39,7 @@ extension Workspace {
         let step: CanaryStep? = steps.indices.contains(canary.step) ? steps[canary.step] : nil
         let tasks: [SwarmTask] = provideCanaries(of: service, for: step?.share)
         if let cause = failure(among: tasks, of: service, since: canary.enteredAt) {
-            return service.rollBackAutomatically(message: "update rolled back: \(cause)", cause: cause, at: now)
+            return service.rollBackAutomatically(.taskFailed, "update rolled back: \(cause)", cause: cause, at: now)
         }
         let quarantined: SwarmTask? = tasks.first { $0.quarantine != nil }
         // The step has not tested the version for its whole time, so it begins again after the release.
@@ -78,9 +78,13 @@ extension Workspace {
             want(.remove, of: staying.remove(at: staying.lastIndex { !$0.isServing } ?? staying.count - 1))
         }
         let taken: Set<SlotKey> = Set(staying.map { SlotKey($0, isGlobal: service.spec.isGlobal) })
+        let stable: [SlotKey: Slot] = staying.count < needed ? slots(of: service) : [:]
         for key in places.filter({ !taken.contains($0) && isOpen($0) }).prefix(max(0, needed - staying.count)) {
             guard !draft.isFull else { break }
-            staying.append(createTask(of: service, in: key, desired: .running, isCanary: true))
+            var task: SwarmTask = createTask(of: service, in: key, desired: .running, isCanary: true)
+            task.requiredPorts = stable[key]?.live.first.flatMap { RequiredPorts.of(task, replacing: $0) }
+            if task.requiredPorts != nil { draft.put(.task(task)) }
+            staying.append(task)
         }
         // A task on a drained node serves until its replacement does, unless the replacement cannot start.
         let isReplaced: Bool =
@@ -155,9 +159,11 @@ extension Service {
         guard let canary else { return }
         let steps: [CanaryStep] = spec.options.canarySteps
         var message: String = UpdateStatus.canaryPrefix + "steps are over: waiting for its tasks to be ready"
+        var reason: StatusReason? = .canaryRunning
         if canary.isPromoted {
-            message = "update in progress"
+            (message, reason) = ("update in progress", nil)
         } else if let quarantined {
+            reason = .canaryQuarantined
             message =
                 UpdateStatus.canaryPrefix + "task \(quarantined.displayName) is quarantined: holding until it is "
                 + "released; to abort, run swarmctl service rollback \(spec.name)"
@@ -165,15 +171,18 @@ extension Service {
             let step: CanaryStep = steps[canary.step]
             message = UpdateStatus.canaryPrefix + "step \(canary.step + 1) of \(steps.count) (\(step.share)): "
             if !spec.isGlobal && spec.replicas == 0 {
+                reason = .canaryAwaitsPromotion
                 message += "\(UpdateStatus.promotionNotice), or for the service to be scaled up"
             } else if canary.holdingSince == nil {
                 message += "starting tasks"
             } else if let hold = step.hold {
                 message += "holding for \(GoDuration.format(hold.wholeNanoseconds))"
             } else {
+                reason = .canaryAwaitsPromotion
                 message += "\(UpdateStatus.promotionNotice); run swarmctl service promote \(spec.name)"
             }
         }
-        updateStatus = UpdateStatus(state: "updating", startedAt: updateStatus?.startedAt ?? time, message: message)
+        updateStatus = UpdateStatus(state: "updating", startedAt: updateStatus?.startedAt ?? time)
+        updateStatus?.setMessage(message, reason)
     }
 }

@@ -81,9 +81,10 @@ struct ProgressDeadline {
         case .ready where task.desiredState == .ready: return "waits for the previous task to stop"
         case .ready: return "has not been started on node \(node)"
         case .starting, .running:
-            if let message = task.status.message, message.hasPrefix("not ready") {
-                return "fails its readiness probe on node \(node) (\(Self.shortened(message)))"
+            if task.status.reason == .notReady {
+                return "fails its readiness probe on node \(node) (\(Self.shortened(task.status.reasonText ?? "")))"
             }
+            if let problem = RequiredPorts.problem(of: task) { return "on node \(node) \(problem)" }
             if task.status.isWithdrawn { return "is unhealthy on node \(node)" }
             if task.status.state == .running { return "is not in the load balancer of every node" }
             let check: String = task.options.hasReadinessProbe ? "readiness probe or health check" : "health check"
@@ -94,10 +95,10 @@ struct ProgressDeadline {
 
     /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
     private func isSelfBlocked(_ task: SwarmTask) -> Bool {
-        guard task.status.state == .pending, !task.isStandby, let error = task.status.err else { return false }
+        guard task.status.state == .pending, !task.isStandby else { return false }
         if task.lacksRoomBesidePredecessor { return true }
-        let needsPort: Bool = error.contains("host-mode port already in use")
-        let needsPlace: Bool = error.contains("max replicas per node")
+        let needsPort: Bool = task.status.reason == .hostPortInUse
+        let needsPlace: Bool = task.status.reason == .maxReplicas
         guard needsPort || needsPlace else { return false }
         let isGlobal: Bool = service.spec.isGlobal
         var isBlocked: Bool = false

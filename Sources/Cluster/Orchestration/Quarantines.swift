@@ -20,6 +20,7 @@ extension Workspace {
         service.updateStatus?.message =
             "\(isRollback ? "rollback" : "update") paused: task \(name) is quarantined and was not replaced; "
             + "release it and update the service again"
+        service.updateStatus?.reason = .quarantined
         draft.put(.service(service))
     }
 

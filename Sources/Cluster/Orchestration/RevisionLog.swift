@@ -115,7 +115,7 @@ package struct RevisionLog: Codable {
     private mutating func noteOutcome(_ status: UpdateStatus?, inProgress: String?) {
         guard let status else { return }
         if status.isInProgress { return setOutcome(inProgress, inProgress == nil ? nil : status.message) }
-        let isPlain: Bool = status.message == "update completed" || status.state == "rollback_completed"
+        let isPlain: Bool = status.hasSucceeded || status.state == "rollback_completed"
         setOutcome(status.isPaused ? "paused" : nil, isPlain ? nil : status.message)
     }
 

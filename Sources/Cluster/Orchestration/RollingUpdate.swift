@@ -84,12 +84,14 @@ extension Workspace {
             status.state = isRollback ? "rollback_paused" : "paused"
             status.message = "\(operation) paused: \(notReplaced.count) of \(slots.count) tasks were not replaced: "
                 + (last.missedDeadline == true ? status.cause ?? failure : failure)
+            status.reason = last.missedDeadline == true ? .missedDeadline : .taskFailed
         } else {
             (status.state, status.completedAt) = (isRollback ? "rollback_completed" : "completed", now)
-            status.message = "\(operation) completed"
+            status.setMessage("\(operation) completed")
             if let cause = status.cause, isRollback || late > 0 {
                 let count = late > 0 ? "\(late) of \(slots.count) tasks have not started: " : ""
-                status.message = "\(operation) completed: \(count)\(cause)"
+                let reason: StatusReason = isRollback ? .rolledBack : .missedDeadline
+                status.setMessage("\(operation) completed: \(count)\(cause)", reason)
             }
             service.canary = nil
         }
@@ -117,10 +119,10 @@ extension Workspace {
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
         let waiting = "\(operation) is waiting for a free IP address on network "
         if case .full(let network) = verdict {
-            service.updateStatus?.message = waiting + network
+            service.updateStatus?.setMessage(waiting + network, .noAddress)
             return "no free IP address on network \(network)"
-        } else if service.updateStatus?.message?.hasPrefix(waiting) == true {
-            service.updateStatus?.message = "\(operation) in progress"
+        } else if service.updateStatus?.reason == .noAddress {
+            service.updateStatus?.setMessage("\(operation) in progress")
         }
         return nil
     }
@@ -189,7 +191,7 @@ extension Workspace {
     ) -> Bool {
         // What the restart policy made after the update's own task is not judged.
         let failed = renewed.compactMap(\.attempts.first).filter { task in
-            guard [.failed, .rejected].contains(task.status.state), task.status.err != SwarmTask.unfitError else {
+            guard [.failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable else {
                 return false
             }
             guard let since = task.runningSince else { return true }
@@ -201,11 +203,12 @@ extension Workspace {
         let reason = "task \(failed[0].id)"
         if config.action == "rollback" && !isRollback && service.previousSpec != nil {
             service.rollBackAutomatically(
-                message: "update rolled back due to failure or early termination of \(reason)", at: now)
+                .taskFailed, "update rolled back due to failure or early termination of \(reason)", at: now)
         } else {
             let what = isRollback ? "rollback" : "update"
             service.updateStatus?.state = isRollback ? "rollback_paused" : "paused"
             service.updateStatus?.message = "\(what) paused due to failure or early termination of \(reason)"
+            service.updateStatus?.reason = .taskFailed
         }
         draft.put(.service(service))
         return true

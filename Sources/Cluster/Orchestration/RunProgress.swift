@@ -65,7 +65,7 @@ struct RunProgress {
         guard let last = history.last else { return "" }
         var cause = isLost(last, nodes: nodes) ? "its node went down" : last.status.err ?? last.status.state.name
         // Such an error quotes the check's output, which viewers and webhooks must not get.
-        if cause.hasSuffix(TaskStatus.unhealthy) { cause = "its health check failed" }
+        if last.status.reason == .unhealthy { cause = "its health check failed" }
         return history.count > 1 ? "\(cause), in the last of \(history.count) attempts" : cause
     }
 }

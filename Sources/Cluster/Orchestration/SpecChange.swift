@@ -26,7 +26,9 @@ extension Service {
     }
 
     /// Returns to the previous specification after a failure, which also takes all traffic from a canary.
-    mutating func rollBackAutomatically(message: String, cause: String? = nil, at time: Timestamp) {
+    mutating func rollBackAutomatically(
+        _ reason: StatusReason, _ message: String, cause: String? = nil, at time: Timestamp
+    ) {
         guard let previous = previousSpec else { return }
         let old: Service = self
         // The failed version is nothing to go back to.
@@ -37,7 +39,8 @@ extension Service {
         let lost: [String] = old.spec.options.protections(missingIn: spec.options).map(\.key)
         let notice: String = lost.isEmpty ? "" : "; that also ends \(lost.joined(separator: ", ")), set by that update"
         (registryAuth, previousRegistryAuth) = (previousRegistryAuth ?? registryAuth, nil)
-        updateStatus = UpdateStatus(state: "rollback_started", startedAt: time, message: message + notice)
+        updateStatus = UpdateStatus(state: "rollback_started", startedAt: time)
+        updateStatus?.setMessage(message + notice, reason)
         updateStatus?.cause = lost.isEmpty ? cause : (cause ?? message) + notice
         recordChange(after: old, at: time, isRollback: true)
     }

@@ -16,7 +16,7 @@ extension Workspace {
         var service: Service = service
         let isRollback: Bool = service.updateStatus?.isRollback == true
         if config.action == "rollback", !isRollback, service.previousSpec != nil {
-            service.rollBackAutomatically(message: "update rolled back: \(reason)", cause: reason, at: now)
+            service.rollBackAutomatically(.missedDeadline, "update rolled back: \(reason)", cause: reason, at: now)
             draft.put(.service(service))
             return true
         }
@@ -30,7 +30,8 @@ extension Workspace {
             giveUp(slot, of: service, restoring: !continues && !isRollback)
         }
         let operation: String = isRollback ? "rollback" : "update"
-        service.updateStatus?.message = "\(operation) \(continues ? "continues" : "paused"): \(reason)"
+        service.updateStatus?.setMessage(
+            "\(operation) \(continues ? "continues" : "paused"): \(reason)", .missedDeadline)
         if continues {
             if service.updateStatus?.cause == nil { service.updateStatus?.cause = reason }
         } else {

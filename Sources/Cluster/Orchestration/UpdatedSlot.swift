@@ -40,7 +40,7 @@ struct UpdatedSlot {
     /// Whether the update waits for ``task`` to take traffic.
     var isWaiting: Bool {
         guard let task, task.isCurrent, !task.isStopped, task.missedDeadline != true else { return false }
-        return !task.isRoutedEverywhere
+        return !task.isRoutedEverywhere || task.lacksRequiredPorts
     }
 
     /// When the delay between batches ends for ``task``; nil unless it runs.
@@ -68,6 +68,6 @@ struct UpdatedSlot {
     }
 
     private static func hasEndedByItself(_ task: SwarmTask) -> Bool {
-        [.complete, .failed, .rejected].contains(task.status.state) && task.status.err != SwarmTask.unfitError
+        [.complete, .failed, .rejected].contains(task.status.state) && !task.status.isNodeUnsuitable
     }
 }

@@ -1,3 +1,4 @@
+import Admission
 import Scheduling
 import Store
 import SwarmCore
@@ -92,6 +93,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.specVersion = service.specVersion
         task.serviceName = service.spec.name
         task.serviceLabels = service.spec.labels
+        task.edgePorts = RouteLabels.ports(of: service.spec)
         task.quarantine = service.quarantine?.inherited
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = service.registryAuth
@@ -119,7 +121,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
                 task.status.state = .shutdown
                 task.status.timestamp = now
                 task.status.message = "shutdown"
-                task.status.err = nil
+                task.status.setError(nil)
             } else if store.nodes[task.nodeID ?? ""]?.cannotStop(task) == true {
                 task.isAbandoned = true
             }

@@ -82,6 +82,11 @@ enum Refusal: Int, Hashable, Comparable {
         }
     }
 
+    /// Prefers the refusals that a task of the same service can cause.
+    static func reason(for refusals: [Refusal]) -> StatusReason {
+        refusals.contains(.maxReplicas) ? .maxReplicas : refusals.contains(.hostPort) ? .hostPortInUse : .noSuitableNode
+    }
+
     static func explain(_ refusals: [Refusal: Int]) -> String {
         guard !refusals.isEmpty else { return "" }
         let ordered = refusals.sorted { ($1.value, $0.key) < ($0.value, $1.key) }

@@ -68,7 +68,7 @@ package struct Scheduler {
             let predecessors = placer.predecessors(of: task, in: draft.store)
             let volumes = TaskVolumes(of: task, in: draft.store)
             let wait = draft.store.volumeAwaited(byBystander: task).map {
-                ServicePlacer.Decision.waits("no suitable node (volume \($0) is being copied)", .temporary)
+                ServicePlacer.Decision.waitsForVolume("no suitable node (volume \($0) is being copied)", .temporary)
             }
             switch wait ?? placer.decide(task, with: volumes, after: predecessors, ledger, locations) {
             case .node(let position):
@@ -77,7 +77,7 @@ package struct Scheduler {
                 task.nodeID = ledger.nodes[position].id
                 task.status.state = .assigned
                 task.status.message = "scheduler assigned task to node"
-                task.status.err = nil
+                task.status.setError(nil)
                 placer.add(task, at: position)
                 locations.add(service, at: position)
                 if !predecessors.isEmpty {
@@ -86,9 +86,10 @@ package struct Scheduler {
                 }
                 task.genericResources = ledger.add(task, at: position)
                 task.noteDevices(on: ledger.nodes[position])
-            case .waits(let reason, let wait):
-                guard task.status.err != reason || task.volumeWait != wait else { continue }
-                (task.status.err, task.volumeWait) = (reason, wait)
+            case .waits(let text, let reason, let wait):
+                guard task.status.err != text || task.volumeWait != wait else { continue }
+                task.status.setError(text, reason)
+                task.volumeWait = wait
                 task.volumeNode = volumes?.owner ?? task.volumeNode
             }
             task.status.timestamp = now

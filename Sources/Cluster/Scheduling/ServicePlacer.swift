@@ -6,10 +6,14 @@ import SwarmModel
 struct ServicePlacer {
     enum Decision {
         case node(Int)
-        case waits(String, VolumeWait? = nil)
+        case waits(String, StatusReason, VolumeWait? = nil)
 
         static func refused(_ refusals: [Refusal: Int]) -> Decision {
-            .waits("no suitable node" + Refusal.explain(refusals))
+            .waits("no suitable node" + Refusal.explain(refusals), Refusal.reason(for: Array(refusals.keys)))
+        }
+
+        static func waitsForVolume(_ text: String, _ wait: VolumeWait) -> Decision {
+            .waits(text, wait == .dataLost ? .volumeLost : .volumeWait, wait)
         }
     }
 
@@ -129,8 +133,8 @@ struct ServicePlacer {
     private func decide(
         _ task: SwarmTask, inStickySlotOn node: ObjectID, _ filters: FilterChain, _ ledger: NodeLedger
     ) -> Decision {
-        func waits(_ name: String, _ cause: String) -> Decision {
-            .waits("no suitable node (the sticky slot waits for node \(name), \(cause))")
+        func waits(_ name: String, _ cause: String, _ reason: StatusReason = .noSuitableNode) -> Decision {
+            .waits("no suitable node (the sticky slot waits for node \(name), \(cause))", reason)
         }
         guard let position = ledger.positions[node] else { return waits(node, "which was removed") }
         // The volumes cannot follow a partner to another node.
@@ -138,7 +142,8 @@ struct ServicePlacer {
         filters.affinity = AffinityFilter()
         let name = ledger.nodes[position].description.hostname ?? node
         if let refusal = refusal(of: task, at: position, filters, ledger) {
-            return waits(name, refusal == .notAvailable ? "which is not available" : "but: " + refusal.text(1))
+            let cause: String = refusal == .notAvailable ? "which is not available" : "but: " + refusal.text(1)
+            return waits(name, cause, Refusal.reason(for: [refusal]))
         }
         return history.isVacating(task, node) ? waits(name, "where its last task is stopping") : .node(position)
     }
@@ -150,24 +155,24 @@ struct ServicePlacer {
         var filters = own
         switch volumes.rule {
         case .anywhere: return nil
-        case .waits(let wait, let cause): return .waits(volumes.message(cause), wait)
+        case .waits(let wait, let cause): return .waitsForVolume(volumes.message(cause), wait)
         case .arriving(let node):
             // The group's partners arrive too.
             filters.affinity = AffinityFilter()
             guard let position = ledger.positions[node], ledger.isAvailable[position] else {
-                return .waits(volumes.message("is moving to a node that is not available"), .temporary)
+                return .waitsForVolume(volumes.message("is moving to a node that is not available"), .temporary)
             }
             guard let refusal = refusal(of: task, at: position, filters, ledger) else { return .node(position) }
             let lacksRoom = [.resources, .devices, .hostPort, .maxReplicas].contains(refusal)
             let isFreeing = lacksRoom && Self.hasStoppingTask(on: node, store)
             let cause = "is moving to \(ledger.nodes[position].displayName), but: \(refusal.text(1))"
-            return .waits(volumes.message(cause), isFreeing ? .temporary : .needsMove)
+            return .waitsForVolume(volumes.message(cause), isFreeing ? .temporary : .needsMove)
         case .withData(let id, let mayReturn):
             guard slotNodes == nil || mayReturn else { return decide(task, inStickySlotOn: id, filters, ledger) }
             guard let position = ledger.positions[id] else { return .refused([:]) }
             let node = ledger.nodes[position]
             func waits(_ wait: VolumeWait, _ cause: String) -> Decision {
-                .waits(volumes.message("is on \(node.displayName), \(cause)"), wait)
+                .waitsForVolume(volumes.message("is on \(node.displayName), \(cause)"), wait)
             }
             guard node.status.state == "ready", !node.description.isRuntimeUnresponsive else {
                 return waits(.temporary, "which is not available")
@@ -196,8 +201,9 @@ struct ServicePlacer {
         _ store: ObjectStore
     ) -> Decision? {
         let node = ledger.nodes[position]
-        func waits(_ cause: String) -> Decision {
-            .waits(SwarmTask.volumeWaitPrefix + "\(node.description.hostname ?? node.id), \(cause))")
+        func waits(_ cause: String, _ reason: StatusReason = .volumeNode) -> Decision {
+            let name: String = node.description.hostname ?? node.id
+            return .waits("no suitable node (the slot's volumes are on \(name), \(cause))", reason)
         }
         switch refusal(of: task, at: position, filters, ledger) {
         case nil: return history.isVacating(task, node.id) ? waits("where its last task is stopping") : .node(position)
@@ -209,7 +215,7 @@ struct ServicePlacer {
             let isFreeing = ledger.standbyNodes.contains(position) || Self.hasStoppingTask(on: node.id, store)
             if isFreeing { return waits("where another task is about to stop") }
             let startsFirst = !task.isStandby && history.servingNode(of: task) == node.id
-            return startsFirst ? waits(SwarmTask.noRoomCause) : nil
+            return startsFirst ? waits("which has no room for a second task", .noRoomBesidePredecessor) : nil
         default: return nil
         }
     }

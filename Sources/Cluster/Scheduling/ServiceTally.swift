@@ -39,6 +39,6 @@ struct ServiceTally {
 extension SwarmTask {
     /// Whether it failed on its node, and not because the node no longer suited it.
     package var hasFailed: Bool {
-        (status.state == .failed || status.state == .rejected) && status.err != SwarmTask.unfitError
+        (status.state == .failed || status.state == .rejected) && !status.isNodeUnsuitable
     }
 }

@@ -19,14 +19,11 @@ extension Service {
 }
 
 extension SwarmTask {
-    static let volumeWaitPrefix = "no suitable node (the slot's volumes are on "
-    static let noRoomCause = "which has no room for a second task"
-
     /// Whether the scheduler holds the task back for ``volumeNode``, although other nodes may fit.
-    package var waitsForVolumeNode: Bool { status.err?.hasPrefix(Self.volumeWaitPrefix) == true }
+    package var waitsForVolumeNode: Bool { status.reason == .volumeNode || lacksRoomBesidePredecessor }
 
     /// Whether ``volumeNode`` cannot run the task beside the one that it is to replace start-first.
-    package var lacksRoomBesidePredecessor: Bool { status.err?.hasSuffix(Self.noRoomCause + ")") == true }
+    package var lacksRoomBesidePredecessor: Bool { status.reason == .noRoomBesidePredecessor }
 
     /// The move for which this task is starting; nil if there is none, or it is over.
     package var activeMove: TaskMove? {

@@ -48,7 +48,8 @@ extension World {
         case .peers(let addresses): "peers \(addresses.keys.sorted().joined(separator: " "))"
         case .task(let id, let event):
             switch event {
-            case .failed(_, let reason): "\(id.prefix(5)) failed, \(reason)"
+            case .listeners(let found): "\(id.prefix(5)) lacks the ports \(found?.missing.map(\.port) ?? [])"
+            case .failed(_, let reason, _): "\(id.prefix(5)) failed, \(reason)"
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
                 .detached, .namespaceCreated,
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness:

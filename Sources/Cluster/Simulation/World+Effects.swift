@@ -223,6 +223,7 @@ extension World {
                     .agent(.networkApplied(version: version, failures: [:], ports: [:]))),
                 after: milliseconds(1...15))
         case .probe(let change): try SimulatedApplication.follow(change, on: node, in: &self)
+        case .watchPorts(let task, let watch, _): SimulatedApplication.follow(watch, of: task, on: node, in: &self)
         case .report, .awaitWithdrawal: break
         }
     }

@@ -34,9 +34,10 @@ package enum StatusUpdate {
             if status.state == .running && task.runningSince == nil { task.runningSince = status.timestamp }
             task.notReadySince = status.isNotReady == true ? task.notReadySince ?? now : nil
             task.status = status
-            if current.err == SwarmTask.unfitError {
+            if current.isNodeUnsuitable {
                 // However its container ends, this is why.
-                (task.status.message, task.status.err) = (current.message, current.err)
+                task.status.message = current.message
+                task.status.setError(current.err, .nodeUnsuitable)
                 if status.state.isTerminal { task.status.state = max(status.state, .rejected) }
             }
             if changed[id] == nil { order.append(id) }

@@ -55,7 +55,7 @@ extension ContainerdRuntimeService {
 
     /// Whether the host sees a sandbox in place of the container's processes, as with gVisor. Its root, its namespaces
     /// and its signals are then not the container's. Valid while the container has a process.
-    func isSandboxed(_ id: String) -> Bool { table[id].record?.runtime != nil && !runc.hasDirectory(for: id) }
+    package func isSandboxed(_ id: String) -> Bool { table[id].record?.runtime != nil && !runc.hasDirectory(for: id) }
 
     /// The root of a container that has the first process `pid`. A sandbox's has none of the container's mounts.
     func rootDirectory(of id: String, pid: Int) -> String {

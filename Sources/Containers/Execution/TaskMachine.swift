@@ -30,13 +30,15 @@ package enum TaskEvent: Sendable, Equatable {
     case stopped
     case detached
     case removed
-    case failed(TaskOperation, String)
+    case failed(TaskOperation, String, StatusReason? = nil)
     /// The image brings a health check of its own; comes before `created`.
     case healthCheckFound
     case exited(code: Int, oomKilled: Bool)
     case health(isHealthy: Bool, output: String)
     /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
     case readiness(isReady: Bool, reason: String = "")
+    /// Nil if the task's sockets cannot be read.
+    case listeners(Listeners?)
     /// The agent came back and found the container in this state.
     case adopted(AdoptedContainer)
 }
@@ -70,6 +72,8 @@ package struct TaskMachine: Sendable, Equatable {
     private var awaitsVolumes: Bool
     /// Why the network failed while the container was being created.
     private var networkFailure: String?
+    private var networkReason: StatusReason?
+    private var ports: PortGate
     private var hasContainer = false
     private var isAttached = false
     private var removalRequested = false
@@ -98,6 +102,7 @@ package struct TaskMachine: Sendable, Equatable {
         let opened = task.status.portStatus.ports ?? []
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
+        ports = PortGate(task)
         desired = task.desiredState
         needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
         mayAttachDisk = (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig).contains {
@@ -168,7 +173,9 @@ package struct TaskMachine: Sendable, Equatable {
             return []
         case .started(let pid): return started(pid, at: time)
         case .draining(let message):
-            if isDraining { status.message = message }
+            guard isDraining else { return [] }
+            status.message = message
+            if status.err == nil { status.reason = message == TaskDrain.stoppingMessage ? nil : .draining }
             return []
         case .withdrawn:
             guard step == .withdrawing else { return [] }
@@ -181,10 +188,15 @@ package struct TaskMachine: Sendable, Equatable {
             // A rejected task stays until the manager no longer lists it.
             if step != .ended { step = .gone }
             return []
-        case .failed(let operation, let reason): return failed(operation, reason, at: time)
+        case .failed(let operation, let text, let code): return failed(operation, text, code, at: time)
         case .exited(let code, let oomKilled): return exited(code, oomKilled: oomKilled, at: time)
         case .health(let isHealthy, let output): return health(isHealthy, output, at: time)
         case .readiness(let isReady, let reason): return readiness(isReady, reason, at: time)
+        case .listeners(let found):
+            guard isProbed, ports.hasPorts else { return [] }
+            status.listeners = found
+            reportRunningIfDue(at: time)
+            return []
         case .adopted(let container): return adopt(container, at: time)
         }
     }
@@ -203,6 +215,9 @@ package struct TaskMachine: Sendable, Equatable {
         guard step == .starting else { return [] }
         status.containerStatus = ContainerStatus(containerID: containerID, pid: pid, exitCode: 0)
         if !hostModePorts.isEmpty { status.portStatus = PortStatus(ports: hostModePorts) }
+        if status.state < .running, status.listeners == nil { status.listeners = ports.initialListeners }
+        // An adopted process may have started before the manager heard of it.
+        if ports.hasPorts { report(.starting, "starting", at: time) }
         step = .running
         reportRunningIfDue(at: time)
         // Found unhealthy before the agent was restarted: that verdict stands.
@@ -221,7 +236,8 @@ package struct TaskMachine: Sendable, Equatable {
         guard !isQuarantined else { return [] }
         // Other nodes must not send it anything for as long as its end may take.
         if status.state == .running {
-            (status.message, status.err) = ("unhealthy", TaskStatus.unhealthy)
+            status.message = "unhealthy"
+            status.setError(TaskStatus.unhealthy, .unhealthy)
             status.timestamp = time
         }
         return withdrawUnhealthy(output)
@@ -236,7 +252,8 @@ package struct TaskMachine: Sendable, Equatable {
 
     /// Says which storage a task with writable storage waits for. Nil lets it start.
     package mutating func setStorageWait(_ subject: String?, at time: Timestamp) -> [TaskOperation] {
-        (isStorageFree, status.err) = (subject == nil, subject.map { TaskStatus.storageWaitPrefix + $0 })
+        isStorageFree = subject == nil
+        status.setError(subject.map { TaskStatus.storageWaitPrefix + $0 }, .awaitsStorage)
         return proceed(at: time)
     }
 
@@ -247,8 +264,20 @@ package struct TaskMachine: Sendable, Equatable {
     }
 
     private mutating func reportRunningIfDue(at time: Timestamp) {
-        guard step == .running, !hasHealthCheck || isHealthyEarly, !awaitsReadiness else { return }
+        guard step == .running, !ports.holds(&status), !hasHealthCheck || isHealthyEarly, !awaitsReadiness else {
+            return
+        }
+        if hasHealthCheck { status.isChecked = true }
+        if status.state < .running { status.listeners?.isOverdue = false }
         report(.running, "started", at: time)
+    }
+
+    /// Follows the ports that the task has, and those that it waits for.
+    package mutating func setPorts(of task: SwarmTask, at time: Timestamp) -> [TaskOperation] {
+        ports = PortGate(task)
+        if !ports.hasPorts { status.listeners = nil }
+        reportRunningIfDue(at: time)
+        return []
     }
 
     /// Follows the service's `ready.*` labels. Without a probe the task is ready; a running task keeps its verdict.
@@ -264,7 +293,7 @@ package struct TaskMachine: Sendable, Equatable {
         guard step == .running else { return [] }
         let message: String = reason.isEmpty ? "not ready" : "not ready: \(reason)"
         // Clients list the error beside the state, and the message only on inspection.
-        status.err = isReady ? nil : message
+        status.setError(isReady ? nil : message, .notReady)
         if status.state == .running {
             (status.isNotReady, status.message) = isReady ? (nil, "started") : (true, message)
         } else {
@@ -282,21 +311,21 @@ package struct TaskMachine: Sendable, Equatable {
     }
 
     private mutating func failed(
-        _ operation: TaskOperation, _ reason: String, at time: Timestamp
+        _ operation: TaskOperation, _ reason: String, _ code: StatusReason?, at time: Timestamp
     ) -> [TaskOperation] {
         switch operation {
         case .attachNetwork where step == .creating || step == .created:
             // The namespace must outlast the creation.
-            networkFailure = reason
+            (networkFailure, networkReason) = (reason, code)
             return proceed(at: time)
         case .ensureImage, .attachNetwork, .createContainer:
             guard step == .preparing || step == .creating else { return [] }
             // Something may have been half made: removal is idempotent.
             hasContainer = hasContainer || operation == .createContainer
-            return end(.rejected, "preparing", error: networkFailure ?? reason, at: time)
+            return end(.rejected, "preparing", error: networkFailure ?? reason, networkReason ?? code, at: time)
         case .startContainer:
             guard step == .starting else { return [] }
-            return end(.failed, "starting", error: reason, at: time)
+            return end(.failed, "starting", error: reason, code, at: time)
         case .withdraw: return receive(.withdrawn, at: time)
         case .stopContainer, .detachNetwork: return []
         case .removeContainer:
@@ -318,12 +347,12 @@ package struct TaskMachine: Sendable, Equatable {
             let said = output.prefix(200).split(whereSeparator: \.isWhitespace).joined(separator: " ")
             let detail = said.isEmpty ? "" : said + ": "
             let reason = "task: non-zero exit (\(code)): \(detail)dockerexec: unhealthy container"
-            return end(.failed, "started", error: reason, at: time)
+            return end(.failed, "started", error: reason, .unhealthy, at: time)
         }
         if desired > .running && desired != .complete { return end(.shutdown, "shutdown", at: time) }
         if code == 0 { return end(.complete, "finished", at: time) }
         let reason = "task: non-zero exit (\(code))" + (oomKilled ? ": out of memory" : "")
-        return end(.failed, "started", error: reason, at: time)
+        return end(.failed, "started", error: reason, oomKilled ? .outOfMemory : .exited, at: time)
     }
 
     private mutating func adopt(_ container: AdoptedContainer, at time: Timestamp) -> [TaskOperation] {
@@ -357,7 +386,8 @@ package struct TaskMachine: Sendable, Equatable {
             }
             guard status.state > (mayAttachDisk || awaitsVolumes ? .ready : .preparing) else { return begin(at: time) }
             status.isInterrupted = true
-            return end(.failed, "started", error: "the container was lost while the node was down", at: time)
+            let error = "the container was lost while the node was down"
+            return end(.failed, "started", error: error, .containerLost, at: time)
         }
     }
 
@@ -377,7 +407,7 @@ package struct TaskMachine: Sendable, Equatable {
         case .created:
             if let networkFailure {
                 // The container never ran, so it has no log to keep, and it holds a shim.
-                let operations = end(.rejected, "preparing", error: networkFailure, at: time)
+                let operations = end(.rejected, "preparing", error: networkFailure, networkReason, at: time)
                 return step == .ended ? operations + [.removeContainer] : operations
             }
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
@@ -407,17 +437,20 @@ package struct TaskMachine: Sendable, Equatable {
     }
 
     private mutating func end(
-        _ state: TaskState, _ message: String, error: String? = nil, at time: Timestamp
+        _ state: TaskState, _ message: String, error: String? = nil, _ reason: StatusReason? = nil, at time: Timestamp
     ) -> [TaskOperation] {
-        report(state, message, error: error, at: time)
+        report(state, message, error: error, reason, at: time)
         step = .ended
         let wasAttached = isAttached
         isAttached = false
         return (wasAttached ? [.detachNetwork] : []) + proceed(at: time)
     }
 
-    private mutating func report(_ state: TaskState, _ message: String, error: String? = nil, at time: Timestamp) {
+    private mutating func report(
+        _ state: TaskState, _ message: String, error: String? = nil, _ reason: StatusReason? = nil, at time: Timestamp
+    ) {
         guard state > status.state else { return }
-        (status.state, status.message, status.err, status.timestamp) = (state, message, error, time)
+        (status.state, status.message, status.timestamp) = (state, message, time)
+        status.setError(error, reason)
     }
 }

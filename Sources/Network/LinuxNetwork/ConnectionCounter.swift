@@ -51,21 +51,23 @@ package actor ConnectionCounter {
         }
         guard !listeners.isEmpty else { return [] }
         let states: [TCPSocket.State] = TCPSocket.State.allCases.filter {
-            $0 != .listen && (includingClosed || $0 != .timeWait)
+            $0 != .listen && $0 != .close && (includingClosed || $0 != .timeWait)
         }
         return try Self.sockets(netlink, in: states) { [listeners] socket in
             isCounted(socket) && (path == nil || !socket.isLocal) && listeners.contains { $0.accepts(socket) }
         }
     }
 
-    private static func sockets(
-        _ netlink: NetlinkSocket, in states: [TCPSocket.State], where isWanted: @escaping (TCPSocket) -> Bool
+    static func sockets(
+        _ netlink: NetlinkSocket, in states: [TCPSocket.State], isUDP: Bool = false,
+        where isWanted: @escaping (TCPSocket) -> Bool
     ) throws(SwarmError) -> [TCPSocket] {
         var found: [TCPSocket] = []
         for family in [AF_INET, AF_INET6] {
             // `struct inet_diag_req_v2`, with an empty socket identifier of 48 bytes.
             var request: NetlinkPayload = NetlinkPayload()
-            for byte in [Int(family), Int(IPPROTO_TCP), 1 << (TCPSocket.infoAttribute - 1), 0] {
+            let extensions: Int = states == [.listen] || isUDP ? 0 : 1 << (TCPSocket.infoAttribute - 1)
+            for byte in [Int(family), Int(isUDP ? IPPROTO_UDP : IPPROTO_TCP), extensions, 0] {
                 request.append(UInt8(byte))
             }
             request.append(states.reduce(UInt32(0)) { $0 | 1 << UInt32($1.rawValue) })
@@ -78,7 +80,7 @@ package actor ConnectionCounter {
     }
 
     /// Empty if the process has exited.
-    private static func socketInodes(ofProcess pid: Int) -> [UInt32] {
+    static func socketInodes(ofProcess pid: Int) -> [UInt32] {
         guard let directory = unsafe opendir("/proc/\(pid)/fd") else { return [] }
         defer { unsafe closedir(directory) }
         var inodes: [UInt32] = []

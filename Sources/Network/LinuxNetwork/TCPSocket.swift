@@ -6,6 +6,8 @@ struct TCPSocket: Sendable, Equatable {
         case synReceived = 3
         case finWait1 = 4
         case timeWait = 6
+        /// Also a UDP socket without a peer.
+        case close = 7
         case closeWait = 8
         case lastAck = 9
         case listen = 10
@@ -38,6 +40,7 @@ struct TCPSocket: Sendable, Equatable {
     /// Bytes that the client has not acknowledged. A FIN counts as one.
     var sendQueue: UInt32 = 0
     var inode: UInt32 = 0
+    var isIPv6Only: Bool = false
     /// Nil for a half-open or closed connection.
     var activity: Activity?
     /// What is left of the socket's timer.
@@ -51,7 +54,7 @@ struct TCPSocket: Sendable, Equatable {
         guard let activity else { return state != .listen && state != .timeWait }
         let quiet: Duration = min(activity.sinceDataSent, activity.sinceDataReceived)
         switch state {
-        case .listen, .timeWait: return false
+        case .listen, .timeWait, .close: return false
         case .synReceived: return true
         // The task has closed its end, and its network must stay until the client has the rest.
         case .finWait1, .closing, .lastAck: return sendQueue > 1 || quiet < Self.idleAfter
@@ -89,6 +92,8 @@ struct TCPSocket: Sendable, Equatable {
 extension TCPSocket {
     /// `INET_DIAG_INFO`.
     static let infoAttribute: Int = 2
+    /// `INET_DIAG_SKV6ONLY`.
+    private static let ipv6OnlyAttribute: Int = 11
     private static let headerSize: Int = 72
     private static let mappedPrefix: [UInt8] = [UInt8](repeating: 0, count: 10) + [255, 255]
 
@@ -110,6 +115,7 @@ extension TCPSocket {
             sendQueue: number(message[...], at: 60), inode: number(message[...], at: 68),
             expiresIn: .milliseconds(number(message[...], at: 52)))
         let attributes = NetlinkAttribute.list(message.dropFirst(Self.headerSize))
+        isIPv6Only = attributes.first { $0.type == Self.ipv6OnlyAttribute }?.value.first == 1
         guard let info = attributes.first(where: { $0.type == Self.infoAttribute })?.value else { return }
         activity = Activity(
             sinceDataSent: .milliseconds(number(info, at: 44)), sinceDataReceived: .milliseconds(number(info, at: 52)),

@@ -14,6 +14,7 @@ enum DockerForm {
                 state: "completed", startedAt: service.updatedAt, completedAt: service.updatedAt,
                 message: "the job is scheduled")
         }
+        service.updateStatus = service.updateStatus?.withResolvedReason
         // Clients add to the labels that they read, and cannot add to none.
         service.spec.labels = service.spec.labels ?? [:]
         if let previous = service.previousSpec { service.previousSpec?.labels = previous.labels ?? [:] }
@@ -30,8 +31,10 @@ enum DockerForm {
     /// Docker has no field for a quarantine, so the error says why the running task does not serve.
     static func status(of task: SwarmTask) -> TaskStatus {
         var status: TaskStatus = task.status
-        if task.quarantine != nil, status.state == .running, status.err == nil { status.err = "quarantined" }
-        return status
+        if task.quarantine != nil, status.state == .running, status.err == nil {
+            status.setError("quarantined", .quarantined)
+        }
+        return status.withResolvedReason
     }
 
     /// The task as ``TaskWriter`` writes it.

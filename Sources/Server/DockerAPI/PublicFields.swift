@@ -27,8 +27,9 @@ enum PublicFields {
         (Service.self, "\(metadata) PreviousSpec Endpoint UpdateStatus ServiceStatus JobStatus"),
         (Endpoint.self, "Spec Ports VirtualIPs"),
         (EndpointVirtualIP.self, "NetworkID Addr"),
-        (UpdateStatus.self, "State StartedAt CompletedAt Message"),
-        (ServiceStatus.self, "RunningTasks DesiredTasks CompletedTasks"),
+        (UpdateStatus.self, "State StartedAt CompletedAt Message Reason"),
+        (ServiceStatus.self, "RunningTasks DesiredTasks CompletedTasks Verdict"),
+        (ServiceVerdict.self, "State Reason Message Remedy MissingPorts"),
         (JobStatus.self, "JobIteration LastExecution"),
 
         (
@@ -36,7 +37,7 @@ enum PublicFields {
             "\(metadata) Name Labels ServiceID Slot NodeID Status DesiredState NetworksAttachments GenericResources "
                 + "JobIteration"
         ),
-        (TaskStatus.self, "Timestamp State Message Err ContainerStatus PortStatus"),
+        (TaskStatus.self, "Timestamp State Message Err ContainerStatus PortStatus Reason"),
         (ContainerStatus.self, "ContainerID PID ExitCode"),
         (PortStatus.self, "Ports"),
         (NetworkAttachment.self, "Network Addresses Aliases"),

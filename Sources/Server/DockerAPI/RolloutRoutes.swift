@@ -80,27 +80,3 @@ struct RolloutRoutes: Sendable {
         throw SwarmError(.conflict, "service \(first.spec.name) changed during the request: check it and try again")
     }
 }
-
-/// Docker's client knows no canaries. These are the two places where it shows text from the daemon.
-enum CanaryNotice {
-    /// The warning for an update after which the service will wait for a promotion.
-    static func warning(for service: Service) -> String? {
-        guard service.stableSpec != nil, let canary = service.canary,
-            let step = service.spec.options.canarySteps.dropFirst(canary.step).first(where: { $0.hold == nil })
-        else { return nil }
-        return "service \(service.spec.name) has a canary that waits at \(step.share) for `swarmctl service promote` "
-            + "or `docker service update --label-add \(ServiceAction.label)=promote`"
-    }
-
-    /// A task as a progress display gets it, which is the only user of the filter `_up-to-date`.
-    ///
-    /// The client would report success once it sees enough running tasks. It shows a task's error beside its bar.
-    static func progressForm(of task: SwarmTask, in store: ObjectStore) -> SwarmTask {
-        guard task.desiredState <= .running, task.status.state == .running,
-            let status = store.services[task.serviceID ?? ""]?.updateStatus, status.describesCanary
-        else { return task }
-        var task: SwarmTask = task
-        (task.status.state, task.status.err) = (.starting, status.message)
-        return task
-    }
-}

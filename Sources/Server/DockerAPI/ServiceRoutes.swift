@@ -1,3 +1,4 @@
+import Diagnostics
 import EngineHTTP
 import LogGathering
 import NIOCore
@@ -84,7 +85,8 @@ extension EngineRoutes {
             let reason = "strconv.ParseBool: parsing \"\(text)\": invalid syntax"
             throw SwarmError(.invalidArgument, "invalid value for status: \(text): \(reason)")
         }
-        let listed = ListedServices(store: store, withStatus: request.flag("status"), redacts: !principal.seesValues)
+        let judge = request.flag("status") ? ServiceJudge(store, at: node.now()) : nil
+        let listed = ListedServices(store: store, judge: judge, redacts: !principal.seesValues)
         return try ListAnswer.response(ids, listed)
     }
 
@@ -111,7 +113,7 @@ extension EngineRoutes {
         let response = try await node.submit(
             .updateService(id: service.id, version: version, spec, options), as: request.principal)
         let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]
-        var warnings = updated.flatMap(CanaryNotice.warning).map { [$0] } ?? []
+        var warnings = updated?.promotionWarning.map { [$0] } ?? []
         if case .created(_, let others) = response { warnings += others }
         return try Self.json(["Warnings": .strings(warnings.isEmpty ? nil : warnings)] as JSONValue)
     }
@@ -126,12 +128,16 @@ extension EngineRoutes {
 
 private struct ListedServices: ListedObjects {
     let store: ObjectStore
-    let withStatus: Bool
+    /// Nil unless the status is wanted.
+    var judge: ServiceJudge?
     let redacts: Bool
 
-    func write(_ id: ObjectID, to json: OrderedJSON) throws {
+    mutating func write(_ id: ObjectID, to json: OrderedJSON) throws {
         guard var service = store.services[id].map({ DockerForm.of($0) }) else { return }
-        if withStatus { service.serviceStatus = store.status(of: service) }
+        if let verdict = judge?.verdict(of: service) {
+            service.serviceStatus = store.status(of: service)
+            service.serviceStatus?.verdict = verdict
+        }
         if redacts { service.redact() }
         try json.write(service)
     }

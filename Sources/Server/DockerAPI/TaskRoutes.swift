@@ -44,8 +44,8 @@ private struct ListedTasks: ListedObjects {
     mutating func write(_ id: ObjectID, to json: OrderedJSON) throws {
         var outcome = Result<Void, any Error>.success(())
         store.tasks.visit(id) { [store] task in
-            if isForProgress, task.isCanary == true {
-                outcome = Result { try writer.write(CanaryNotice.progressForm(of: task, in: store), to: &json.text) }
+            if isForProgress, let shown = ProgressForm.of(task, in: store) {
+                outcome = Result { try writer.write(shown, to: &json.text) }
             } else {
                 outcome = Result { try writer.write(task, to: &json.text) }
             }

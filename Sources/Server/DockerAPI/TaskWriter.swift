@@ -71,6 +71,7 @@ struct TaskWriter: Sendable {
             text.write(raw: try OrderedJSON.encode(ports))
         }
         text.write(ascii: "}")
+        if let reason = status.storedReason { text.member("Reason", reason.rawValue) }
         text.write(ascii: "}")
     }
 

@@ -96,7 +96,7 @@ package enum Daemon {
             clock: LoopClock(), storage: DiskLogStorage(), peers: peers,
             network: KernelContainerNetwork(kernel: network, resolvers: names, encryptor: encryptor), runtime: service,
             prober: SystemProber(runtime: service, sockets: prober), terminate: { DaemonProcess.exit(code: 1) },
-            encryptor: encryptor)
+            encryptor: encryptor, sockets: SocketReader(service))
         let node = await LocalNode(
             NodeContext(
                 configuration: completed, facts: MachineFacts.read(completed), ports: ports, logger: logger,

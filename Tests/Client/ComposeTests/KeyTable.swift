@@ -147,7 +147,7 @@ enum KeyTable {
         services.a.ports.0.published | 8080 | many
         services.a.ports.0.protocol | udp | [1]
         services.a.ports.0.name | web | [1]
-        !services.a.ports.0.host_ip | 0.0.0.0 | [1]
+        services.a.ports.0.host_ip | 127.0.0.1 | [1]
         !services.a.ports.0.app_protocol | http | [1]
         services.a.read_only | true | maybe
         services.a.secrets | [s] | 1
@@ -175,11 +175,11 @@ enum KeyTable {
         services.a.volumes.0.bind.propagation | rshared | [1]
         services.a.volumes.0.bind.create_host_path | true | maybe
         !services.a.volumes.0.bind.selinux | z | [1]
-        !services.a.volumes.0.bind.recursive | enabled | [1]
+        services.a.volumes.0.bind.recursive | disabled | [1]
         services.a.volumes.0.volume | {nocopy: true} | 1
         services.a.volumes.0.volume.nocopy | true | maybe
         services.a.volumes.0.volume.subpath | d | [1]
-        !services.a.volumes.0.volume.labels | {l: m} | 1
+        services.a.volumes.0.volume.labels | {l: m} | 1
         services.a.volumes.0.tmpfs | {} | 1
         services.a.volumes.0.tmpfs.size | 1000 | lots
         services.a.volumes.0.tmpfs.mode | 0700 | [1]
@@ -220,15 +220,15 @@ enum KeyTable {
         !services.a.ipc | host | [1]
         !services.a.links | [l] | 1
         !services.a.mac_address | 02:42:ac:11:65:43 | [1]
-        !services.a.network_mode | host | [1]
+        services.a.network_mode | host | [1]
         !services.a.pid | host | [1]
-        !services.a.privileged | true | maybe
-        !services.a.security_opt | [o] | 1
-        !services.a.shm_size | 1m | [1]
+        services.a.privileged | true | maybe
+        services.a.security_opt | [o] | 1
+        services.a.shm_size | 1m | [1]
         !services.a.userns_mode | host | [1]
         !services.a.volume_driver | d | [1]
         !services.a.volumes_from | [b] | 1
-        !services.a.cpu_quota | 5 | [1]
+        services.a.cpu_quota | 5 | [1]
         !services.a.cpu_shares | 5 | [1]
         !services.a.cpuset | "0" | [1]
         !services.a.memswap_limit | 1g | [1]
@@ -238,7 +238,7 @@ enum KeyTable {
         !services.a.cgroup | host | [1]
         !services.a.cpu_count | 1 | strict
         !services.a.cpu_percent | 1 | strict
-        !services.a.cpu_period | 1 | strict
+        services.a.cpu_period | 1 | strict
         !services.a.cpu_rt_period | 1 | strict
         !services.a.cpu_rt_runtime | 1 | strict
         !services.a.develop | {watch: []} | strict
@@ -249,7 +249,7 @@ enum KeyTable {
         !services.a.oom_kill_disable | true | maybe
         !services.a.post_start | [{command: x}] | strict
         !services.a.pre_start | [{command: x}] | strict
-        !services.a.pre_stop | [{command: x}] | strict
+        services.a.pre_stop | [{command: x}] | strict
         !services.a.provider | {type: x} | strict
         !services.a.pull_policy | always | [1]
         !services.a.pull_refresh_after | 1d | [1]

@@ -109,7 +109,9 @@ import Testing
     private static let ignoredLater = [
         "credential_spec": "it is for Windows containers", "isolation": "it is for Windows containers",
         "networks.NAME.driver_opts": "attachments have no options",
-        "ports[].host_ip": "a service's port is open on all of a node's addresses",
+        "privileged": "it grants privileges; use x-swarmd: {container: {privileged: true}}",
+        "network_mode": "all but `none`; name a network in networks instead",
+        "security_opt": "all but `no-new-privileges`; the task has the default seccomp and AppArmor profiles",
         "volumes[].consistency": "it is for Docker Desktop", "volumes[].image": "image mounts are not supported",
         "ipam.options": "the address allocator has no options",
         "ipam.config[].aux_addresses": "use ip_range to keep addresses free",

@@ -67,7 +67,7 @@ import Testing
         edge.site("blog_web", ["blog.example.com"])
         edge.site("shop_a", ["a.example.com"], ["http.routers.web].rule": "x"])
         edge.site("shop_b", ["b.example.com"], network: "other")
-        edge.site("shop_c", ["c.example.com"], ["http.routers.web.entrypoints": "websecure"])
+        edge.site("shop_c", ["c.example.com"], ["http.routers.web.entrypoints": "secure"])
         edge.site("shop_d", ["d.example.com"], ["http.routers.web.middlewares": "missing"])
         edge.site("shop_e", [], ["http.routers.web.rule": "Host('e.example.com')"])
         let rows = EdgeListing.report(edge.state, for: TestEdge.team("shop"), at: edge.now).hosts

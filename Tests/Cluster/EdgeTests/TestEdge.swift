@@ -12,14 +12,16 @@ struct TestEdge {
     private var store = ObjectStore()
     private var cached = EdgeState()
 
-    init() throws {
+    init(variables: [String] = []) throws {
         put(.network(Network(id: "net", spec: NetworkSpec(name: "edge"))))
         var spec = ServiceSpec(
             name: "edge", endpointSpec: EndpointSpec(ports: [.init(targetPort: 80, publishedPort: 80)]))
         spec.taskTemplate.containerSpec = ContainerSpec(image: "traefik")
-        spec.taskTemplate.containerSpec?.env = [
-            EdgeService.passwordVariable + "=x", "TRAEFIK_ENTRYPOINTS_HTTPS_ADDRESS=:443",
-        ]
+        spec.taskTemplate.containerSpec?.env =
+            [
+                EdgeService.passwordVariable + "=x", "TRAEFIK_ENTRYPOINTS_HTTPS_ADDRESS=:443",
+                "TRAEFIK_ENTRYPOINTS_HTTP_ADDRESS=:80",
+            ] + variables
         spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "net")]
         put(.service(Service(id: "edge", spec: spec)))
         var task = SwarmTask(id: "task")

@@ -13,13 +13,15 @@ package struct EdgeSettingsRequest: Sendable, Codable, Equatable {
     package var skipsDNSCheck: Bool?
     /// lego's variables. They replace all earlier ones.
     package var environment: [String: String]?
+    /// Whether routers that name the entry point `http` are served there, and not redirected.
+    package var servesPlainHTTP: Bool?
 
     package init() {}
 
     enum CodingKeys: String, CodingKey {
         case directory = "Directory", email = "Email", caCertificates = "CACertificates", challenge = "Challenge"
         case dnsProvider = "DNSProvider", dnsResolvers = "DNSResolvers", skipsDNSCheck = "SkipDNSCheck"
-        case environment = "Env"
+        case environment = "Env", servesPlainHTTP = "PlainHTTP"
     }
 }
 

@@ -13,6 +13,10 @@ package enum EdgeService {
     package static let providerPort: UInt16 = 8083
     package static let certificatesPath: String = "/certificates"
     package static let passwordVariable: String = "TRAEFIK_PROVIDERS_SWARM_PASSWORD"
+    /// The proxies whose `X-Forwarded-*` headers Traefik keeps, on port 80 and on port 443.
+    package static let trustVariables: [String] = ["HTTP", "HTTPS"].map {
+        "TRAEFIK_ENTRYPOINTS_\($0)_FORWARDEDHEADERS_TRUSTEDIPS"
+    }
     /// Of the redirection to HTTPS. Challenges have a higher one.
     package static let redirectPriority: Int = 1_000_000
 

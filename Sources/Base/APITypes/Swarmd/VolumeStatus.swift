@@ -48,6 +48,7 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         package var isRunning: Bool = false
         /// The error of its newest task, unless one runs.
         package var error: String?
+        package var reason: StatusReason?
 
         package init(service: String, serviceID: ObjectID, slot: Int? = nil) {
             (self.service, self.serviceID, self.slot) = (service, serviceID, slot)
@@ -58,7 +59,7 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
 
         enum CodingKeys: String, CodingKey {
             case service = "Service", serviceID = "ServiceID", slot = "Slot", isReadOnly = "ReadOnly"
-            case follows = "Follows", isWanted = "Wanted", isRunning = "Running", error = "Error"
+            case follows = "Follows", isWanted = "Wanted", isRunning = "Running", error = "Error", reason = "Reason"
         }
     }
 

@@ -13,6 +13,8 @@ package struct Explanation: Sendable, Equatable, Codable {
     package var name: String
     package var status: Status
     package var summary: String
+    /// The state of a service's verdict.
+    package var verdict: String?
     /// The most severe first.
     package var findings: [Finding]
 
@@ -38,6 +40,7 @@ package struct Explanation: Sendable, Equatable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case kind = "Kind", id = "ID", name = "Name", status = "Status", summary = "Summary", findings = "Findings"
+        case verdict = "Verdict"
     }
 }
 
@@ -63,6 +66,8 @@ extension Explanation {
         package var output: Output?
         /// In a stack's explanation, the name of the service that the finding is about.
         package var service: String?
+        /// The node that the tasks wait for.
+        package var nodeID: String?
 
         package init(_ severity: Severity, topic: String, reason: String, _ message: String) {
             (self.severity, self.topic, self.reason, self.message) = (severity, topic, reason, message)
@@ -71,7 +76,7 @@ extension Explanation {
         enum CodingKeys: String, CodingKey {
             case severity = "Severity", topic = "Topic", reason = "Reason", message = "Message", details = "Details"
             case remedies = "Remedies", until = "Until", taskCount = "TaskCount", tasks = "Tasks"
-            case nodeGroups = "NodeGroups", exit = "Exit", output = "Output", service = "Service"
+            case nodeGroups = "NodeGroups", exit = "Exit", output = "Output", service = "Service", nodeID = "NodeID"
         }
     }
 

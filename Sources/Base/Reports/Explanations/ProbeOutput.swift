@@ -21,6 +21,12 @@ package enum ProbeOutput {
         return String(decoding: bytes, as: UTF8.self)
     }
 
+    /// The start of the health check's output, as the error of a task that has failed it quotes it.
+    package static func quoted(in error: String) -> String? {
+        let output: Substring = error.drop { $0 != ")" }.dropFirst(3).dropLast(unhealthySuffix.count + 2)
+        return output.isEmpty ? nil : String(output)
+    }
+
     private static func endOfNumber(in bytes: [UInt8], from start: Int) -> Int {
         bytes[start...].firstIndex { !"-0123456789".utf8.contains($0) } ?? bytes.count
     }

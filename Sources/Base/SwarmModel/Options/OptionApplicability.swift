@@ -12,6 +12,7 @@ enum OptionApplicability {
                     + "traffic. Remove the labels")
         }
         problems += AutoscaleRules.problems(of: spec)
+        problems += PortAddress.problems(of: spec)
         problems += PersistOption.problems(of: spec)
         problems += VolumeBackupSettings.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
@@ -31,7 +32,8 @@ enum OptionApplicability {
     }
 
     private static func needsBalancer(_ row: OptionRow) -> Bool {
-        ["canary.", "lb.", "publish.", "fault.reset", "fault.drop"].contains { row.key.hasPrefix($0) }
+        row.label != PortAddress.label
+            && ["canary.", "lb.", "publish.", "fault.reset", "fault.drop"].contains { row.key.hasPrefix($0) }
     }
 
     private static func obstacleToBalancing(_ spec: ServiceSpec) -> (reason: String, remedy: String)? {

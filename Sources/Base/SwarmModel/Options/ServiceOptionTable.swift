@@ -45,6 +45,10 @@ package struct ServiceOptionTable: Sendable {
         "ready.failures", .number(1...100), default: 2, since: .balancing, scope: .version,
         help: "Failed probes in a row that take a task out of traffic")
 
+    package let readyIgnorePorts = ServiceOption<[TaskPort]>(
+        "ready.ignore-ports", .list("ports such as 443 or 53/udp", maximum: 64), default: [], since: .reachability,
+        scope: .policy, help: "Do not check that tasks listen on these target ports")
+
     package let healthHTTP = ServiceOption<HTTPProbeTarget?>(
         "health.http", .optional(.text("port/path", "PORT/PATH, such as 8080/health")), default: nil,
         since: .healthProbes, scope: .version, replacesTasks: true,
@@ -58,6 +62,10 @@ package struct ServiceOptionTable: Sendable {
         "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
         scope: .policy,
         help: "An update without progress for this long takes its failure action")
+
+    package let updateRequireListening = ServiceOption(
+        "update.require-listening", .bool, default: true, since: .reachability, scope: .policy,
+        help: "An update waits until its tasks listen on the published and routed ports on which the old ones do")
 
     package let canarySteps = ServiceOption<[CanaryStep]>(
         "canary.steps", .canarySteps, default: [], since: .balancing, scope: .policy,
@@ -80,6 +88,11 @@ package struct ServiceOptionTable: Sendable {
         "publish.address", .list("addresses or subnets", maximum: 64), default: [], since: .balancing,
         scope: .protection("its ports are published on all addresses of the nodes"),
         help: "Publish ports only on the nodes' addresses that are, or lie in, one of these")
+
+    package let portAddresses = ServiceOption<[PortAddress]>(
+        "publish.address-by-port", .list("items such as 127.0.0.1:5432 or [::1]:53/udp", maximum: 256), default: [],
+        since: .reachability, scope: .protection("those ports are published like its other ones"),
+        help: "Publish each of these ports only on its own addresses")
 
     package let publishFrom = ServiceOption<[IPSubnet]>(
         "publish.from", .list("addresses or subnets", maximum: 1024), default: [], since: .balancing,

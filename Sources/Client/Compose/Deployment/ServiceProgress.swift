@@ -26,6 +26,8 @@ package struct ServiceProgress: Sendable, Equatable {
     package var youngest: Timestamp?
     /// The update's message while a canary's steps run.
     package var canary: String?
+    package var updateReason: StatusReason?
+    package var verdict: ServiceVerdict?
     /// Whether the canary waits at a manual step. The service serves, and a deployment does not wait any longer.
     package var isHeld = false
 
@@ -46,6 +48,7 @@ package struct ServiceProgress: Sendable, Equatable {
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
         complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.errorCause
         isJob = service.spec.isJob
+        (updateReason, verdict) = (service.updateStatus?.reason, isJob ? nil : service.serviceStatus?.verdict)
         guard !service.spec.isScheduledJob else {
             // A deployment neither runs such a job nor waits for it.
             (isScheduled, isSettled, isCompleted, complaint) = (true, true, true, nil)
@@ -68,8 +71,9 @@ package struct ServiceProgress: Sendable, Equatable {
         let state = service.updateStatus?.state ?? ""
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.
-        let reasons = [service.updateStatus?.message, Self.youngest(inTrouble)?.status.errorCause].compactMap { $0 }
-        let why = reasons.filter { !$0.isEmpty && $0 != "rollback completed" }.map { ": \($0)" }.joined()
+        let message = state == "rollback_completed" && updateReason == nil ? nil : service.updateStatus?.message
+        let reasons = [message, Self.youngest(inTrouble)?.status.errorCause].compactMap { $0 }
+        let why = reasons.filter { !$0.isEmpty }.map { ": \($0)" }.joined()
         switch state {
         case "paused": failure = "its update is paused\(why)"
         case "rollback_paused": failure = "its update is being rolled back, which is paused\(why)"

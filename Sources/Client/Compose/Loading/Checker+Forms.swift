@@ -167,7 +167,7 @@ extension Checker {
             let place = path.item(index)
             if item.entries != nil {
                 guard let port = check(item, .object(FormShapes.port), place) else { continue }
-                result.append(longPort(port, place))
+                result.append(port)
             } else if let item = check(item, .anything, place) {
                 if let text = item.text, item.bool == nil {
                     result += shortPorts(text, item, place)
@@ -204,13 +204,8 @@ extension Checker {
                     ? "Does not match format 'ports'" : "is not a port such as 8080:80, 8000-8002:80-82/udp: \(text)")
             return []
         }
-        if !notation.address.isEmpty {
-            findings.warn(
-                at: item.position, path: isDocker ? "" : "\(path)",
-                isDocker
-                    ? "ignoring IP-address (\(text)) service will listen on '0.0.0.0'"
-                    : "the address \(notation.address) has no meaning in a swarm: a service's port is open on all of a "
-                        + "node's addresses")
+        if isDocker, !notation.address.isEmpty {
+            findings.warn(at: item.position, path: "", "ignoring IP-address (\(text)) service will listen on '0.0.0.0'")
         }
         return notation.ports.map { port in
             var entries = [
@@ -218,17 +213,11 @@ extension Checker {
             ]
             if port.published != 0 { entries.append(entry("published", .integer(Int128(port.published)), item)) }
             entries.append(entry("protocol", .string(notation.proto), item))
+            if !isDocker, !notation.address.isEmpty {
+                entries.append(entry("host_ip", .string(notation.address), item))
+            }
             return Value(.map(entries), at: item.position)
         }
-    }
-
-    private mutating func longPort(_ port: Value, _ path: Path) -> Value {
-        if let address = port["host_ip"]?.string, !address.isEmpty, let value = port["host_ip"] {
-            warn(
-                value, path.key("host_ip"),
-                "has no meaning in a swarm: a service's port is open on all of a node's addresses")
-        }
-        return port
     }
 
     mutating func mounts(_ value: Value, _ path: Path) -> Value? {

@@ -23,15 +23,13 @@ enum FormShapes {
             Row(
                 key: "selinux", shape: .string, docker: .dropped,
                 meaningless: "label the directory on the node instead"),
-            Row(key: "recursive", shape: .string, docker: .dropped, meaningless: "a bind mount is recursive"),
+            Row(key: "recursive", shape: .string, docker: .dropped),
         ], isOpenInDocker: true)
 
     private static let volume = ObjectShape(
         [
             .key("nocopy", .boolean), .key("subpath", .string),
-            Row(
-                key: "labels", shape: .keyValues(nullIsKept: false), docker: .dropped,
-                meaningless: "label the volume at the top level"),
+            Row(key: "labels", shape: .keyValues(nullIsKept: false), docker: .dropped),
         ], isOpenInDocker: true)
 
     private static let tmpfs = ObjectShape(

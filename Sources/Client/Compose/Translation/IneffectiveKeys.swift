@@ -61,8 +61,10 @@ struct IneffectiveKeys {
             add(service.keyPosition("platform"), "\(path).platform", "the variant is ignored when a node is chosen")
         }
         if service["devices"]?.list?.contains(where: { $0.cdiName == nil }) == true {
-            let remedy = "use x-swarmd: {container: {devices: [...]}}"
-            add(service.keyPosition("devices"), "\(path).devices", "a path has no meaning in a swarm: \(remedy)")
+            note(service, path, "devices", "a path grants privileges, so use x-swarmd: {container: {devices: [...]}}")
+        }
+        if service["privileged"]?.bool == true {
+            note(service, path, "privileged", "it grants privileges, so use x-swarmd: {container: {privileged: true}}")
         }
         if let health = service["healthcheck"] { healthcheck(health, "\(path).healthcheck") }
         if let rollback = service["deploy"]?["rollback_config"], rollback["failure_action"]?.string == "rollback" {

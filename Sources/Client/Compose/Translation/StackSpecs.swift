@@ -30,6 +30,9 @@ package struct StackService: Sendable, Equatable {
     package var key: String
     package var spec: ServiceSpec
     package var dependencies: [Dependency]
+    var added: [AddedSetting] = []
+    /// Nil if nothing is added.
+    var specWithoutAdded: ServiceSpec?
 
     /// What must be so of another service before this one starts.
     package struct Dependency: Sendable, Hashable, Codable {

@@ -22,7 +22,13 @@ extension Translation {
                 at: count.position, path: "services.\(key).deploy.replicas",
                 "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
         }
-        return StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
+        var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
+        guard !isDocker else { return service }
+        let keys = AddedKeys(entry, spec)
+        findings.add(keys.warnings)
+        (service.added, service.specWithoutAdded) = (keys.settings, keys.settings.isEmpty ? nil : spec)
+        for setting in keys.settings { setting.apply(to: &service.spec) }
+        return service
     }
 
     private func dependencies(_ value: Value?) -> [StackService.Dependency] {
@@ -102,6 +108,15 @@ extension Translation {
                 targetPort: port["target"]?.integer.flatMap { UInt32(exactly: $0) },
                 publishedPort: port["published"]?.integer.flatMap { $0 == 0 ? nil : UInt32(exactly: $0) },
                 publishMode: port["mode"]?.string?.lowercased())
+        }
+        // One port may be listed for each of several addresses.
+        if value["ports"]?.list?.contains(where: { $0["host_ip"] != nil }) == true {
+            var seen: Set<PortConfig> = []
+            ports.removeAll { port in
+                var plain = PortConfig(proto: port.effectiveProtocol, targetPort: port.targetPort)
+                (plain.publishedPort, plain.publishMode) = (port.publishedPort, port.isHostMode ? "host" : nil)
+                return port.publishedPort != nil && !seen.insert(plain).inserted
+            }
         }
         // Stable: ports without a published one keep the file's order.
         ports = ports.enumerated().sorted {

@@ -15,6 +15,7 @@ package struct ExplanationText {
     package var text: String {
         let id = explanation.kind == .task ? " (\(explanation.id))" : ""
         var lines = ["\(explanation.kind.rawValue) \(explanation.name)\(id): \(explanation.summary)"]
+        if let verdict = explanation.verdict { lines.append("Verdict: \(verdict)") }
         for finding in explanation.findings {
             let label = finding.severity == .problem ? "PROBLEM" : finding.severity.rawValue
             let message: String = (finding.service.map { $0 + ": " } ?? "") + finding.message

@@ -9,8 +9,9 @@ package enum ServiceListing {
             columns: [
                 Column("ID", "ID"), Column("Name", "NAME"), Column("Mode", "MODE"),
                 Column("Replicas", "REPLICAS"),
-                Column("Image", "IMAGE"), Column("Ports", "PORTS"),
+                Column("Image", "IMAGE"), Column("Ports", "PORTS"), Column("Verdict", "VERDICT"),
             ], shown: ["ID", "Name", "Mode", "Replicas", "Image", "Ports"])
+        if services.contains(where: { $0.serviceStatus?.verdict != nil }) { listing.shown.append("Verdict") }
         let sorted = services.sorted { NaturalOrder.precedes($0.spec.name, $1.spec.name) }
         listing.rows = sorted.map { service in
             [
@@ -18,7 +19,8 @@ package enum ServiceListing {
                 "Mode": .string(service.spec.isExternal ? "external" : mode(service.spec.mode)),
                 "Replicas": .string(replicas(service)),
                 "Image": .string(image(service.spec.taskTemplate.containerSpec?.image ?? "")),
-                "Ports": .string(ports(service.endpoint.ports ?? [])),
+                "Ports": .string(ports(service.endpoint.ports ?? [], at: service.spec.options.portAddresses)),
+                "Verdict": .string(service.serviceStatus?.verdict?.state.rawValue ?? ""),
             ]
         }
         return listing
@@ -57,11 +59,12 @@ package enum ServiceListing {
     }
 
     /// Ingress ports, neighbours merged: `*:8080-8081->80-81/tcp`.
-    package static func ports(_ ports: [PortConfig]) -> String {
+    package static func ports(_ ports: [PortConfig], at addresses: [PortAddress] = []) -> String {
         struct Run {
             var published: ClosedRange<UInt32>
             var target: ClosedRange<UInt32>
             var proto: String
+            var host: String
         }
         let sorted = ports.filter { !$0.isHostMode }.sorted {
             ($0.effectiveProtocol, $0.publishedPort ?? 0) < ($1.effectiveProtocol, $1.publishedPort ?? 0)
@@ -69,7 +72,8 @@ package enum ServiceListing {
         var runs: [Run] = []
         for port in sorted {
             let (published, target) = (port.publishedPort ?? 0, port.targetPort ?? 0)
-            if let last = runs.last, last.proto == port.effectiveProtocol,
+            let host: String = addresses.first { $0.applies(to: port) }?.host ?? "*"
+            if let last = runs.last, last.host == host, last.proto == port.effectiveProtocol,
                 published == last.published.upperBound + 1,
                 target == last.target.upperBound + 1
             {
@@ -79,12 +83,12 @@ package enum ServiceListing {
                 runs.append(
                     Run(
                         published: published...published, target: target...target,
-                        proto: port.effectiveProtocol))
+                        proto: port.effectiveProtocol, host: host))
             }
         }
         func text(_ range: ClosedRange<UInt32>) -> String {
             range.count == 1 ? "\(range.lowerBound)" : "\(range.lowerBound)-\(range.upperBound)"
         }
-        return runs.map { "*:\(text($0.published))->\(text($0.target))/\($0.proto)" }.joined(separator: ", ")
+        return runs.map { "\($0.host):\(text($0.published))->\(text($0.target))/\($0.proto)" }.joined(separator: ", ")
     }
 }

@@ -12,6 +12,9 @@ package struct TaskListing: Sendable {
     package var nodeNames: [String: String]
     package var truncates: Bool
     package var now: Timestamp
+    /// By service. They are shown beside the newest task of each slot.
+    package var verdicts: [String: ServiceVerdict] = [:]
+    package var portAddresses: [String: [PortAddress]] = [:]
 
     package init(
         serviceNames: [String: String], nodeNames: [String: String], truncates: Bool, now: Timestamp
@@ -35,19 +38,22 @@ package struct TaskListing: Sendable {
             columns: [
                 Column("ID", "ID"), Column("Name", "NAME"), Column("Image", "IMAGE"), Column("Node", "NODE"),
                 Column("DesiredState", "DESIRED STATE"), Column("CurrentState", "CURRENT STATE"),
-                Column("Error", "ERROR"), Column("Ports", "PORTS"),
+                Column("Error", "ERROR"), Column("Ports", "PORTS"), Column("Verdict", "VERDICT"),
             ], shown: ["ID", "Name", "Image", "Node", "DesiredState", "CurrentState", "Error", "Ports"],
             quietKey: "FullID", inner: ["FullID"])
         let named = tasks.map { (task: $0, name: name($0)) }.sorted { left, right in
             if left.name != right.name { return NaturalOrder.precedes(left.name, right.name) }
             return (left.task.createdAt, left.task.id) > (right.task.createdAt, right.task.id)
         }
+        if !verdicts.isEmpty { listing.shown.append("Verdict") }
         var previous = ""
         for (task, name) in named {
             // Older tasks of the same slot hang under the newest.
             let isOlder = indents && name == previous
+            var cells = row(task, isOlder ? " \\_ \(name)" : name)
+            cells["Verdict"] = .string(name == previous ? "" : verdicts[task.serviceID ?? ""]?.state.rawValue ?? "")
             previous = name
-            listing.rows.append(row(task, isOlder ? " \\_ \(name)" : name))
+            listing.rows.append(cells)
         }
         return listing
     }
@@ -62,7 +68,7 @@ package struct TaskListing: Sendable {
             "Node": .string(nodeNames[task.nodeID ?? ""] ?? task.nodeID ?? ""),
             "DesiredState": .string(Self.capitalized(task.desiredState.name)),
             "CurrentState": .string("\(Self.capitalized(task.status.state.name)) \(age) ago"),
-            "Error": .string(error(task.status)), "Ports": .string(Self.ports(task)),
+            "Error": .string(error(task.status)), "Ports": .string(ports(task)),
         ]
     }
 
@@ -73,9 +79,10 @@ package struct TaskListing: Sendable {
     }
 
     /// Host-mode ports: `*:8080->80/tcp`.
-    private static func ports(_ task: SwarmTask) -> String {
-        let texts = (task.status.portStatus.ports ?? []).map {
-            "*:\($0.publishedPort ?? 0)->\($0.targetPort ?? 0)/\($0.effectiveProtocol)"
+    private func ports(_ task: SwarmTask) -> String {
+        let texts = (task.status.portStatus.ports ?? []).map { port in
+            (portAddresses[task.serviceID ?? ""]?.first { $0.applies(to: port) }?.host ?? "*")
+                + ":\(port.publishedPort ?? 0)->\(port.targetPort ?? 0)/\(port.effectiveProtocol)"
         }
         return texts.reduce(into: [String]()) { if !$0.contains($1) { $0.append($1) } }.joined(separator: ",")
     }

@@ -71,7 +71,7 @@ package struct Convergence: Sendable {
             startState = status?.state
         }
         if let status, status.describesCanary, let message = status.message {
-            if WaitJudge.isQuarantinedCanary(message) { return ([], .failed(message)) }
+            if status.reason == .canaryQuarantined { return ([], .failed(message)) }
             (sawCanary, startState) = (true, status.state)
             return status.awaitsPromotion ? ([], .held(message)) : ([ProgressLine("overall", message)], .waiting)
         }
@@ -121,11 +121,11 @@ package struct Convergence: Sendable {
     /// Why an update has ended without the new version: a missed deadline or an aborted canary.
     private func unfinishedUpdate(_ status: UpdateStatus) -> String? {
         let message = status.message ?? ""
-        if message.hasPrefix(UpdateStatus.rollbackCausePrefix) {
-            return "service update rolled back: \(message.dropFirst(UpdateStatus.rollbackCausePrefix.count))"
+        if status.reason == .rolledBack {
+            return "service update rolled back: \(message.trimmingPrefix(UpdateStatus.rollbackCausePrefix))"
         }
         if status.state == "rollback_completed", sawCanary { return "service update rolled back on request" }
-        return status.state == "completed" && message.hasPrefix("update completed: ") ? "service \(message)" : nil
+        return status.state == "completed" && !status.hasSucceeded ? "service \(message)" : nil
     }
 
     private mutating func verify(
@@ -171,7 +171,7 @@ package struct Convergence: Sendable {
         let failed = ended.filter { attempt in
             // One that its node no longer suits has not failed.
             (attempt.task.status.state == .failed || attempt.task.status.state == .rejected)
-                && attempt.task.status.err != SwarmTask.unfitError
+                && !attempt.task.status.isNodeUnsuitable
         }
         func outcome(_ task: SwarmTask, _ why: String) -> ConvergenceOutcome {
             .failed(
@@ -235,7 +235,7 @@ package struct Convergence: Sendable {
             guard node.status.state != "down", let tasks = byNode[node.id] else { return false }
             // A drained node's task is to stop; an active node's that has failed is still missing.
             let last: TaskStatus? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }?.status
-            let hasLeft: Bool = last?.state == .shutdown || last?.err == SwarmTask.unfitError
+            let hasLeft: Bool = last?.state == .shutdown || last?.isNodeUnsuitable == true
             return node.spec.availability == "active" && !hasLeft || tasks.contains { $0.desiredState <= .running }
         }
         return eligible.sorted { $0.id < $1.id }.map { node in

@@ -30,17 +30,29 @@ enum ConvergenceWait {
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(service: serviceID)
+        var verdicts = VerdictWait()
         let subjects: [WaitSubject] = [.service(serviceID)]
         Interrupt.watch()
         defer { Interrupt.ignore() }
         console.flush()
         while true {
             let pacer: PollPacer = PollPacer()
-            let seen: ServiceObservation = try await observe(serviceID, name: name, client)
+            let seen: ServiceObservation = try await Outage.outlast(console) {
+                try await observe(serviceID, name: name, client)
+            }
             let (service, tasks) = (seen.service, seen.tasks)
             guard !service.spec.isExternal else { return }
-            let (lines, outcome) = convergence.observe(
+            var (lines, outcome) = convergence.observe(
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
+            let verdict = outcome == .converged ? try await verdict(of: service, invocation) : nil
+            if let verdict {
+                if verdicts.isPending([verdict], at: StackClock.now) { outcome = .waiting }
+                if outcome == .waiting || verdict.concernsClients && ![.healthy, .running].contains(verdict.state) {
+                    let detail: String = outcome == .waiting ? verdict.message.map { ": " + $0 } ?? "" : ""
+                    lines.removeAll { $0.key == "verify" }
+                    lines.append(ProgressLine("verify", "verify: Service is \(verdict.state.rawValue)\(detail)"))
+                }
+            }
             if !quiet {
                 await pulls.refresh(invocation, isDone: outcome != .waiting)
                 console.write(display.show(lines + pulls.lines + watch.volumeProgress.lines(for: console)))
@@ -54,7 +66,11 @@ enum ConvergenceWait {
                     console.complain(await watch.failure(warning, about: subjects).message)
                 }
                 if !service.spec.isJob { try checkReadiness(of: tasks, name: name, console) }
-                return
+                guard let verdict, verdict.concernsClients,
+                    let text = verdict.sentence(about: "service \(service.spec.name)")
+                else { return }
+                guard verdict.failsDeployment(of: service.spec) else { return console.complain("Warning: " + text) }
+                throw CommandFailure(text)
             case .held(let message):
                 return console.print("The update of \(name) is not finished: \(message)")
             case .failed(let message): throw await watch.failure(message.printable, about: subjects)
@@ -84,15 +100,23 @@ enum ConvergenceWait {
         }
     }
 
+    /// Nil for a job, and from a daemon that gives none.
+    private static func verdict(of service: Service, _ invocation: Invocation) async throws -> ServiceVerdict? {
+        guard !service.spec.isJob else { return nil }
+        return try await Outage.outlast(invocation.console) {
+            try await invocation.client.services(filters: [(key: "id", value: service.id)], status: true)
+        }.first?.serviceStatus?.verdict
+    }
+
     /// A changed probe replaces no task, so the service converges even if its tasks now fail the probe.
     /// It also does with quarantined tasks.
     private static func checkReadiness(of tasks: [SwarmTask], name: String, _ console: Console) throws {
         let running = tasks.filter { $0.desiredState == .running && $0.status.state == .running }
-        let reasons = running.compactMap(\.status.err).filter { $0.hasPrefix("not ready") || $0 == "quarantined" }
-        guard let reason = reasons.first else { return }
+        let reasons = running.map(\.status).filter { [.notReady, .quarantined].contains($0.reason) }
+        guard let first = reasons.first, let reason = first.err else { return }
         let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason.printable)"
         guard reasons.count == running.count else { return console.complain("Warning: " + text) }
-        guard reason != "quarantined" else { throw CommandFailure(text + "\nRelease them, or scale the service up.") }
+        if first.reason == .quarantined { throw CommandFailure(text + "\nRelease them, or scale the service up.") }
         throw CommandFailure(text + "\nCorrect the probe, or undo the update with `swarmctl service rollback \(name)`.")
     }
 }

@@ -9,8 +9,6 @@ struct StackDeployment {
     static let requestsMax = 8
     /// How often services are looked at.
     static let pollMilliseconds: Int64 = 200
-    /// How long a deployment that is under way bears with a swarm that does not answer.
-    static let outageSecondsMax: Int64 = 60
     static let timeoutStandard = "10m"
     /// As Docker's client: how long tasks must stay as they are where the file says nothing.
     static let monitorNanoseconds: Int64 = 5_000_000_000
@@ -33,6 +31,8 @@ struct StackDeployment {
     private var configIDs: [String: ObjectID]
     private var display: ProgressDisplay
     private var deadline: Instant?
+    /// By the services' keys, once their tasks run.
+    private var verdicts: [String: ServiceVerdict] = [:]
 
     init(_ intent: StackIntent, _ invocation: Invocation) throws {
         (self.intent, self.invocation) = (intent, invocation)
@@ -69,6 +69,7 @@ struct StackDeployment {
             throw CommandFailure(account.words(stack, error.description), status: 1)
         }
         try await StackCleanup.run(stack, client)
+        if waits { try await StackAddresses.report(on: intent.specs, verdicts, invocation) }
     }
 
     // MARK: Networks, secrets and configs
@@ -136,6 +137,7 @@ struct StackDeployment {
     private mutating func rollOut() async throws {
         var rollout = StackRollout(intent.specs, intent.plan, over: intent.snapshot.state, awaitsAll: waits)
         var stableUntil: Instant?
+        var verdictWait = VerdictWait()
         var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(stack: stack)
@@ -149,7 +151,9 @@ struct StackDeployment {
             }
             if rollout.isApplied && (!waits || rollout.hasFailed) { break }
             let pacer = PollPacer()
-            let services = try await observe()
+            let services = try await Outage.outlast(invocation.console, until: deadline) { [stack, client] in
+                try await StackObservation.observe(stack, client)
+            }
             rollout.receive(.observed(keyed(services)))
             await pulls.refresh(invocation, isDone: rollout.isSettled)
             show(rollout, services, pulls.lines + watch.volumeProgress.lines(for: invocation.console))
@@ -164,7 +168,11 @@ struct StackDeployment {
             if rollout.isSettled {
                 let until = stableUntil ?? now + stay(rollout)
                 stableUntil = rollout.isStable ? until : nil
-                if rollout.isStable && now >= until { break }
+                if rollout.isStable && now >= until {
+                    verdicts = keyed(services).compactMapValues(\.verdict)
+                    // The tasks run, so a port that is still closed at the timeout is only a warning.
+                    if !verdictWait.isPending(Array(verdicts.values), at: now) || now > deadline ?? now { break }
+                }
             }
             if Interrupt.happened {
                 guard rollout.waiting.isEmpty else {
@@ -199,31 +207,17 @@ struct StackDeployment {
             about: rollout.failures.map { .service("\(stack)_\($0.key)") }, status: StackStatus.unsettled)
     }
 
-    /// Looks at the stack, and goes on looking while managers elect a leader or the daemon is started again.
-    private func observe() async throws -> [String: ServiceProgress] {
-        let end = StackClock.now + .seconds(Self.outageSecondsMax)
-        while true {
-            do {
-                return try await StackObservation.observe(stack, client)
-            } catch let error as SwarmError {
-                let now = StackClock.now
-                guard error.code == .unavailable, now < min(end, deadline ?? end), !Interrupt.happened else {
-                    throw error
-                }
-                try await Task.sleep(for: .milliseconds(Self.pollMilliseconds))
-            }
-        }
-    }
-
     /// How long tasks that run must still do so before they count.
     private func stay(_ rollout: StackRollout) -> Duration {
         let standard = Duration.nanoseconds(Self.monitorNanoseconds)
         let created = Duration.nanoseconds(
             intent.plan.monitorNanoseconds(standard: Self.monitorNanoseconds))
         guard let youngest = rollout.youngest else { return created }
+        // Changed labels replace no task, and the nodes need a moment to look at a new port.
+        let labels: Duration = intent.plan.touchedServices.isEmpty ? .zero : .seconds(1)
         // Clocks may differ: a task is taken for no younger than just begun, so that this stays within its bound.
         let age = max(.zero, Timestamp(nanoseconds: WallClock.nanoseconds) - youngest)
-        return max(created, standard - min(age, standard))
+        return max(created, labels, standard - min(age, standard))
     }
 
     private func unfinished(_ reason: String, _ rollout: StackRollout) -> String {
@@ -251,7 +245,12 @@ struct StackDeployment {
                 continue
             }
             guard rollout.isOpen(service.key), stage == .rolling || stage == .settled else { continue }
-            let note: String = progress.isInPlace || progress.canary != nil ? "" : progress.complaint ?? ""
+            var note: String = progress.isInPlace || progress.canary != nil ? "" : progress.complaint ?? ""
+            if note.isEmpty, let verdict = progress.verdict, verdict.concernsClients,
+                verdict.state != .starting || verdict.reason != .notListening
+            {
+                note = verdict.message ?? ""
+            }
             let words: String = progress.words + (note.isEmpty ? "" : " (\(note.ellipsis(Convergence.errorColumns)))")
             lines.append(ProgressLine(service.key, "\(service.spec.name): \(words)"))
         }

@@ -21,6 +21,7 @@ struct StackIntent {
             default: "\"always\""),
         Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
         Flag("prune", .bool, "Remove objects that are no longer in the stack files"),
+        Flag("apply-all-keys", .bool, "Apply keys that Docker ignores also to services deployed without them"),
         StackBuilds.flag,
     ]
 
@@ -42,6 +43,11 @@ struct StackIntent {
         for warning in images.warnings { invocation.console.complain(warning.description) }
         var specs = try StackSource.specs(project, stack: stack, invocation)
         try await requireManager(invocation)
+        if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
+            let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
+            let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
+            for warning in specs.keepBehavior(of: deployed) { invocation.console.complain(warning.description) }
+        }
         try await StackBuilds.run(images.builds, for: &specs, invocation)
         let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)

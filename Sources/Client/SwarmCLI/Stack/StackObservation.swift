@@ -9,7 +9,7 @@ enum StackObservation {
     static func observe(_ stack: String, _ client: EngineClient) async throws -> [String: ServiceProgress] {
         let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
         // Services first: tasks that are read later are never older than the spec that they are held against.
-        let services = try await client.services(filters: label)
+        let services = try await client.services(filters: label, status: true)
         async let all = client.tasks(filters: label)
         async let current = client.tasks(filters: label + [(key: "_up-to-date", value: "true")])
         async let nodes = client.nodes()

@@ -30,7 +30,7 @@ struct StackWait {
                 if isRequired { deadEnd = "service \(name) was removed" }
                 continue
             }
-            if isRequired, let message = progress.canary, WaitJudge.isQuarantinedCanary(message) {
+            if isRequired, let message = progress.canary, progress.updateReason == .canaryQuarantined {
                 deadEnd = "service \(name): \(message.printable)"
             }
             let mustComplete: Bool = own.contains { $0.condition == .completed }

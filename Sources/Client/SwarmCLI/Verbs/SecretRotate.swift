@@ -106,7 +106,7 @@ struct SecretRotate {
                     + "\(name)` or `swarmctl service rollback \(name)`.")
         }
         // All services update at once, so the leader may have finished and monitored this one meanwhile.
-        guard hasOutdatedTasks || service.updateStatus?.message != "update completed" else { return }
+        guard hasOutdatedTasks || service.updateStatus?.hasSucceeded != true else { return }
         if !isQuiet { invocation.console.print("Updating service \(name)") }
         try await ConvergenceWait.run(
             service.id, name: name, invocation, quiet: isQuiet, isRollback: service.updateStatus?.isRollback == true)

@@ -78,12 +78,25 @@ enum TaskVerbs {
         return prefixed.count == 1 ? prefixed.first : nil
     }
 
-    static func show(_ tasks: [SwarmTask], _ invocation: Invocation) async throws {
+    static func show(_ tasks: [SwarmTask], _ invocation: Invocation, withVerdicts: Bool = false) async throws {
         let isQuiet = invocation.isOn("quiet")
-        let names = isQuiet ? listing(invocation, services: [:], nodes: [:]) : try await names(invocation)
+        var names = isQuiet ? listing(invocation, services: [:], nodes: [:]) : try await names(invocation)
+        let ids: Set<String> = withVerdicts && !isQuiet ? Set(tasks.compactMap(\.serviceID)) : []
+        // A long filter would not fit into the request.
+        let filters = ids.count > 20 ? [] : ids.sorted().map { (key: "id", value: $0) }
+        let services = ids.isEmpty ? [] : try await invocation.client.services(filters: filters, status: true)
+        var notes: [String?] = []
+        for service in services where ids.contains(service.id) {
+            names.verdicts[service.id] = service.serviceStatus?.verdict
+            guard let verdict = service.serviceStatus?.verdict, verdict.concernsClients else { continue }
+            notes.append(verdict.sentence(about: service.spec.name))
+        }
         invocation.console.write(
             try names.listing(tasks, indents: (invocation.listFormat("tasksFormat") ?? "table").hasPrefix("table"))
                 .render(format: invocation.listFormat("tasksFormat"), quiet: isQuiet))
+        guard invocation.listFormat("tasksFormat") == nil else { return }
+        invocation.console.flush()
+        for note in notes.compactMap(\.self).sorted() { invocation.console.complain(note) }
     }
 
     /// How tasks are named, resolved unless `--no-resolve`.
@@ -91,11 +104,13 @@ enum TaskVerbs {
         guard !invocation.isOn("no-resolve") else { return listing(invocation, services: [:], nodes: [:]) }
         let services = try await invocation.client.services()
         let nodes = try await invocation.client.nodes()
-        return listing(
+        var names = listing(
             invocation, services: Dictionary(services.map { ($0.id, $0.spec.name) }) { first, _ in first },
             nodes: Dictionary(nodes.map { ($0.id, $0.spec.name ?? $0.description.hostname ?? $0.id) }) {
                 first, _ in first
             })
+        for service in services { names.portAddresses[service.id] = service.spec.options.portAddresses }
+        return names
     }
 
     private static func listing(

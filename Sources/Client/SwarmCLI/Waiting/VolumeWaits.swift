@@ -5,7 +5,7 @@ import SwarmModel
 
 extension TaskStatus {
     /// Whether the scheduler holds the task back because of a volume. The error then says what the user can do.
-    var isPendingForVolume: Bool { state == .pending && err?.hasPrefix("no suitable node (volume ") == true }
+    var isPendingForVolume: Bool { state == .pending && [.volumeWait, .volumeLost].contains(reason) }
 }
 
 extension TaskSpec {

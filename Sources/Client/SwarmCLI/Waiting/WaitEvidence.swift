@@ -52,7 +52,8 @@ struct WaitEvidence: Sendable {
     /// Whether the subject is on its way without a problem, like a database that starts or a migration that runs.
     var isStarting: Bool {
         guard operations.isEmpty else { return true }
-        guard subject.kind == .service, !findings.contains(where: { $0.severity == .problem }) else { return false }
+        let hasProblem: Bool = findings.contains { $0.severity == .problem && !["ports", "routes"].contains($0.topic) }
+        guard subject.kind == .service, !hasProblem else { return false }
         return isWorkingJob || findings.contains { $0.topic == "start" || $0.reason == "not-ready" }
     }
 
@@ -74,6 +75,8 @@ struct WaitEvidence: Sendable {
         case "sticky-node", "no-eligible-node", "update-awaits-address", "update-paused": return .blocked
         case Self.volumeReason: return .blocked
         case "node-down": return spec?.isGlobal == true ? nil : .blocked
+        case "loopback-only", "wrong-address":
+            return subject.kind == .service && spec?.options.updateRequireListening == true ? .blocked : nil
         case "not-ready": return .slow
         default: return finding.topic == "restart" && !hasLimitedRestarts ? .failure : nil
         }

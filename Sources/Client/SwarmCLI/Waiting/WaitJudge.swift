@@ -28,11 +28,6 @@ struct WaitJudge: Sendable {
     private var failures: [Key: Failures] = [:]
     private var lastStarting: [String: Instant] = [:]
 
-    /// Whether an update's message says that its canary holds until a user ends a quarantine.
-    static func isQuarantinedCanary(_ message: String) -> Bool {
-        message.hasPrefix(UpdateStatus.canaryPrefix) && message.contains("is quarantined")
-    }
-
     /// Returns why to stop waiting, or nil to go on.
     mutating func verdict(on all: [WaitEvidence], at now: Instant) -> String? {
         for evidence in all where evidence.isStarting { lastStarting[evidence.subject.key] = now }

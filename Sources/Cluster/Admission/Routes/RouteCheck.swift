@@ -6,13 +6,6 @@ import SwarmModel
 struct RouteCheck {
     static let maximumHosts: Int = 250
 
-    /// The middlewares that change only the requests of their own router.
-    private static let middlewares: Set<Substring> = [
-        "addprefix", "basicauth", "buffering", "chain", "circuitbreaker", "compress", "contenttype", "digestauth",
-        "encodedcharacters", "errors", "forwardauth", "grpcweb", "headers", "inflightconn", "inflightreq",
-        "ipallowlist", "ipwhitelist", "passtlsclientcert", "ratelimit", "redirectregex", "redirectscheme",
-        "replacepath", "replacepathregex", "retry", "stripprefix", "stripprefixregex",
-    ]
     /// These read the proxy's files, take its memory, or connect to any address in its name.
     private static let proxyFields: [String] = [
         "basicauth.usersfile", "digestauth.usersfile", "forwardauth.tls.ca", "forwardauth.tls.cert",
@@ -58,7 +51,7 @@ struct RouteCheck {
             switch setting.object.kind {
             case .router: true
             case .service: type == "loadbalancer" && !field.contains("[")
-            case .middleware: Self.middlewares.contains(type) && !field.contains("[")
+            case .middleware: RouteLabels.middlewareTypes.contains(type) && !field.contains("[")
             }
         guard isKnown, setting.object.transport != "udp", !Self.proxyFields.contains(where: field.hasPrefix) else {
             return ("is unknown or reaches beyond its route", "correct or remove it")

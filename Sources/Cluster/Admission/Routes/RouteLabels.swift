@@ -1,3 +1,5 @@
+package import SwarmModel
+
 /// The `traefik.*` labels of one service.
 package struct RouteLabels: Sendable {
     package enum Kind: String, Sendable {
@@ -46,6 +48,14 @@ package struct RouteLabels: Sendable {
         package var isRule: Bool { object.kind == .router && field == "rule" }
     }
 
+    /// The middlewares that change only the requests of their own router.
+    package static let middlewareTypes: Set<Substring> = [
+        "addprefix", "basicauth", "buffering", "chain", "circuitbreaker", "compress", "contenttype", "digestauth",
+        "encodedcharacters", "errors", "forwardauth", "grpcweb", "headers", "inflightconn", "inflightreq",
+        "ipallowlist", "ipwhitelist", "passtlsclientcert", "ratelimit", "redirectregex", "redirectscheme",
+        "replacepath", "replacepathregex", "retry", "stripprefix", "stripprefixregex",
+    ]
+
     /// In the order of their keys.
     package private(set) var settings: [Setting] = []
     /// Keys that Traefik cannot read. Some of them stop it from reading any service.
@@ -77,6 +87,41 @@ package struct RouteLabels: Sendable {
     package var network: String? { options["swarm.network"] ?? options["docker.network"] }
     package var usesVirtualIP: Bool { Self.isTrue(options["swarm.lbswarm"] ?? options["docker.lbswarm"]) }
     package var objects: Set<Object> { Set(settings.map(\.object)) }
+
+    /// Whether `traefik.enable` is there, with any value.
+    package var hasSwitch: Bool { options["enable"] != nil }
+
+    /// In the order of their names.
+    package func objects(_ kind: Kind) -> [Object] {
+        objects.filter { $0.kind == kind }.sorted { ($0.name, $0.transport) < ($1.name, $1.transport) }
+    }
+
+    package func setting(_ field: String, of object: Object) -> Setting? {
+        settings.first { $0.object == object && $0.field == field }
+    }
+
+    /// The ports of this service's tasks to which a router sends its requests.
+    package func ports(of router: Object) -> [TaskPort] {
+        let named: [Object]? = setting("service", of: router)?.references
+        return ports { named?.contains($0) ?? ($0.transport == router.transport) }
+    }
+
+    /// The ports to which Traefik connects; nil if there are none.
+    ///
+    /// Traefik demands a port also of a service that only defines middlewares, or routes to others. That one is unused.
+    package static func ports(of spec: ServiceSpec) -> [TaskPort]? {
+        guard let labels = RouteLabels(spec.labels), labels.isEnabled == true else { return nil }
+        let isOnlyServer: Bool = labels.settings.allSatisfy { $0.object.kind == .service }
+        let used: [TaskPort] =
+            isOnlyServer ? labels.ports { _ in true } : labels.objects(.router).flatMap(labels.ports(of:))
+        return used.isEmpty ? nil : Array(Set(used).sorted().prefix(TaskPort.maximumChecked))
+    }
+
+    private func ports(where isUsed: (Object) -> Bool) -> [TaskPort] {
+        settings.filter { $0.field == "loadbalancer.server.port" && isUsed($0.object) }.compactMap {
+            TaskPort($0.value + ($0.object.transport == "udp" ? "/udp" : "/tcp"))
+        }
+    }
 
     /// With the router and the service that Traefik names after the swarm's service, where the labels define none.
     package func objects(ofService name: String) -> Set<Object> {

@@ -7,6 +7,9 @@ package struct RouterRule: Sendable, Equatable {
     /// Whether every request that matches is for one of ``hosts``.
     package private(set) var isLimitedToHosts: Bool = false
 
+    /// Whether a `Host` has several names, which only the syntax of Traefik 2 allows.
+    package private(set) var listsHosts: Bool = false
+
     private init(hosts: Set<String> = [], isLimitedToHosts: Bool = false) {
         (self.hosts, self.isLimitedToHosts) = (hosts, isLimitedToHosts)
     }
@@ -16,12 +19,14 @@ package struct RouterRule: Sendable, Equatable {
         var reader: Reader = Reader(rest: Array(text.utf8)[...])
         guard let rule = reader.alternatives(depth: 0), reader.isAtEnd else { return nil }
         self = rule
+        listsHosts = reader.listsHosts
     }
 
     private struct Reader {
         static let maximumDepth: Int = 32
 
         var rest: ArraySlice<UInt8>
+        var listsHosts: Bool = false
 
         var isAtEnd: Bool { rest.allSatisfy { $0 <= 0x20 } }
 
@@ -52,6 +57,7 @@ package struct RouterRule: Sendable, Equatable {
             } while take(",")
             guard take(")") else { return nil }
             guard ["host", "hostheader", "hostsni"].contains(matcher.lowercased()) else { return RouterRule() }
+            if arguments.count > 1 { listsHosts = true }
             let hosts: [String] = arguments.compactMap(HostName.normalized)
             return RouterRule(hosts: Set(hosts), isLimitedToHosts: hosts.count == arguments.count)
         }

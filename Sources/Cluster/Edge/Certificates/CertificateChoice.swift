@@ -15,12 +15,13 @@ package struct CertificateChoice: Sendable {
 
     package private(set) var hosts: [String: Host] = [:]
 
-    /// `owners` has the stacks of each routed host.
+    /// `owners` has the stacks of each routed host. Those in `plain` are served only over HTTP.
     package init(
-        owners: [String: [String?]], certificates: [String: EdgeCertificate], settings: EdgeSettings?, at now: Timestamp
+        owners: [String: [String?]], plain: Set<String> = [], certificates: [String: EdgeCertificate],
+        settings: EdgeSettings?, at now: Timestamp
     ) {
         var uploads: [String: KeyPair] = [:]
-        var wanted: Set<String> = Set(owners.keys)
+        var wanted: Set<String> = Set(owners.keys).subtracting(plain)
         for record in certificates.values {
             if record.isKept { wanted.insert(record.host) }
             guard let pair = record.uploaded, Self.mayServe(record, owners) else { continue }

@@ -21,6 +21,7 @@ package struct RouterStatus: Sendable {
     /// `names` are those that Traefik has been given in place of the labels' own.
     func problem(of labels: RouteLabels, names: [RouteLabels.Object: String]) -> String? {
         for router in labels.settings.filter(\.isRule).map(\.object) where Self.transports.contains(router.transport) {
+            if router.name.hasPrefix(RouteNames.reservedPrefix) { continue }
             // Traefik copies a router for each of several entry points.
             let prefixes: [String] = labels.settings.filter { $0.object == router && $0.field == "entrypoints" }
                 .flatMap(\.listedValues).map { $0 + "-" }

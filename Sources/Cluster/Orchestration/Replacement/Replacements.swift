@@ -15,6 +15,10 @@ extension Workspace {
         let desired: TaskState = startsFirst && startAfter == nil ? .running : .ready
         var task: SwarmTask = createTask(of: service, in: key, desired: desired, startAfter: startAfter)
         (task.replacement, task.move) = (replacement, move)
+        // A rollback must not wait for a port that only the abandoned version has opened.
+        if replacement.reason == .update, service.updateStatus?.isRollback != true {
+            task.requiredPorts = store.tasks[replacement.predecessor].flatMap { RequiredPorts.of(task, replacing: $0) }
+        }
         // The tasks of an update are marked when they start to serve.
         let isRouted: Bool = store.tasks[replacement.predecessor]?.sharedNetworks.isEmpty == false
         if startsFirst, isRouted, replacement.reason != .update { task.awaitsRouting = true }

@@ -7,7 +7,7 @@ enum RolloutCheck {
     /// Whether the rollout is over, or tells the user what to do.
     static func awaitsUser(_ service: Service) -> Bool {
         guard let status = service.updateStatus, status.isInProgress else { return true }
-        return status.awaitsPromotion || status.message?.contains("quarantined") == true
+        return status.awaitsPromotion || status.reason == .canaryQuarantined
     }
 
     static func unsettled(_ service: Service, in store: ObjectStore) -> String? {

@@ -213,6 +213,7 @@ extension AgentMachine {
             guard let machine = machines[id], machine.needsNetwork, let task = tasks[id] else { continue }
             let sandbox = sandbox(for: task, machine.containerID)
             let address = sandbox.interfaces.first { $0.networkID == sandbox.defaultNetwork }?.address
+            let addresses: [PortAddress] = task.options.portAddresses
             for port in machine.hostModePorts {
                 guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)), number != 0,
                     let target = port.targetPort.flatMap(UInt16.init(exactly:)), let address,
@@ -221,11 +222,29 @@ extension AgentMachine {
                 var entry = PublishedPort(
                     transport: proto, publishedPort: number, targetPort: target, mode: .host,
                     backends: machine.isServing ? [address] : [])
+                entry.policy.restrict(port, of: task.serviceID ?? "", to: addresses)
                 entry.isDualStack = overlayAttachments(task).contains(where: \.network.isDualStack)
                 if published[entry.key]?.backends.isEmpty != false { published[entry.key] = entry }
             }
         }
         return published.keys.sorted().compactMap { published[$0] }
+    }
+
+    /// Why one of the ports that the task publishes could not be opened on this node.
+    func portFailure(of id: ObjectID, in failures: [PublishedPort.Key: String]) -> String? {
+        guard !failures.isEmpty else { return nil }
+        var published = tasks[id]?.endpoint?.ports
+        if let task = tasks[id], task.endpoint?.spec.isSummary == true {
+            published = assignment?.services.first { $0.id == task.serviceID }?.ports
+        }
+        for port in (published ?? []) + (machines[id]?.hostModePorts ?? []) {
+            guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)),
+                let transport = TransportProtocol(rawValue: port.effectiveProtocol),
+                let reason = failures[PublishedPort.Key(transport: transport, port: number)]
+            else { continue }
+            return reason
+        }
+        return nil
     }
 
     /// The ports, with a free number for each that was asked for without one.

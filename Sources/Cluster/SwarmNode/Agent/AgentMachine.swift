@@ -22,6 +22,8 @@ package enum AgentEffect: Sendable {
     case report([ObjectID: TaskStatus])
     /// Verdicts come back as `TaskEvent.readiness` and `.externalReadiness`.
     case probe(ProbeChange)
+    /// Nil ends the watch. What is found comes back as `TaskEvent.listeners`.
+    case watchPorts(task: ObjectID, PortWatch?, hasHadTime: Bool)
 }
 
 package enum AgentEvent: Sendable {
@@ -108,6 +110,7 @@ package struct AgentMachine: Sendable {
     private var hasUncheckedAddresses = false
     private var storage = StorageGate()
     private var probes = TaskProbes()
+    private var portWatches = PortWatches()
     private(set) var external: ExternalEndpoints
     package private(set) var counts = TaskCounts()
 
@@ -220,6 +223,10 @@ package struct AgentMachine: Sendable {
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
             effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
+            effects += step(task.id, at: time) { $0.setPorts(of: task, at: time) }
+            if before?.serviceLabels?[PortAddress.label] != task.serviceLabels?[PortAddress.label] {
+                isNetworkStale = true
+            }
             if before?.volumeWait == .arriving, task.volumeWait == nil {
                 effects += step(task.id, at: time) { $0.volumesArrived(at: time) }
             }
@@ -403,7 +410,7 @@ package struct AgentMachine: Sendable {
             if event == .networkAttached,
                 let reason = failures[machine.containerID] ?? portFailure(of: item.task, in: ports)
             {
-                event = .failed(.attachNetwork, reason)
+                event = .failed(.attachNetwork, reason, failures[machine.containerID] == nil ? .portInUse : nil)
             }
             if event == .withdrawn {
                 effects.append(.awaitWithdrawal(task: item.task))
@@ -412,23 +419,6 @@ package struct AgentMachine: Sendable {
             effects += step(item.task, at: time) { $0.receive(event, at: time) }
         }
         return effects
-    }
-
-    /// Why one of the ports that the task publishes could not be opened on this node.
-    private func portFailure(of id: ObjectID, in failures: [PublishedPort.Key: String]) -> String? {
-        guard !failures.isEmpty else { return nil }
-        var published = tasks[id]?.endpoint?.ports
-        if let task = tasks[id], task.endpoint?.spec.isSummary == true {
-            published = assignment?.services.first { $0.id == task.serviceID }?.ports
-        }
-        for port in (published ?? []) + (machines[id]?.hostModePorts ?? []) {
-            guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)),
-                let transport = TransportProtocol(rawValue: port.effectiveProtocol),
-                let reason = failures[PublishedPort.Key(transport: transport, port: number)]
-            else { continue }
-            return reason
-        }
-        return nil
     }
 
     /// After every event: forget what is gone, tell the manager what changed, and bring the network along.
@@ -452,6 +442,8 @@ package struct AgentMachine: Sendable {
             if index.update(id, to: entry) { isNetworkStale = true }
             if policies.update(id, to: policyTask(of: id, entry)) { isNetworkStale = true }
             if let change = probes.update(id, to: probe(of: id)) { effects.append(.probe(change)) }
+            let namespaces: String = facts.namespaceDirectory
+            if let change = portWatches.update(id, machines[id], tasks[id], namespaces) { effects.append(change) }
         }
         touched = []
         if assignment != nil, found?.isEmpty == true {

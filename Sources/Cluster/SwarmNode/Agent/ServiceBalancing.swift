@@ -49,6 +49,7 @@ struct ServiceBalancing {
             (policy.addresses, policy.clients) = (service.options.publishAddress, service.options.publishFrom)
         }
         let isDualStack: Bool = stable.count + canaries.count > 0 && stable.ipv4OnlyCount + canaries.ipv4OnlyCount == 0
+        let addresses: [PortAddress] = service.optionLabels == nil ? [] : service.options.portAddresses
         return service.ports.compactMap { port in
             guard !port.isHostMode, let target = port.targetPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
@@ -57,6 +58,7 @@ struct ServiceBalancing {
             var published: PublishedPort = PublishedPort(
                 transport: transport, publishedPort: number, targetPort: target, mode: .ingress, backends: backends)
             (published.policy, published.isDualStack) = (policy, isDualStack)
+            published.policy.restrict(port, of: service.id, to: addresses)
             return published
         }
     }
@@ -72,5 +74,15 @@ struct ServiceBalancing {
 
     private static func addresses(of backends: ServiceNetworking.Backends, on network: ObjectID?) -> [IPv4Address] {
         network.flatMap { backends.addresses[$0] } ?? []
+    }
+}
+
+extension BalancingPolicy {
+    /// Gives a port its own addresses, if it has any. Ports with the same ones share their rules on the host.
+    mutating func restrict(_ port: PortConfig, of service: ObjectID, to all: [PortAddress]) {
+        let own: [IPSubnet] = all.filter { $0.applies(to: port) }.map(\.subnet)
+        guard !own.isEmpty else { return }
+        let digest: UInt64 = own.flatMap(\.description.utf8).reduce(0) { ($0 ^ UInt64($1)) &* 0x0100_0000_01b3 }
+        (serviceID, addresses) = (service + String(digest, radix: 36), own)
     }
 }

@@ -57,7 +57,7 @@ extension ManagerMachine {
                 let due = dispatcher.nextChange(of: node.id, liveness, at: now)
                 if due > now { checkNodesAt = checkNodesAt.map { min($0, due) } ?? due }
                 if view.left.contains(node.id) {
-                    (wanted.status.state, wanted.status.message) = ("down", "the node left the swarm")
+                    (wanted.status.state, wanted.status.message) = ("down", NodeStatus.leftMessage)
                 } else {
                     switch presence {
                     case .present: (wanted.status.state, wanted.status.message) = ("ready", nil)

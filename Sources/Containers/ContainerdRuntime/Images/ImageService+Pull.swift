@@ -57,13 +57,17 @@ extension ImageService {
         }
         do {
             for try await _ in pull(reference, registryAuth: registryAuth) {}
+        } catch let error as SwarmError where error.rpc != nil {
+            // containerd's errors say nothing about the registry.
+            throw error
         } catch let error as SwarmError where error.code == .notFound {
             logger.info("image not found", metadata: ["image": "\(reference)", "error": "\(error)"])
             throw SwarmError(.notFound, "No such image: \(try Self.familiarName(reference))")
         } catch let error as SwarmError where error.code == .unavailable {
             // Docker's agent says only that the image is missing; why it could not be had is what a person needs.
             let name = try Self.familiarName(reference)
-            throw SwarmError(.unavailable, "No such image: \(name): \(error.message)", cause: error.cause)
+            throw SwarmError(
+                .unavailable, "No such image: \(name): \(error.message)", cause: error.cause, reason: .noSuchImage)
         } catch let error as SwarmError {
             throw error
         } catch {

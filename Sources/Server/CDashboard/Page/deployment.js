@@ -110,8 +110,8 @@ export function deploymentCard(service, measured) {
   const tasks = store.tasksOfService(service.ID).filter(model.isCurrent);
   const [old, fresh] = [tasks.filter((task) => task.Outdated), tasks.filter((task) => !task.Outdated)];
   const hasShare = canary && canary.State !== "promoted";
-  // These messages repeat the state.
-  const isPlain = canary || /^(update|rollback) (in progress|completed)$/.test(update.Message ?? "");
+  // Without a reason, the message repeats the state.
+  const isPlain = canary || !(update.Reason || model.isPaused(service));
   const note = [h("span", { "data-update": update.State }, badge(tone, label)),
     time && h("span", isOver ? "" : "Started ", timeAgo(time))];
   return card({ title: "Deployment", name: "deployment", note, actions: promoteButton(service) },

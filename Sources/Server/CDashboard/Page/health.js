@@ -1,5 +1,5 @@
 // Decides whether the cluster is healthy now, and what needs attention. Failures that are over do not count.
-import { compareNames, count, errorCause } from "./format.js";
+import { capitalize, compareNames, count, errorCause } from "./format.js";
 import * as model from "./model.js";
 import { store } from "./store.js";
 import { needsAttention, volumeState } from "./volumes.js";
@@ -40,32 +40,42 @@ function nodeFindings(node) {
 
 /** @param {import("./store.js").Service} service @returns {Finding[]} */
 function serviceFindings(service) {
-  const { tone, label } = model.serviceState(service);
+  const { tone } = model.serviceState(service);
+  const { State: state, Reason: reason, Message: message, Remedy: remedy } = service.Verdict;
+  const base = { id: service.ID, href: model.links.service(service.ID), tone, title: `${service.Name} is ${state}` };
+  const sentence = [message && `${capitalize(message)}.`, remedy].filter(Boolean).join(" ");
+  if (tone === "ok" && message) {
+    return [{ ...base, tone: "info", title: `${service.Name} has a closed port`, detail: sentence }];
+  }
   if (tone === "ok" || tone === "idle") return [];
-  const base = { id: service.ID, href: model.links.service(service.ID) };
   if (tone === "info") {
     const detail = `The new version takes ${service.Canary?.Share} of new connections`;
-    return [{ ...base, tone, title: `${service.Name} is waiting for promotion`, detail }];
+    return [{ ...base, title: `${service.Name} is waiting for promotion`, detail }];
   }
   const task = model.troubledTask(service);
   const cause = task && `${model.taskName(task)}: ${model.taskProblem(task) || model.taskState(task).label}`;
   if (tone === "busy") {
-    if (!model.isUpdating(service) || !task || !model.taskProblem(task)) return [];
-    return [{ ...base, tone: "warn", title: `${service.Name} has problems in its update`, detail: cause ?? "", task }];
+    if (model.isUpdating(service) && task && model.taskProblem(task)) {
+      return [{ ...base, tone: "warn", title: `${service.Name} has problems in its update`, detail: cause, task }];
+    }
+    return model.servesNobody(service) ? [{ ...base, tone: "warn", detail: cause ?? sentence, task }] : [];
   }
-  if (service.FailedRun && ["Failed", "Missed"].includes(label)) {
+  if (service.FailedRun && state === "failed") {
     const { Number: run, Missed, Reason } = service.FailedRun;
     const title = `Run ${run} of ${service.Name} ${Missed ? "was missed" : "has failed"}`;
     const isCause = task?.Err && Reason?.startsWith(task.Err);
-    return [{ ...base, tone, title, detail: errorCause(Reason), task: isCause ? task : undefined }];
+    return [{ ...base, title, detail: errorCause(Reason), task: isCause ? task : undefined }];
   }
+  if (remedy) return [{ ...base, detail: sentence }];
   const replicas = service.Running - model.extraCanaries(service);
   const running = `${replicas} of ${count(service.Desired, "task")} running`;
-  const summary = model.isPaused(service) && tone !== "bad" ? `has a paused ${label.split(" ")[0].toLowerCase()}`
-    : model.isJob(service) && tone === "bad" ? "has failed"
-    : `is ${label.toLowerCase()}${replicas < service.Desired && !model.isJob(service) ? `: ${running}` : ""}`;
-  const detail = cause ?? (model.isPaused(service) ? service.UpdateStatus?.Message : "") ?? "";
-  return [{ ...base, tone, title: `${service.Name} ${summary}`, detail, task }];
+  const paused = service.UpdateStatus?.State === "paused" ? "update" : "rollback";
+  const summary = reason === "update-paused" ? `has a paused ${paused}`
+    : reason === "restarting" ? "is restarting"
+    : state === "failed" ? "has failed"
+    : `is ${state}${replicas < service.Desired && !model.isJob(service) ? `: ${running}` : ""}`;
+  const detail = cause ?? (model.isPaused(service) ? service.UpdateStatus?.Message : sentence) ?? "";
+  return [{ ...base, title: `${service.Name} ${summary}`, detail, task }];
 }
 
 /** @param {import("./store.js").Volume} volume @returns {Finding} */
@@ -94,12 +104,12 @@ export function worstTone(list) {
 }
 
 /**
- * The last failed task of each service that needs no attention for it any more, newest first.
+ * The last failed task of each service that needs no attention any more, newest first.
  * @param {Finding[]} current
  * @returns {{task: import("./store.js").Task, failures: number}[]}
  */
 export function pastFailures(current) {
-  const failing = new Set(current.filter(({ task }) => task && model.hasFailed(task)).map(({ id }) => id));
+  const failing = new Set(current.filter(({ tone }) => tone !== "info").map(({ id }) => id));
   return [...store.services.keys()].filter((id) => !failing.has(id)).flatMap((id) => {
     const failed = store.tasksOfService(id).filter(model.hasFailed).sort(model.newestFirst);
     return failed.length ? [{ task: failed[0], failures: failed.length }] : [];

@@ -8,8 +8,8 @@ import { store } from "./store.js";
 /** @typedef {{tone: import("./components.js").Tone, label: string}} State */
 
 const endStates = new Set(["complete", "shutdown", "failed", "rejected", "remove", "orphaned"]);
-/** A service whose tasks end this often within this time is restarting, even while all of them run. */
-const restartLoop = { failures: 3, milliseconds: 120000 };
+/** How long a task's failure can explain the state of its service. */
+const recentMilliseconds = 120000;
 
 /** @param {Record<string, string | undefined>} values @returns {string} */
 function queryOf(values) {
@@ -120,6 +120,7 @@ export function taskState(task) {
   }
   if (task.Err) return { tone: "bad", label: "Unhealthy" };
   if (task.Quarantined) return { tone: "warn", label: "Quarantined" };
+  if (task.NotListening) return { tone: "warn", label: "Unreachable" };
   return task.NotReady ? { tone: "warn", label: "Not ready" } : { tone: "ok", label };
 }
 
@@ -134,64 +135,36 @@ export function nodeState(node) {
 }
 
 /** Whether a task has the current version, and changed so lately that it counts as now. @param {Task} task */
-const isRecent = (task) => !task.Outdated && Date.parse(task.Timestamp) > now() - restartLoop.milliseconds;
+const isRecent = (task) => !task.Outdated && Date.parse(task.Timestamp) > now() - recentMilliseconds;
 
 /** Whether all tasks have exited with 0 and are not replaced, as a one-time service's are. @param {Service} service */
-export function hasFinished(service) {
-  const tasks = store.tasksOfService(service.ID);
-  if (!tasks.length || tasks.some(isCurrent)) return false;
-  const slots = Map.groupBy(tasks.toSorted(newestFirst), (task) => task.Slot ?? task.NodeID);
-  return [...slots.values()].every(([last]) => last.State === "complete");
-}
+export const hasFinished = (service) => service.Verdict.State === "completed";
+
+/** Whether a service that should serve has no task that does. @param {Service} service @returns {boolean} */
+export const servesNobody = (service) => !isJob(service) && service.Running === 0
+  && ["starting", "down"].includes(service.Verdict.State);
 
 /** @param {Service} service @returns {Task[]} Newest first. */
 function recentFailures(service) {
   return store.tasksOfService(service.ID).filter((task) => hasFailed(task) && isRecent(task)).sort(newestFirst);
 }
 
-/** @param {Service} service @returns {State} */
-function jobState(service) {
-  const tasks = store.tasksOfService(service.ID);
-  const current = tasks.filter(isCurrent);
-  if (current.some((task) => task.Err)) return { tone: "warn", label: "Waiting" };
-  if (recentFailures(service).length >= restartLoop.failures && current.length) {
-    return { tone: "warn", label: "Restarting" };
-  }
-  if (current.length) return { tone: "busy", label: "Running" };
-  if (service.FailedRun?.Missed) return { tone: "warn", label: "Missed" };
-  if (service.FailedRun) return { tone: "bad", label: "Failed" };
-  if (service.Scheduled) return { tone: "idle", label: "Scheduled" };
-  const last = tasks.toSorted(newestFirst)[0];
-  if (last && hasFailed(last)) return { tone: "bad", label: "Failed" };
-  return service.Completed ? { tone: "ok", label: "Completed" } : { tone: "idle", label: "Idle" };
-}
+/** @type {Record<string, import("./components.js").Tone>} */
+const verdictTones = {
+  healthy: "ok", running: "ok", starting: "busy", degraded: "warn", unknown: "warn", unreachable: "bad", down: "bad",
+  failed: "bad",
+};
 
-/** @param {Service} service @returns {State} */
+/** The daemon's verdict, or a deployment's step if nothing is wrong. @param {Service} service @returns {State} */
 export function serviceState(service) {
-  if (isJob(service)) return jobState(service);
-  const current = store.tasksOfService(service.ID).filter((task) => isCurrent(task) && !isUnwanted(task));
-  const tones = current.map((task) => taskState(task).tone);
-  const failures = recentFailures(service).length;
-  const exits = store.tasksOfService(service.ID).filter((task) => task.State === "complete" && isRecent(task)).length;
-  const isLooping = failures + exits >= restartLoop.failures;
-  const isShort = service.Running - extraCanaries(service) < service.Desired;
-  if (isShort && hasFinished(service)) return { tone: "idle", label: "Finished" };
-  // Tasks that are on their way, with no error in sight, are no reason for alarm.
-  const isStarting = tones.includes("busy") && !tones.includes("warn") && failures === 0;
-  if (isShort && service.Running === 0 && !isStarting && (failures || !isUpdating(service))) {
-    return { tone: "bad", label: "Down" };
+  const { State: state } = service.Verdict;
+  const tone = verdictTones[state] ?? "idle";
+  if (!isJob(service) && (tone === "ok" || tone === "busy")) {
+    if (awaitsPromotion(service)) return { tone: "info", label: "Awaiting promotion" };
+    if (service.UpdateStatus?.State === "rollback_started") return { tone: "busy", label: "Rolling back" };
+    if (isUpdating(service)) return { tone: "busy", label: "Updating" };
   }
-  if (isPaused(service)) {
-    return { tone: "warn", label: service.UpdateStatus?.State === "paused" ? "Update paused" : "Rollback paused" };
-  }
-  if (service.Quarantined) return { tone: "warn", label: "Quarantined" };
-  if (awaitsPromotion(service) && !isShort) return { tone: "info", label: "Awaiting promotion" };
-  if (service.UpdateStatus?.State === "rollback_started") return { tone: "busy", label: "Rolling back" };
-  if (isUpdating(service) && !awaitsPromotion(service)) return { tone: "busy", label: "Updating" };
-  if (isLooping) return { tone: "warn", label: "Restarting" };
-  if (isShort && isStarting) return { tone: "busy", label: "Starting" };
-  if (isShort || tones.includes("warn") || tones.includes("bad")) return { tone: "warn", label: "Degraded" };
-  return service.Desired === 0 ? { tone: "idle", label: "No replicas" } : { tone: "ok", label: "Healthy" };
+  return { tone, label: capitalize(state) };
 }
 
 /** The task that best shows what is wrong with a service. @param {Service} service @returns {Task | undefined} */
@@ -199,6 +172,7 @@ export function troubledTask(service) {
   const tasks = store.tasksOfService(service.ID);
   const stuck = tasks.find((task) => isCurrent(task) && !isUnwanted(task) && (task.Err || task.NotReady));
   // An older failure is the cause only if nothing has been tried since.
-  const isStopped = isPaused(service) || !tasks.some(isCurrent);
+  const isStopped = isPaused(service) || !tasks.some(isCurrent) || service.Verdict.State === "down"
+    || (service.Verdict.State === "degraded" && service.Running < service.Desired);
   return stuck ?? (isStopped ? tasks.filter(hasFailed).sort(newestFirst) : recentFailures(service))[0];
 }

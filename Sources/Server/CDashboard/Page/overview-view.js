@@ -53,7 +53,7 @@ function healthCard(open) {
     h("div.figures",
       figure("Nodes", "#/nodes", nodes.filter((node) => node.State === "ready").length, nodes.length, "ready"),
       figure("Managers", "#/nodes", reachable, total, spare > 0 ? `can lose ${spare}` : "cannot lose any"),
-      figure("Services", "#/services", services.length - troubled, services.length, "healthy"),
+      figure("Services", "#/services", services.length - troubled, services.length, "without a problem"),
       figure("Tasks", "#/services", running, lasting.reduce((sum, service) => sum + service.Desired, 0), "running")));
 }
 

@@ -40,6 +40,7 @@ import { setServerTime } from "./format.js";
  * @property {{State: string, StartedAt?: string, CompletedAt?: string, Message?: string}} [UpdateStatus]
  * @property {string} [PreviousImage] Present if the service can be rolled back.
  * @property {boolean} [Quarantined]
+ * @property {{State: string, Reason?: string, Message?: string, Remedy?: string}} Verdict
  * @property {boolean} [Scheduled] Whether it is a scheduled job.
  * @property {{Number: number, Missed?: boolean, Reason?: string}} [FailedRun] Its latest run, unless that succeeded.
  * @property {boolean} [Autoscaled]
@@ -64,6 +65,7 @@ import { setServerTime } from "./format.js";
  * @property {string} [ContainerID]
  * @property {boolean} [Outdated] The task does not have the service's current version.
  * @property {boolean} [Canary]
+ * @property {boolean} [NotListening] Whether it listens on none of the ports that lead to it.
  * @property {boolean} [NotReady]
  * @property {boolean} [Quarantined]
  */

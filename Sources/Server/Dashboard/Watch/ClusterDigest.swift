@@ -1,3 +1,4 @@
+import Diagnostics
 import Store
 import SwarmCore
 import SwarmModel
@@ -26,6 +27,7 @@ struct ClusterDigest: Sendable {
         var service: ObjectID?
         var stack: String?
         var isOutdated = false
+        var verdict: ServiceVerdict?
 
         /// Nil if the object is hidden.
         func summary(for audience: Audience) -> RawJSON? {
@@ -35,7 +37,7 @@ struct ClusterDigest: Sendable {
         }
     }
 
-    /// What one ``update(to:)`` changed.
+    /// What one ``update(to:at:)`` changed.
     struct Changes: Sendable {
         fileprivate var cluster: RawJSON?
         fileprivate var objects: [Kind: [(id: ObjectID, old: Entry?, new: Entry?)]] = [:]
@@ -67,6 +69,10 @@ struct ClusterDigest: Sendable {
         }
     }
 
+    /// A verdict also depends on the time, the nodes and other services. All are checked again at most this often.
+    private static let verdictInterval: Duration = .seconds(2)
+
+    private var judged: (index: UInt64, time: Timestamp) = (0, .zero)
     private var last: (cluster: ObjectID?, index: UInt64)?
     private var cluster: RawJSON?
     private var nodes: [ObjectID: Entry] = [:]
@@ -85,13 +91,14 @@ struct ClusterDigest: Sendable {
     }
 
     /// Ignores a store that is older than the last one.
-    mutating func update(to view: ManagerView) -> Changes {
+    mutating func update(to view: ManagerView, at now: Timestamp = .zero) -> Changes {
         var changes = Changes()
         let (store, summary) = (view.store, Summaries.cluster(view))
         let index: UInt64? = last?.cluster == store.cluster?.id ? last?.index : nil
         if let index, store.index < index { return changes }
         if summary != cluster { (cluster, changes.cluster) = (summary, summary) }
-        guard store.index != index else { return changes }
+        let outdated: [ObjectID] = outdatedVerdicts(in: store, at: now)
+        guard store.index != index || !outdated.isEmpty else { return changes }
         last = (store.cluster?.id, store.index)
         updateNodes(store, &changes)
         let haveNodesChanged = changes.objects[.nodes] != nil
@@ -102,13 +109,27 @@ struct ClusterDigest: Sendable {
                 stale.insert(service.id)
             }
         }
-        for id in updateTasks(store, of: stale, &changes).union(stale) {
-            let entry = store.services[id].map { self.entry(of: $0, in: store) }
+        var judge = ServiceJudge(store, at: now)
+        for id in updateTasks(store, of: stale, &changes).union(stale).union(outdated) {
+            let entry = store.services[id].map { self.entry(of: $0, judge.verdict(of: $0), in: store) }
             changes.note(.services, id, from: services[id], to: entry)
             services[id] = entry
         }
         updateVolumes(store, &changes)
         return changes
+    }
+
+    private mutating func outdatedVerdicts(in store: ObjectStore, at now: Timestamp) -> [ObjectID] {
+        guard now >= judged.time + Self.verdictInterval || now < judged.time else { return [] }
+        let hasChanged: Bool = judged.index != store.index
+        judged = (store.index, now)
+        var judge = ServiceJudge(store, at: now)
+        return services.compactMap { id, entry in
+            guard hasChanged || entry.verdict?.state == .starting || entry.verdict?.reason == .restarting else {
+                return nil
+            }
+            return store.services[id].map { judge.verdict(of: $0) } == entry.verdict ? nil : id
+        }
     }
 
     private mutating func updateVolumes(_ store: ObjectStore, _ changes: inout Changes) {
@@ -179,15 +200,17 @@ struct ClusterDigest: Sendable {
             stack: service.stack, isOutdated: isOutdated)
     }
 
-    private func entry(of service: Service, in store: ObjectStore) -> Entry {
+    private func entry(of service: Service, _ verdict: ServiceVerdict, in store: ObjectStore) -> Entry {
         func summarize(message: String?) -> RawJSON {
             var service = service
+            service.updateStatus = service.updateStatus?.withResolvedReason
             service.updateStatus?.message = message
-            return Summaries.service(service, in: store) { tasks[$0]?.isOutdated == true }
+            return Summaries.service(service, verdict, in: store) { tasks[$0]?.isOutdated == true }
         }
         let message = service.updateStatus?.message
         return Entry(
             version: service.version.index, summary: summarize(message: message),
-            redacted: Summaries.redacted(message).map(summarize), service: service.id, stack: service.stack)
+            redacted: Summaries.redacted(message).map(summarize), service: service.id, stack: service.stack,
+            verdict: verdict)
     }
 }

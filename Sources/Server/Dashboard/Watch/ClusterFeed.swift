@@ -86,7 +86,7 @@ actor ClusterFeed {
     }
 
     private func publish(_ view: ManagerView, after pause: Duration) {
-        let changes = digest.update(to: view)
+        let changes = digest.update(to: view, at: source.now())
         var lines: [Audience: ByteBuffer] = [:]
         for audience in Set(clients.values.map(\.audience)).union(snapshots.keys) {
             let members = changes.members(for: audience)

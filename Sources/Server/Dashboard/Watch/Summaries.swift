@@ -1,3 +1,4 @@
+import Diagnostics
 import DockerAPI
 import Reports
 import Store
@@ -57,12 +58,16 @@ enum Summaries {
         object.add("ContainerID", unlessEmpty: task.status.containerStatus?.containerID)
         object.add("Outdated", ifTrue: isOutdated)
         object.add("Canary", ifTrue: task.isCanary == true)
+        let isClosed: Bool = task.status.listeners.map { $0.isOverdue && $0.missing.count == $0.ports.count } == true
+        object.add("NotListening", ifTrue: isClosed && task.isServing)
         object.add("NotReady", ifTrue: task.status.isNotReady == true)
         object.add("Quarantined", ifTrue: task.quarantine != nil)
         return RawJSON(json: object.json)
     }
 
-    static func service(_ service: Service, in store: ObjectStore, isOutdated: (ObjectID) -> Bool) -> RawJSON {
+    static func service(
+        _ service: Service, _ verdict: ServiceVerdict, in store: ObjectStore, isOutdated: (ObjectID) -> Bool
+    ) -> RawJSON {
         var object = JSONObject()
         object.add("ID", service.id)
         object.add("Version", service.version.index)
@@ -74,6 +79,7 @@ enum Summaries {
         object.add("Running", status.runningTasks)
         object.add("Desired", status.desiredTasks)
         object.add("Completed", status.completedTasks)
+        object.add("Verdict", Self.verdict(verdict))
         var upToDate = 0
         store.forEachTask(ofService: service.id) { task in
             if task.status.state == .running, task.desiredState <= .complete, !isOutdated(task.id) { upToDate += 1 }
@@ -119,6 +125,15 @@ enum Summaries {
         return RawJSON(json: object.json)
     }
 
+    private static func verdict(_ verdict: ServiceVerdict) -> JSONObject {
+        var object = JSONObject()
+        object.add("State", verdict.state.rawValue)
+        object.add("Reason", verdict.reason?.rawValue)
+        object.add("Message", verdict.message)
+        object.add("Remedy", verdict.remedy)
+        return object
+    }
+
     private static func operation(_ operation: VolumeOperation) -> JSONObject {
         var object = JSONObject()
         object.add("Action", operation.action.rawValue)
@@ -157,6 +172,7 @@ enum Summaries {
         object.add("StartedAt", status.startedAt)
         object.add("CompletedAt", status.completedAt)
         object.add("Message", unlessEmpty: status.message)
+        object.add("Reason", status.reason?.rawValue)
         return object
     }
 

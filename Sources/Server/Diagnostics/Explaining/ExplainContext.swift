@@ -19,6 +19,7 @@ final class ExplainContext {
     /// The nodes' measured loads, as far as they are known.
     var loads: [ObjectID: NodeLoad] = [:]
     private(set) lazy var nodes = NodeSurvey(of: store, at: now)
+    lazy var judge = ServiceJudge(store, at: now)
     private var policies: [ObjectID: (affinities: [Requirement], slotNodes: [Int: ObjectID])] = [:]
 
     init(store: ObjectStore, now: Timestamp, audience: Explainer.Audience, listsAll: Bool) {
@@ -118,7 +119,7 @@ final class ExplainContext {
 }
 
 enum Topic: String {
-    case runs, volumes
+    case runs, volumes, ports, routes
     case scheduling, network, start, health, stop, restart, placement, update, quarantine, node, drain, reservations
 }
 

@@ -48,6 +48,7 @@ package struct Explainer {
         func explanation(of service: Service) -> Explanation {
             var result: Explanation = ServiceExplanation(service, context).explanation
             for status in autoscaling where status.serviceID == service.id { result.add(status, at: context.now) }
+            result.verdict = context.judge.verdict(of: service).state.rawValue
             return result
         }
         return switch try SubjectLookup(context: context).find(name, kind: kind) {

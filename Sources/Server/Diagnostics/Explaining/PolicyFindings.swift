@@ -117,6 +117,7 @@ struct StickyFindings {
         let waits = context.sentence(tasks, "waits", "wait") + " for node \(node), which holds the slot's volumes"
         let fit = context.nodes.fits(requirements, of: tasks[0].serviceID ?? "", on: id).first
         var finding = context.finding(.problem, .scheduling, "sticky-node", waits, tasks: tasks)
+        finding.nodeID = id
         if let fit {
             guard !fit.unmet.isEmpty else {
                 finding.severity = .waiting

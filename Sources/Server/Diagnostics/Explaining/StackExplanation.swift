@@ -8,7 +8,7 @@ struct StackExplanation {
 
     var explanation: Explanation {
         var overview = ExplainFinding(.info, topic: "stack", reason: "services", "the stack's services")
-        overview.details = services.map { "\($0.name): \($0.summary)" }
+        overview.details = services.map { "\($0.name): \($0.summary)" + ($0.verdict.map { " (\($0))" } ?? "") }
         return Explanation(
             kind: .stack, id: name, name: name, summary: summary, findings: services.flatMap(findings) + [overview])
     }

@@ -4,9 +4,18 @@ import SwarmModel
 
 /// Why a task ended, or was told to, as far as the store shows.
 enum TaskEnding: Hashable {
+    enum Failure: Hashable {
+        case exit, outOfMemory, unhealthy, image, mount, port, command, other
+
+        fileprivate static let byReason: [StatusReason: Failure] = [
+            .exited: .exit, .outOfMemory: .outOfMemory, .unhealthy: .unhealthy, .noSuchImage: .image,
+            .mountFailed: .mount, .portInUse: .port, .commandFailed: .command,
+        ]
+    }
+
     /// The process exited with code 0.
     case completed
-    case failed(StatusText.Failure, code: Int?)
+    case failed(Failure, code: Int?)
     /// The manager stopped the task. The text follows "was stopped".
     case stopped(String)
 
@@ -23,9 +32,9 @@ enum TaskEnding: Hashable {
 
     /// Returns nil unless the task ended by itself.
     init?(ownEndOf task: SwarmTask) {
-        guard [.complete, .failed, .rejected].contains(task.status.state), task.status.err != SwarmTask.unfitError
+        guard [.complete, .failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable
         else { return nil }
-        let failure = StatusText.failure(task.status.err ?? "")
+        let failure = task.status.reason.flatMap { Failure.byReason[$0] } ?? .other
         let hasExited = [.exit, .outOfMemory, .unhealthy].contains(failure)
         let code = hasExited ? task.status.containerStatus?.exitCode : nil
         self = task.status.state == .complete ? .completed : .failed(failure, code: code)
@@ -36,7 +45,7 @@ enum TaskEnding: Hashable {
     }
 
     private static func stopReason(of task: SwarmTask, successor: SwarmTask?, _ context: ExplainContext) -> String {
-        if task.status.err == SwarmTask.unfitError {
+        if task.status.isNodeUnsuitable {
             return "because its node no longer met its constraints or reservations"
         }
         if task.isAbandoned == true { return "because its node went down" }
@@ -126,7 +135,7 @@ enum TaskEnding: Hashable {
             if code == 127 { return ["Shells use code 127 for a command that was not found."] }
             return exit?.signal.map { ["That code usually means that the signal \($0) ended the process."] } ?? []
         case .outOfMemory: return [Self.memoryLimit(of: task)]
-        case .unhealthy: return StatusText.healthOutput(in: text).map { [Self.healthQuote + $0] } ?? []
+        case .unhealthy: return ProbeOutput.quoted(in: text).map { [Self.healthQuote + $0] } ?? []
         case .image, .mount, .port, .command, .other: return ["Error: \(text)"]
         }
     }

@@ -44,7 +44,7 @@ enum TaskWait: Hashable {
         if task.status.awaitsStorage { return .storage }
         if task.status.state == .ready { return task.isStandby ? .handover : .start }
         if task.status.isWithdrawn { return .unhealthy }
-        if task.status.isNotReady == true || StatusText.isProbeFailure(task.status) { return .readiness }
+        if task.status.isNotReady == true || task.status.reason == .notReady { return .readiness }
         if task.status.state == .starting { return .healthCheck }
         if task.evictionDeadline != nil { return .replacement }
         return task.awaitsRouting == true ? .routing : nil

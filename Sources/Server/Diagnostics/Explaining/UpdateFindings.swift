@@ -45,7 +45,7 @@ struct UpdateFindings {
     /// Never empty.
     private func holds(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [ExplainFinding] {
         var findings: [ExplainFinding] = []
-        if StatusText.awaitsAddress(status) {
+        if status.reason == .noAddress {
             var finding = context.finding(.problem, .update, "update-awaits-address", status.message ?? "")
             PendingFindings(context: context).addFullNetworks(of: service, to: &finding)
             addDeadline(to: &finding, action: deadlineAction(update.config))

@@ -105,6 +105,9 @@ struct WaitFindings {
             guard status.state > .assigned else { return "assigned \(since) ago, and not yet accepted by the node" }
             return "\(preparationSteps(of: task)), for \(since)"
         case .healthCheck:
+            if let port = task.awaitedPorts.first(where: { status.listeners?.isOpen($0) == false }) {
+                return "starting for \(since); it gets no traffic until clients can reach its port \(port)"
+            }
             let check = task.options.hasReadinessProbe ? "health check or readiness probe" : "health check"
             return "starting for \(since); it gets no traffic until any \(check) passes"
         case .readiness: return context.shown(status.err ?? "not ready")
@@ -120,7 +123,7 @@ struct WaitFindings {
     }
 
     private func stopProgress(of task: SwarmTask) -> String {
-        if let step = task.status.message, step.hasPrefix("draining: ") { return step }
+        if let step = task.status.message, task.status.reason == .draining { return step }
         let grace = Wording.duration(task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero)
         return "draining or stopping, with a stop grace period of \(grace)"
     }

@@ -2,9 +2,6 @@ import SwarmModel
 
 /// The log entries for changes of a node.
 enum NodeLog {
-    /// The status message that the leader writes after `swarm leave`. The store has no other record of it.
-    private static let leftMessage = "the node left the swarm"
-
     static func joined(_ node: Node) -> LogEntry { entry(.info, "node.joined", "node joined the swarm", node) }
 
     static func removed(_ node: Node) -> LogEntry { entry(.info, "node.removed", "node was removed", node) }
@@ -30,8 +27,8 @@ enum NodeLog {
     }
 
     private static func status(from old: NodeStatus, to node: Node) -> LogEntry? {
-        if node.status.message == leftMessage {
-            return old.message == leftMessage ? nil : entry(.info, "node.left", "node left the swarm", node)
+        if node.status.message == NodeStatus.leftMessage {
+            return old.message == NodeStatus.leftMessage ? nil : entry(.info, "node.left", "node left the swarm", node)
         }
         guard old.state != node.status.state else { return nil }
         let reason = node.status.message.map { ["reason": $0] } ?? [:]

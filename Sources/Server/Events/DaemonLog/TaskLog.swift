@@ -13,7 +13,6 @@ enum TaskLog {
         return [LogEntry(.warning, event: event, message, fields)]
     }
 
-    /// A status has no field for the cause of a failure. `TaskMachine` ends the error with a fixed text for each.
     private static func event(from old: TaskStatus, to task: SwarmTask) -> (name: String, message: String)? {
         let status = task.status
         if status.state < .assigned {
@@ -23,9 +22,8 @@ enum TaskLog {
         guard status.state != old.state else { return nil }
         if status.state == .rejected { return ("task.rejected", "task was rejected") }
         guard status.state == .failed else { return nil }
-        let cause = status.err ?? ""
-        if cause.hasSuffix(TaskStatus.unhealthy) { return ("task.unhealthy", "task failed its health check") }
-        if cause.hasSuffix("): out of memory") { return ("task.oom", "task failed: out of memory") }
+        if status.reason == .unhealthy { return ("task.unhealthy", "task failed its health check") }
+        if status.reason == .outOfMemory { return ("task.oom", "task failed: out of memory") }
         return ("task.failed", "task failed")
     }
 

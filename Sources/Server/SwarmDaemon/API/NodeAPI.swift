@@ -48,11 +48,14 @@ struct NodeAPI: ControlPlane {
             return try await node.settings.update(version: version, spec, rotation, as: principal)
         default:
             if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
-            let warning = try await RollbackImageCheck(api: self).check(request)
+            var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
             let response = try await write(request, as: principal)
-            guard let warning, case .updateService(let id, _, _, _) = request else { return response }
-            guard case .created(_, let others) = response else { return .created(id, warnings: [warning]) }
-            return .created(id, warnings: others + [warning])
+            if let spec = request.deployedSpec {
+                for feature in node.features { warnings += await feature.warnings(about: spec) }
+            }
+            if case .created(let id, let others) = response { return .created(id, warnings: others + warnings) }
+            guard !warnings.isEmpty, case .updateService(let id, _, _, _) = request else { return response }
+            return .created(id, warnings: warnings)
         }
     }
 
@@ -146,6 +149,14 @@ struct NodeAPI: ControlPlane {
 }
 
 extension ControlRequest {
+    fileprivate var deployedSpec: ServiceSpec? {
+        switch self {
+        case .createService(let spec, _): spec
+        case .updateService(_, _, let spec, let options) where !options.rollback: spec
+        default: nil
+        }
+    }
+
     var changesServiceSpec: Bool {
         switch self {
         case .createService, .updateService: true

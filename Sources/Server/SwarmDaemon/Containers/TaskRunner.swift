@@ -64,7 +64,7 @@ final class TaskRunner {
                 return .removed
             }
         case .drain(let task, let effect): DrainRunner(context: context, driver: driver).perform(effect, for: task)
-        case .applyNetworking, .probe, .report, .awaitWithdrawal: break
+        case .applyNetworking, .probe, .watchPorts, .report, .awaitWithdrawal: break
         }
     }
 
@@ -128,7 +128,7 @@ final class TaskRunner {
             let result: TaskEvent
             do throws(SwarmError) {
                 if let span { result = try await span.run(body) } else { result = try await body() }
-            } catch { result = .failed(operation, error.description) }
+            } catch { result = .failed(operation, error.description, error.reason(in: operation)) }
             await driver.step(.agent(.task(task, result)), of: generation)
         }
         guard let queue else { return _ = Task { await job() } }
@@ -144,5 +144,14 @@ final class TaskRunner {
                 startOperations()
             }
         }
+    }
+}
+
+extension SwarmError {
+    /// Nil where only the words of runc or of a plugin tell.
+    fileprivate func reason(in operation: TaskOperation) -> StatusReason? {
+        guard operation == .ensureImage else { return nil }
+        if code == .notFound || reason == .noSuchImage { return .noSuchImage }
+        return code == .unavailable || code == .deadlineExceeded ? .imageLookupFailed : nil
     }
 }

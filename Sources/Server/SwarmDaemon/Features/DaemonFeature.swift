@@ -42,6 +42,8 @@ protocol DaemonFeature: Sendable {
     /// Submits a request in the node's place, or returns nil.
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
         -> ControlResponse?
+    /// What the client should know about a spec that has just been stored.
+    nonisolated func warnings(about spec: ServiceSpec) async -> [String]
     /// Refuses or changes a standalone container, or the base image of a build.
     func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest
     /// Its part of `swarmctl doctor`.
@@ -74,6 +76,7 @@ extension DaemonFeature {
     func stop() async {}
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal { principal }
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async -> ControlResponse? { nil }
+    nonisolated func warnings(about spec: ServiceSpec) async -> [String] { [] }
     func admit(_ request: ContainerRequest, images: any ImageStore) async -> ContainerRequest { request }
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] { [] }
     func addMetrics(to page: inout MetricsPage) {}

@@ -1,4 +1,4 @@
-import DockerAPI
+import Diagnostics
 import Jobs
 import SwarmCore
 import SwarmModel

@@ -1,3 +1,4 @@
+import Diagnostics
 import DockerAPI
 import Monitoring
 import Store
@@ -13,6 +14,7 @@ struct ManagerMetrics: Sendable {
     let isLeader: Bool
     let canWrite: Bool
     let now: Instant
+    let time: Timestamp
 
     func add(to page: inout MetricsPage) {
         addConsensus(to: &page)
@@ -24,7 +26,8 @@ struct ManagerMetrics: Sendable {
                 "swarmd_node_ready", "1 if the node is ready.", node.status.state == "ready" ? 1 : 0,
                 labels(ofNode: node.id), ["availability": node.spec.availability, "role": node.spec.role])
         }
-        for service in store.services.sorted { add(service, to: &page) }
+        var judge = ServiceJudge(store, at: time)
+        for service in store.services.sorted { add(service, judge.verdict(of: service), to: &page) }
         VolumeMetrics.add(store, to: &page)
     }
 
@@ -53,13 +56,16 @@ struct ManagerMetrics: Sendable {
         ["node_id": id, "node_name": store.nodes[id]?.description.hostname ?? ""]
     }
 
-    private func add(_ service: Service, to page: inout MetricsPage) {
+    private func add(_ service: Service, _ verdict: ServiceVerdict, to page: inout MetricsPage) {
         let (spec, status) = (service.spec, store.status(of: service))
         let labels = LabelSet(
             serviceID: service.id, name: spec.name, stack: spec.labels?[StackLabel.namespace])
         let mode = spec.isJob ? Self.job : spec.mode.global == nil ? Self.replicated : Self.global
         page.gauge("swarmd_service_desired_replicas", "Tasks that should run.", status.desiredTasks, labels, mode)
         page.gauge("swarmd_service_running_replicas", "Tasks that run.", status.runningTasks, labels, mode)
+        page.gauge(
+            "swarmd_service_verdict", "1 for the service's verdict.", 1, labels,
+            ["reason": verdict.reason?.rawValue ?? "", "verdict": verdict.state.rawValue])
         JobMetrics.add(service, labels, to: &page)
         guard let state = service.updateStatus?.state, !state.isEmpty else { return }
         page.gauge("swarmd_service_update_state", "1 for the state of the last update.", 1, labels, ["state": state])

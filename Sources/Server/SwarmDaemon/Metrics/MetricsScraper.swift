@@ -55,7 +55,7 @@ actor MetricsScraper {
     private static func collect(_ context: NodeContext, _ driver: NodeDriver) async -> MetricsPage {
         var page = MetricsPage()
         let containers = (try? await context.runtime.containers()) ?? []
-        let swarm = await SwarmMetrics(driver, at: context.clock.now())
+        let swarm = await SwarmMetrics(driver, at: context.clock.now(), context.clock.timestamp())
         DockerMetrics.add(context.facts, containers, swarm, to: &page)
         swarm?.add(to: &page)
         await context.ports.network.addMetrics(to: &page)

@@ -21,14 +21,14 @@ struct SwarmMetrics: Sendable {
     private let tasks: TaskCounts
 
     /// Nil if the node is in no swarm, or is locked.
-    @NodeLoop init?(_ driver: NodeDriver, at now: Instant) {
+    @NodeLoop init?(_ driver: NodeDriver, at now: Instant, _ time: Timestamp) {
         guard let machine = driver.machine else { return nil }
         (nodeID, tasks) = (machine.nodeID, machine.agent.counts)
         manager =
             machine.isManager
             ? ManagerMetrics(
                 store: machine.store, consensus: machine.consensusStatus, isLeader: machine.isLeader,
-                canWrite: driver.diskError == nil, now: now) : nil
+                canWrite: driver.diskError == nil, now: now, time: time) : nil
         gossip = machine.gossip.map {
             Gossip(
                 members: $0.members, statistics: $0.statistics, localHealth: $0.localHealth, queued: $0.queuedRumours)

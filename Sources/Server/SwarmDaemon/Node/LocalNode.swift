@@ -32,6 +32,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     private let networkUpdater: NetworkUpdater
     private let tasks: TaskRunner
     private let readiness: ReadinessMonitor
+    private let listeners: ListenerMonitor
     private let containerEvents: ContainerEvents
     private let clusterLog: ClusterEventLogger
     private var refusals = RefusalReporter()
@@ -47,6 +48,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         networks = LocalNetworks(context, driver, standalone)
         tasks = TaskRunner(context, driver, containerEvents)
         readiness = ReadinessMonitor(context, driver)
+        listeners = ListenerMonitor(context, driver)
         logs = Logs(context, driver)
         calls = ClusterCallServer(context, driver)
         nodeCalls = NodeCalls(context, driver, calls)
@@ -133,6 +135,9 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
 
     func perform(_ effect: AgentEffect) {
         if case .probe(let change) = effect { return readiness.apply(change) }
+        if case .watchPorts(let task, let watch, let hasHadTime) = effect {
+            return listeners.set(task, watch, hasHadTime: hasHadTime)
+        }
         guard case .applyNetworking(let networking, let names, let version) = effect else {
             return tasks.perform(effect)
         }
@@ -192,6 +197,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         clusterLog.sessionClosed()
         tasks.cancelQueued()
         readiness.removeAll()
+        listeners.removeAll()
         for feature in features { feature.sessionClosed() }
         networkUpdater.forgetTaskVersion()
     }

@@ -24,6 +24,8 @@ struct NodePorts: Sendable {
     var terminate: @Sendable () -> Void
     /// Nil where the network has no tunnels to encrypt.
     var encryptor: OverlayEncryptor?
+    /// Nil where containers have no sockets.
+    var sockets: SocketReader?
 }
 
 protocol NodeClock: Sendable {

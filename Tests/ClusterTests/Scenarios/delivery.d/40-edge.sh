@@ -117,14 +117,14 @@ is "the keys without the task's password" 403 "$(cluster enter 1 "$(ctl ps -q -f
 # Admission lets an admin do all of this.
 site bad_name shop blog.example.com --replicas 0 -l "$(route shop blog.example.com) && Path(\`/empty/\`)"
 site bad_key key key.example.com --replicas 0 -l 'traefik.http.routers.key].priority=1'
-site bad_field field blog.example.com --replicas 0 -l traefik.http.middlewares.field.unknown.field=1
+site bad_field field blog.example.com --replicas 0 -l traefik.http.middlewares.field.headers.unknown=1
 is_unavailable() { [ "$(status_of /empty/ -H 'Host: blog.example.com')" = 503 ]; }
 eventually 30 "status 503 without a task" is_unavailable
 serves 198.18.0.11 {shop,blog}.example.com || fail "a bad route has affected the others"
 listed key.example.com Error "cannot read the key" || fail "the bad key is not reported"
 eventually 30 "the bad field is reported" listed blog.example.com Error "dropped the router field"
-relabel bad_field "$(route field "blog.example.com\`, \`blog.example.com")"
-ctl service update --detach --label-rm traefik.http.middlewares.field.unknown.field bad_field >/dev/null
+relabel bad_field "$(route field blog.example.com) && Path(\`/a\`, \`/b\`)"
+ctl service update --detach --label-rm traefik.http.middlewares.field.headers.unknown bad_field >/dev/null
 eventually 30 "Traefik's reason" listed blog.example.com Error "refuses the router field.*number of parameters"
 listed shop.example.com Error '^$' || fail "a good route has an error"
 ctl service rm bad_key bad_field bad_name >/dev/null

@@ -27,8 +27,12 @@ struct EdgeEnable {
             Flag("dns-skip-check", .bool, "Do not wait until the zone's name servers have a challenge's record"),
             Flag("email", .string, "Contact address of a new ACME account"),
             Flag("image", .string, "Traefik's image", default: "\"\(EdgeSpec.image)\""),
+            Flag("plain-http", .bool, "Serve routers that name the entry point http or web (default for a new edge)"),
             Flag("reset", .bool, "After `edge disable`, start with the default service instead of the last one"),
             Flag("replace", .string, "Take the certificates, settings and ports of this service from Compose/edge"),
+            Flag(
+                "trusted-proxy", .list(),
+                "Subnets of proxies in front of the edge, in place of the present ones; \"\" removes them"),
         ] + ServiceFlags.create.filter { (addedFlags + plainFlags + commonFlags).contains($0.name) }
     ) { try await EdgeEnable(invocation: $0).run() }
 
@@ -45,7 +49,10 @@ struct EdgeEnable {
         let change: ServiceChange = try await serviceChange()
         // A bad flag is refused before anything is stored.
         _ = try change.apply(to: ServiceSpec())
+        let proxies: [String]? = try invocation.flags.texts["trusted-proxy"].map(EdgeSpec.proxies)
         try await checkConstraints()
+        // The routers that it takes over may rely on being redirected.
+        if takeover != nil { request.servesPlainHTTP = request.servesPlainHTTP ?? false }
         if report.directory == nil {
             request.directory = request.directory ?? takeover?.acmeDirectory ?? variable("ACME_DIRECTORY")
         }
@@ -54,7 +61,7 @@ struct EdgeEnable {
             let body: EdgeImportRequest = EdgeImportRequest(service: takeover.old.id)
             try EdgeVerbs.show(await client.post(EdgeVerbs.certificatesPath + "/import", body: body), invocation)
         }
-        try await deploy(change, over: existing, takeover)
+        try await deploy(change, proxies, over: existing, takeover)
         if takeover != nil || !invocation.isOn("detach") { try await wait() }
         if let takeover {
             try await takeover.movePorts(client)
@@ -76,6 +83,7 @@ struct EdgeEnable {
         }
         request.caCertificates = try flags.text("acme-cacert").map { $0.isEmpty ? "" : try TextFile.text($0).text }
         request.dnsResolvers = flags.texts["dns-resolver"]
+        if flags.isSet("plain-http") { request.servesPlainHTTP = flags.isOn("plain-http") }
         if flags.isSet("dns-skip-check") { request.skipsDNSCheck = flags.isOn("dns-skip-check") }
         if flags.isAnySet(["acme-env", "acme-env-file"]) {
             let files: [String] = try EnvironmentFile.read(flags.list("acme-env-file"))
@@ -144,7 +152,9 @@ struct EdgeEnable {
             environment: invocation.environment)
     }
 
-    private func deploy(_ change: ServiceChange, over existing: Service?, _ takeover: EdgeTakeover?) async throws {
+    private func deploy(
+        _ change: ServiceChange, _ proxies: [String]?, over existing: Service?, _ takeover: EdgeTakeover?
+    ) async throws {
         var spec: ServiceSpec = existing?.spec ?? ServiceSpec()
         if existing == nil, takeover == nil, let last = try await disabledSpec() {
             spec = last
@@ -156,10 +166,11 @@ struct EdgeEnable {
             takeover?.inherit(into: &spec)
         }
         if !change.flags.texts.isEmpty { spec = try EdgeSpec.applying(change, to: spec) }
+        if let proxies { EdgeSpec.trust(proxies, in: &spec) }
         if let constraints { spec.taskTemplate.placement?.constraints = constraints.isEmpty ? nil : constraints }
         let image: String = spec.taskTemplate.containerSpec?.image ?? ""
         let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
-        var warnings: [String] = []
+        var warnings: [String] = EdgeSpec.warnings(about: spec)
         if existing == nil || invocation.flags.isSet("image"), !invocation.isOn("no-resolve-image") {
             warnings += try await ImagePinning.pin(&spec.taskTemplate, auth, invocation).map { [$0] } ?? []
         }
@@ -174,7 +185,7 @@ struct EdgeEnable {
 
     /// Unlike `service update`, it fails after a rollback, an interrupt, or with no task at all.
     private func wait() async throws {
-        let asked: Service = try await client.service(EdgeService.name)
+        let asked: Service = try await Outage.outlast(invocation.console) { try await client.service(EdgeService.name) }
         try await ConvergenceWait.run(asked.id, name: EdgeService.name, invocation, quiet: invocation.isOn("quiet"))
         let tasks: [SwarmTask] = try await client.tasks(filters: [(key: "service", value: asked.id)])
         guard !Interrupt.happened,

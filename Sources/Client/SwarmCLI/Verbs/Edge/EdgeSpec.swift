@@ -35,6 +35,40 @@ enum EdgeSpec {
         return try change.apply(to: spec)
     }
 
+    /// Each value may be a list, as a CDN publishes it.
+    static func proxies(_ values: [String]) throws -> [String] {
+        let items: [Substring] = values.flatMap { $0.split { $0 == "," || $0.isWhitespace } }
+        guard items.count <= 1024 else { throw CommandFailure("--trusted-proxy takes at most 1024 subnets") }
+        return try items.map { item in
+            guard let subnet = IPSubnet(String(item)) else {
+                throw CommandFailure(
+                    "invalid --trusted-proxy \(item.debugDescription): give an address, or a subnet like 10.0.0.0/8"
+                )
+            }
+            return subnet.description
+        }
+    }
+
+    /// The order of the variables stays, so that repeating the command replaces no task.
+    static func trust(_ proxies: [String], in spec: inout ServiceSpec) {
+        let old: [String] = spec.taskTemplate.containerSpec?.env ?? []
+        let added: [String] =
+            proxies.isEmpty ? [] : EdgeService.trustVariables.map { "\($0)=\(proxies.joined(separator: ","))" }
+        let new: [String] = old.filter { !EdgeService.trustVariables.contains($0.keyAndValue.0) } + added
+        if Set(new) != Set(old) { spec.taskTemplate.containerSpec?.env = new.sorted() }
+    }
+
+    static func warnings(about spec: ServiceSpec) -> [String] {
+        let names: [String] = (spec.taskTemplate.containerSpec?.env ?? []).map(\.keyAndValue.0)
+        guard names.contains(EdgeService.trustVariables[0]),
+            names.contains(where: { $0.hasPrefix("TRAEFIK_PROVIDERS_FILE") })
+        else { return [] }
+        return [
+            "Warning: a trusted proxy's requests to port 80 reach only the routers in labels, and pass by those in the "
+                + "file of routes. Let the proxy connect to port 443"
+        ]
+    }
+
     private static func variables(password: String) -> [String: String] {
         let provider: String = "127.0.0.1:\(EdgeService.providerPort)"
         return [

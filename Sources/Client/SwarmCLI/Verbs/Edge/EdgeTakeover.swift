@@ -24,6 +24,9 @@ struct EdgeTakeover {
                 "\(name) is not an edge from Compose/edge. Import its certificates with `swarmctl edge certificate "
                     + "import`, remove its ports, and run `swarmctl edge enable`")
         }
+        guard old.spec.options.portAddresses.isEmpty else {
+            throw CommandFailure("\(name) has addresses for single ports: give it publish.address in their place first")
+        }
         let closed: [String] = services.map(\.spec).filter {
             $0.name != name && $0.labels?["traefik.enable"] == "true" && !EdgeService.mayConnect(to: $0)
         }.map(\.name)

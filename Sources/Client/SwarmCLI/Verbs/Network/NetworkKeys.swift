@@ -30,7 +30,7 @@ enum NetworkKeys {
         guard !invocation.isOn("detach") else { return }
         let deadline = ContinuousClock.now + rotationTimeout
         while true {
-            let status = try await status(invocation)
+            let status = try await Outage.outlast(invocation.console) { try await Self.status(invocation) }
             guard status.generation >= generation else {
                 throw CommandFailure("the leader changed before the rotation began; run the command again")
             }

@@ -47,7 +47,8 @@ package struct NodeDrainProgress: Sendable {
     /// Whether a pending task can run only on the drained node, so that the drain cannot bring it a replacement.
     static func isBound(_ finding: Explanation.Finding, to node: Node) -> Bool {
         if finding.reason == "sticky-node" {
-            return finding.message.contains("for node \(node.description.hostname ?? node.id),")
+            return finding.nodeID.map { $0 == node.id }
+                ?? StatusText.isStickyWait(finding.message, forNode: node.description.hostname ?? node.id)
         }
         let allowed: [Explanation.NodeChecks] = finding.nodeGroups.flatMap(\.nodes).filter { candidate in
             candidate.checks.allSatisfy { $0.isPassed || !["constraint", "platform"].contains($0.filter) }
@@ -66,7 +67,7 @@ package struct NodeDrainProgress: Sendable {
                 ? "a job's task runs until it completes"
                 : task.desiredState == .running
                     ? "not told to stop yet"
-                    : task.status.message == "started" ? "stopping" : task.status.message
+                    : task.status.reason == .draining ? task.status.message : "stopping"
         }
         return "\(name): \(state)" + (detail.map { " (\($0.replacing("\n", with: " ").printable))" } ?? "")
     }
@@ -142,7 +143,7 @@ enum NodeDrainWait {
             } catch let error as SwarmError {
                 if error.code == .notFound { throw CommandFailure("stopped waiting: node \(name) was removed") }
                 // The managers may be electing a leader.
-                guard [.unavailable, .notLeader].contains(error.code), !isOverdue else {
+                guard Outage.isTemporary(error), !isOverdue else {
                     throw CommandFailure(error.description)
                 }
             }

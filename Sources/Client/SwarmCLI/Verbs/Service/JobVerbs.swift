@@ -80,7 +80,7 @@ enum JobVerbs {
         for (index, service) in services.enumerated() {
             // Newest first, and a retry has the instant of the run that it repeats.
             func find() async throws -> JobReport.Run {
-                let runs = try await report(on: service, client).runs
+                let runs = try await Outage.outlast(invocation.console) { try await report(on: service, client).runs }
                 guard let run = runs.first(where: { $0.scheduledAt == instant }) else {
                     throw CommandFailure("the run of \(service.spec.name) has left its history: raise cron.history")
                 }

@@ -6,8 +6,6 @@ import SwarmModel
 /// `swarmctl service rebalance` and `reassign`.
 enum PlacementVerbs {
     private static let pollInterval: Duration = .milliseconds(500)
-    /// The command gives up after this many failed polls in a row, which outlast an election.
-    private static let maximumFailedPolls = 20
 
     static let rebalance = Command(
         "rebalance", "Move a service's tasks until they are spread evenly", usage: "[OPTIONS] SERVICE",
@@ -64,19 +62,12 @@ enum PlacementVerbs {
         async throws
     {
         var states = Dictionary(first.moves.map { ($0.id, $0.state) }) { old, _ in old }
-        var failedPolls = 0
         var failed: [WaitSubject] = []
         var watch: WaitWatch = WaitWatch(invocation.client)
         while true {
             try await Task.sleep(for: pollInterval)
-            let report: RebalanceReport
-            do throws(SwarmError) {
-                report = try await invocation.client.get(path, ["plan": "false"], as: RebalanceReport.self)
-                failedPolls = 0
-            } catch {
-                failedPolls += 1
-                guard error.code != .notFound, failedPolls < maximumFailedPolls else { throw error }
-                continue
+            let report: RebalanceReport = try await Outage.outlast(invocation.console) {
+                try await invocation.client.get(path, ["plan": "false"], as: RebalanceReport.self)
             }
             for move in report.moves where states.updateValue(move.state, forKey: move.id) != move.state {
                 invocation.console.print("\(move.text) \(move.state)")

@@ -95,7 +95,7 @@ enum ServiceRestart {
         console.print(spec.name)
         if !spec.options.canarySteps.isEmpty {
             // A restart has no new version to try out, so the notice of a manual step does not apply.
-            warnings.removeAll { $0.contains("has a canary that waits") }
+            warnings.removeAll { $0 == spec.promotionWarning(fromStep: 0) }
             warnings += try await RolloutVerbs.skipCanary(of: service.id, client) { $0 == spec.taskTemplate }
         }
         if let image = spec.taskTemplate.containerSpec?.image, !image.contains("sha256:") {

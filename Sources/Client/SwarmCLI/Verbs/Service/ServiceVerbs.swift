@@ -185,7 +185,7 @@ enum ServiceVerbs {
         if !found.isEmpty {
             let tasks = try await client.tasks(
                 filters: invocation.filters + found.map { (key: "service", value: $0) })
-            try await TaskVerbs.show(tasks, invocation)
+            try await TaskVerbs.show(tasks, invocation, withVerdicts: true)
             let services = found.compactMap { id in (byID + byName).first { $0.id == id } }
             try await ExternalEndpointReport.show(for: services, invocation)
         }

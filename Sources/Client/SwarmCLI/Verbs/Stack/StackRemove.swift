@@ -111,11 +111,12 @@ private struct StackRemoval {
     /// - Returns: the tasks that cannot be seen to stop because their node is down, in words.
     private func untilEnded(_ services: Set<ObjectID>) async throws -> [String] {
         while true {
-            let left = try await StackObservation.live(stack, client).filter {
-                services.contains($0.serviceID ?? "")
+            let left = try await Outage.outlast(console, until: deadline) {
+                try await StackObservation.live(stack, client).filter { services.contains($0.serviceID ?? "") }
             }
             guard !left.isEmpty else { return [] }
-            let hosts: [Node] = try await client.nodes().filter { node in left.contains { $0.nodeID == node.id } }
+            let hosts: [Node] = try await Outage.outlast(console, until: deadline) { try await client.nodes() }
+                .filter { node in left.contains { $0.nodeID == node.id } }
             if !hosts.isEmpty, hosts.allSatisfy({ $0.status.state == "down" }) {
                 return hosts.map { node in
                     "stack \(stack): node \((node.description.hostname ?? node.id).printable) is down; "

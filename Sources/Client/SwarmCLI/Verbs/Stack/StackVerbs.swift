@@ -89,7 +89,7 @@ enum StackVerbs {
         let stack = invocation.arguments[0]
         let tasks = try await invocation.client.tasks(filters: invocation.filters + [label(stack)])
         guard !tasks.isEmpty else { throw CommandFailure("nothing found in stack: \(stack)") }
-        try await TaskVerbs.show(tasks, invocation)
+        try await TaskVerbs.show(tasks, invocation, withVerdicts: true)
     }
 
     static func label(_ stack: String) -> (key: String, value: String) {

@@ -66,8 +66,9 @@ extension SwarmVerbs {
         Interrupt.watch()
         defer { Interrupt.ignore() }
         while true {
-            let cluster = try await invocation.client.cluster()
-            let nodes: [Node] = try await invocation.client.nodes()
+            let (cluster, nodes): (Cluster, [Node]) = try await Outage.outlast(invocation.console) {
+                (try await invocation.client.cluster(), try await invocation.client.nodes())
+            }
             let isOver = progress.take(cluster, nodes)
             if !isQuiet {
                 invocation.console.write(Drawing(text: progress.takeText()))

@@ -5,8 +5,6 @@ import SwarmModel
 
 /// Decides from successive answers when the wait for a move, a backup or a restore ends.
 struct VolumeOperationProgress: Sendable {
-    /// How long the managers may be out of reach, as during an election or a restart.
-    static let outageLimit: Duration = .seconds(120)
     /// How long the interrupted services may take to run again.
     static let restartLimit: Duration = .seconds(300)
 
@@ -17,11 +15,11 @@ struct VolumeOperationProgress: Sendable {
         case notRunning([VolumeStatus.User])
     }
 
-    private var outageStart: Instant?
+    private var outage: Outage = Outage()
     private var completedAt: Instant?
 
     mutating func observe(_ operation: VolumeOperationStatus, at now: Instant) -> Outcome {
-        outageStart = nil
+        outage = Outage()
         guard operation.phase != .failed else {
             return .failed("\(operation.subject) failed: \(operation.error ?? "no reason was recorded")".printable)
         }
@@ -29,17 +27,16 @@ struct VolumeOperationProgress: Sendable {
         let (since, stopped) = (completedAt ?? now, operation.interrupted.filter { !$0.isRunning })
         completedAt = since
         // A task that lacks another volume waits for its user. Its error may be a moment out of date.
-        let needsUser: Bool = stopped.contains { $0.error?.contains("swarmctl volume restore") == true }
+        let needsUser: Bool = stopped.contains {
+            $0.reason ?? $0.error.flatMap(StatusText.reason(ofError:)) == .volumeLost
+        }
         let limit: Duration = needsUser ? .seconds(3) : Self.restartLimit
         return stopped.isEmpty ? .done : now - since >= limit ? .notRunning(stopped) : .waiting
     }
 
     /// Whether to ask again after this error.
     mutating func retries(after error: SwarmError, at now: Instant) -> Bool {
-        let since: Instant = outageStart ?? now
-        outageStart = since
-        // A request that timed out on a manager has the status 500, and so no code.
-        return [.unavailable, .notLeader, .unknown].contains(error.code) && now - since < Self.outageLimit
+        outage.retries(after: error, at: now)
     }
 }
 

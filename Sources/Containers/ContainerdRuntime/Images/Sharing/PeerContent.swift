@@ -102,7 +102,7 @@ actor PeerContent: ImageContentSource {
         let reasons: String = failures.sorted { $0.key < $1.key }.map { "\($0): \($1)" }.joined(separator: "; ")
         throw SwarmError(
             .unavailable,
-            "No such image: \(key): no node could send \(blob.shortID) (\(reasons)). Bring the node back, or remove "
+            "cannot fetch \(key): no node could send \(blob.shortID) (\(reasons)). Bring the node back, or remove "
                 + "the image there with `image rm --force` and build or load it again")
     }
 

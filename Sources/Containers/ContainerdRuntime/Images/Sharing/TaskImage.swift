@@ -7,13 +7,30 @@ import SwarmModel
 ///
 /// A digest comes from a manager if one offers it. For a tag the registry comes first, as it does for a local image.
 struct TaskImage: Sendable {
+    private static let maximumAttempts: Int = 3
+    private static let retryDelay: Duration = .seconds(2)
+
     let images: ImageService
     let peers: any ImagePeers
     let key: ImageKey
     let reference: String
     let registryAuth: String?
 
+    /// A rejected task fails an update, so a busy containerd or manager is asked again first.
     func ensure() async throws(SwarmError) {
+        for attempt in 1...Self.maximumAttempts {
+            do { return try await ensureOnce() } catch {
+                guard error.isUnanswered, error.rpc != nil || error.underlying is Unanswered else { throw error }
+                if attempt < Self.maximumAttempts, (try? await Task.sleep(for: Self.retryDelay)) != nil { continue }
+                let subject: String = error.rpc == nil ? "" : "containerd did not answer: "
+                throw SwarmError(error.code, "cannot look up image \(reference): \(subject)\(error.description)")
+            }
+        }
+    }
+
+    private struct Unanswered: Error {}
+
+    private func ensureOnce() async throws(SwarmError) {
         let local: ResolvedImage? = try await unlessMissing { try await images.use(reference) }
         if let local, local.origin.tagOwner == nil || !key.isTag { return try await ensureWithoutPeers() }
         let location: ImageLocation? = try? await peers.locate(key, thorough: local != nil)
@@ -29,7 +46,7 @@ struct TaskImage: Sendable {
             try await images.deleteRecord(key.name, ifImageIs: local.id)
         }
         do { try await ensureWithoutPeers() } catch {
-            guard error.reason != .diskFull, !Task.isCancelled else { throw error }
+            guard error.reason != .diskFull, error.rpc == nil, !Task.isCancelled else { throw error }
             try await search(after: error)
         }
     }
@@ -50,17 +67,28 @@ struct TaskImage: Sendable {
     }
 
     private func search(after failure: SwarmError) async throws(SwarmError) {
-        guard let location = try? await peers.locate(key, thorough: true) else { throw failure }
+        let location: ImageLocation?
+        do { location = try await peers.locate(key, thorough: true) } catch {
+            guard error.isUnanswered || error.code == .notLeader else { throw failure }
+            throw unanswered(by: "the managers", after: failure, "check their load and their quorum")
+        }
+        guard let location else { throw failure }
         if location.image != nil { return try await fetch(from: location) }
         // The name says which registry has the image, so that registry's answer is all there is to say.
         guard ImageReference(reference)?.domain == ImageReference.defaultDomain else { throw failure }
-        var text: String = "\(failure.description). No \(key.isTag ? "manager" : "node") has a built or loaded copy"
-        if location.silent.isEmpty {
-            text += "; build or load it on a manager, or push it to a registry"
-        } else {
-            text += ", but \(location.silent.joined(separator: ", ")) did not answer; bring that node back, or build "
-            text += "or load the image on a manager"
+        guard location.silent.isEmpty else {
+            let remedy: String = "check the name, bring that node back, or build or load the image on a manager"
+            throw unanswered(by: location.silent.joined(separator: ", "), after: failure, remedy)
         }
-        throw SwarmError(failure.code, text)
+        throw SwarmError(
+            failure.code,
+            "\(failure.description). No \(key.isTag ? "manager" : "node") has a built or loaded copy; build or load it "
+                + "on a manager, or push it to a registry", reason: failure.reason)
+    }
+
+    private func unanswered(by nodes: String, after failure: SwarmError, _ remedy: String) -> SwarmError {
+        let isAbsent: Bool = failure.code == .notFound || failure.reason == .noSuchImage
+        let registry: String = isAbsent ? "its registry did not supply it" : failure.description
+        return SwarmError(.unavailable, "\(registry), and \(nodes) did not answer; \(remedy)", underlying: Unanswered())
     }
 }

@@ -1,4 +1,5 @@
 import APITypes
+import Admission
 import Edge
 import EngineHTTP
 import HostSystem
@@ -54,6 +55,15 @@ struct EdgeFeature: DaemonFeature {
         }
         guard specs.compactMap(\.self).contains(where: EdgeService.isEdge) else { return principal }
         throw SwarmError(.permissionDenied, "\(principal) cannot change the edge's service: that needs an admin")
+    }
+
+    @concurrent nonisolated func warnings(about spec: ServiceSpec) async -> [String] {
+        let labels: [[String: String]?] = [spec.labels, spec.taskTemplate.containerSpec?.labels]
+        guard labels.contains(where: { $0?.keys.contains(where: RouteLabels.isTraefik) == true }) else { return [] }
+        var review: RouteReview = RouteReview(await driver.store)
+        return review.review(spec).problems.map {
+            "service \(spec.name)" + ($0.extent == .warning ? ": " : " has a route that will not work: ") + $0.sentence
+        }
     }
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {

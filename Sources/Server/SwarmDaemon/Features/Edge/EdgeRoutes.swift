@@ -1,5 +1,7 @@
 import APITypes
+import Admission
 import Allocation
+import Diagnostics
 import Edge
 import EngineHTTP
 import FoundationEssentials
@@ -12,7 +14,7 @@ import SwarmModel
 import SwarmNode
 import VolumeEngines
 
-/// `/swarmd/edge`: the hosts, and the settings. The client creates the service.
+/// `/swarmd/edge` and `/swarmd/addresses`: the hosts, and the settings. The client creates the service.
 struct EdgeRoutes: Sendable {
     private static let maximumBodyBytes: Int = 16 << 20
 
@@ -23,8 +25,13 @@ struct EdgeRoutes: Sendable {
         router.on(.GET, "/swarmd/edge", access: .viewer, stacks: .filtered) { request in
             let state: EdgeState = try await store.read()
             let problems: [String: String] = await problems(on: state.servingNodes)
-            return try .report(EdgeListing.report(state, problems: problems, for: request.principal, at: api.now()))
+            let objects: ObjectStore = await api.snapshot()
+            return try .report(
+                EdgeListing.report(state, problems: problems, for: request.principal, at: api.now()) {
+                    PortCensus(of: $0, in: objects).edgeProblem
+                })
         }
+        router.on(.GET, "/swarmd/addresses", access: .viewer, stacks: .filtered) { try .report(await addresses($0)) }
         router.on(.GET, "/swarmd/edge/disabled", access: .admin) { _ in
             guard let saved = try await api.read().resource(ofKind: DisabledEdge.kind, named: DisabledEdge.name) else {
                 throw SwarmError(.notFound, "the edge has never been disabled")
@@ -34,6 +41,20 @@ struct EdgeRoutes: Sendable {
         router.on(.POST, "/swarmd/edge", access: .admin) { request in
             try .report(await configure(Self.body(of: request), as: request.principal))
         }
+    }
+
+    private func addresses(_ request: Request) async throws(SwarmError) -> [ServiceAddress] {
+        let state: EdgeState = try await store.read()
+        let (objects, stack): (ObjectStore, String?) = (await api.snapshot(), request.value("stack"))
+        let services: [Service] = objects.services.sorted.filter {
+            let own: String? = $0.spec.labels?[StackLabel.namespace]
+            return request.principal.covers(stack: own) && (stack == nil || own == stack)
+        }
+        let isRouted: Bool = services.contains { $0.spec.labels?.keys.contains(where: RouteLabels.isTraefik) == true }
+        var list: AddressList = AddressList(
+            objects, certificates: EdgeListing.certificates(state, for: request.principal, at: api.now()),
+            refusals: state.byService(await problems(on: isRouted ? state.servingNodes : [])))
+        return services.sorted { $0.spec.name < $1.spec.name }.flatMap { list.addresses(of: $0) }
     }
 
     /// Every Traefik has the same labels, so one answer is enough.

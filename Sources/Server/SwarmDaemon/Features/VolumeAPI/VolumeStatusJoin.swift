@@ -149,7 +149,9 @@ struct VolumeStatusJoin {
                 task.status.state == .running && task.desiredState != .shutdown && !store.isNodeDown(task.nodeID ?? "")
             }
             let newest: SwarmTask? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
-            if !user.isRunning, let error = newest?.status.err, !error.isEmpty { user.error = error }
+            if !user.isRunning, let error = newest?.status.err, !error.isEmpty {
+                (user.error, user.reason) = (error, newest?.status.reason)
+            }
             users.append(user)
         }
         return users.sorted { $0.name < $1.name }

@@ -11,6 +11,8 @@ const failed = (/** @type {number} */ seconds, more = {}) =>
 const exited = (/** @type {number} */ seconds) =>
   ({ State: "complete", DesiredState: "shutdown", Timestamp: secondsAgo(seconds) });
 
+const is = (/** @type {string} */ State, Reason = "", more = {}) => ({ Verdict: { State, Reason, ...more } });
+
 /**
  * Loads a cluster with the service web. Each argument has only what differs from a healthy object.
  * @param {object} service @param {object[]} tasks @param {object[]} [nodes]
@@ -23,7 +25,8 @@ function judge(service, tasks, nodes = [{}]) {
     Type: "snapshot",
     Time: secondsAgo(0),
     Nodes: nodes.map((own, index) => ({ ...node, ID: `n${index}`, Hostname: `node${index}`, ...own })),
-    Services: [{ ID: "s", Name: "web", Mode: "replicated", Running: 1, Desired: 1, Completed: 0, ...service }],
+    Services: [{ ID: "s", Name: "web", Mode: "replicated", Running: 1, Desired: 1, Completed: 0, ...is("healthy"),
+      ...service }],
     Tasks: tasks.map((own, index) => ({ ...task, ID: `t${index}`, Timestamp: secondsAgo(5), ...own })),
   });
   return [serviceState(store.services.get("s")).label, ...findings().map(({ tone, title }) => `${tone}: ${title}`)];
@@ -35,20 +38,21 @@ export default {
     equal(pastFailures(findings()).map(({ task, failures }) => [task.ID, failures]), [["t1", 3]]);
   },
   "a restart loop is a problem even while the task runs"() {
-    equal(judge({}, [{}, failed(10), failed(30), failed(50)]), ["Restarting", "warn: web is restarting"]);
+    equal(judge(is("degraded", "restarting"), [{}, failed(10)]), ["Degraded", "warn: web is restarting"]);
     equal(pastFailures(findings()), []);
-    equal(judge({}, [{}, exited(10), exited(30), exited(50)])[0], "Restarting");
   },
-  "failures of a version that was rolled back are history"() {
-    const tasks = [{}, ...[10, 20, 30].map((seconds) => failed(seconds, { Outdated: true }))];
-    equal(judge({ UpdateStatus: { State: "rollback_completed" } }, tasks), ["Healthy"]);
+  "a service without a serving task needs attention, and its failure is not resolved"() {
+    const waiting = [{ State: "ready", DesiredState: "ready" }, failed(500)];
+    equal(judge({ Running: 0, ...is("down") }, waiting), ["Down", "bad: web is down: 0 of 1 task running"]);
+    equal([findings()[0].detail, pastFailures(findings())], ["web.1: exit 1", []]);
+    equal(judge({ Running: 0, ...is("starting") }, waiting), ["Starting", "warn: web is starting"]);
+    equal(pastFailures(findings()), []);
+    equal(judge({ Desired: 2, ...is("starting") }, [{}, { State: "preparing" }]), ["Starting"]);
   },
-  "starting tasks are no problem, but tasks without a node are"() {
-    equal(judge({ Running: 0 }, [{ State: "preparing" }]), ["Starting"]);
-    const pending = { State: "pending", NodeID: undefined, Err: "no suitable node" };
-    equal(judge({ Running: 0 }, [pending]), ["Down", "bad: web is down: 0 of 1 task running"]);
-    equal(judge({ Desired: 2 }, [{}, pending])[0], "Degraded");
-    equal(findings()[0].detail, "web.1: no suitable node");
+  "an unreachable service shows the cause and the remedy"() {
+    const verdict = is("unreachable", "wrong-port", { Message: "it does not listen", Remedy: "Correct it." });
+    equal(judge(verdict, [{}]), ["Unreachable", "bad: web is unreachable"]);
+    equal(findings()[0].detail, "It does not listen. Correct it.");
   },
   "an update is blamed only for its own failures"() {
     const updating = { Desired: 2, UpdateStatus: { State: "updating" } };
@@ -57,27 +61,21 @@ export default {
   },
   "a canary task does not make up for a missing replica"() {
     const canary = { UpdateStatus: { State: "updating" }, Canary: { State: "waiting for promotion", Share: "5%" } };
-    equal(judge({ ...canary, Running: 2, Desired: 2 }, [{ Outdated: true }, { Canary: true }])[0], "Degraded");
+    equal(judge({ ...canary, Running: 2, Desired: 2, ...is("degraded") }, [{ Outdated: true }, { Canary: true }]),
+      ["Degraded", "warn: web is degraded: 1 of 2 tasks running"]);
   },
-  "a one-time service is down only if it failed"() {
-    equal(judge({ Running: 0 }, [exited(500), failed(600)]), ["Finished"]);
-    equal(judge({ Running: 0 }, [failed(500), exited(600)])[0], "Down");
-  },
-  "a job is judged by its last task"() {
-    const job = { Mode: "replicated-job", Running: 0 };
-    equal(judge({ ...job, Completed: 1 }, [exited(10), failed(20)]), ["Completed"]);
+  "a failed job names its latest run"() {
+    const job = { Mode: "replicated-job", Running: 0, ...is("failed") };
+    equal(judge({ ...job, ...is("completed") }, [exited(10), failed(20)]), ["Completed"]);
     equal(judge(job, [failed(10)]), ["Failed", "bad: web has failed"]);
-  },
-  "a scheduled job is judged by its latest run"() {
-    const job = { Mode: "replicated-job", Running: 0, Scheduled: true };
-    equal(judge(job, [failed(10)]), ["Scheduled"]);
     const FailedRun = { Number: 7, Reason: "timed out after 1h0m0s" };
     equal(judge({ ...job, FailedRun }, [exited(10)]), ["Failed", "bad: Run 7 of web has failed"]);
     equal(findings()[0].detail, FailedRun.Reason);
-    equal(judge({ ...job, FailedRun: { Number: 8, Missed: true } }, []), ["Missed", "warn: Run 8 of web was missed"]);
+    equal(judge({ ...job, FailedRun: { Number: 8, Missed: true } }, [])[1], "bad: Run 8 of web was missed");
   },
   "a paused update and a waiting canary need attention"() {
-    equal(judge({ UpdateStatus: { State: "paused" } }, [{}]), ["Update paused", "warn: web has a paused update"]);
+    const paused = { UpdateStatus: { State: "paused" }, ...is("degraded", "update-paused") };
+    equal(judge(paused, [{}]), ["Degraded", "warn: web has a paused update"]);
     const canary = { UpdateStatus: { State: "updating" }, Canary: { State: "waiting for promotion", Share: "5%" } };
     equal(judge(canary, [{}]), ["Awaiting promotion", "info: web is waiting for promotion"]);
   },

@@ -295,3 +295,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warn, host: late}
             exp_annotations: {summary: "The certificate of late is missing or expires soon. See `swarmctl edge ls`."}
+  - name: clients cannot reach a service whose tasks run
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x5}
+      - {series: 'swarmd_service_verdict{instance="a", service="web", verdict="unreachable", reason="wrong-port"}', values: 1x5}
+      - {series: 'swarmd_service_verdict{instance="a", service="api", verdict="running", reason="not-listening"}', values: 1x5}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: ServiceUnreachable
+        exp_alerts:
+          - exp_labels: {severity: page, service: web, reason: wrong-port}
+            exp_annotations: {summary: "Clients cannot reach service web: wrong-port."}

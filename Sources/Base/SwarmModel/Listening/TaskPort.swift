@@ -1,0 +1,74 @@
+import SwarmCore
+
+/// A port inside a task: `80` or `53/udp`.
+package struct TaskPort: Sendable, Hashable, Comparable, CodableAsText {
+    /// The most ports of one task that are checked.
+    package static let maximumChecked: Int = 32
+    /// A longer run of ports is a range from which a server opens some on demand, as for FTP or RTP.
+    package static let maximumRun: Int = 8
+
+    package let number: UInt16
+    package let isUDP: Bool
+
+    package init(_ number: UInt16, isUDP: Bool = false) { (self.number, self.isUDP) = (number, isUDP) }
+
+    package init?(_ text: String) {
+        let digits: Substring = text.prefix { $0 != "/" }
+        let rest: Substring = text[digits.endIndex...]
+        guard let number = UInt16(digits), number > 0, ["", "/tcp", "/udp"].contains(rest) else { return nil }
+        self.init(number, isUDP: rest == "/udp")
+    }
+
+    /// Nil for SCTP, whose sockets are not read.
+    package init?(targetOf port: PortConfig) {
+        guard let number = port.targetPort.flatMap(UInt16.init(exactly:)), number > 0, port.effectiveProtocol != "sctp"
+        else { return nil }
+        self.init(number, isUDP: port.effectiveProtocol == "udp")
+    }
+
+    package var description: String { "\(number)" + (isUDP ? "/udp" : "") }
+
+    package static func < (left: TaskPort, right: TaskPort) -> Bool {
+        left.isUDP == right.isUDP ? left.number < right.number : right.isUDP
+    }
+
+    fileprivate static func withoutRanges(_ ports: Set<TaskPort>) -> [TaskPort] {
+        var runs: [[TaskPort]] = []
+        for port in ports.sorted() {
+            if let last = runs.last?.last, last.isUDP == port.isUDP, last.number == port.number - 1 {
+                runs[runs.count - 1].append(port)
+            } else {
+                runs.append([port])
+            }
+        }
+        return runs.filter { $0.count <= maximumRun }.flatMap(\.self)
+    }
+}
+
+extension SwarmTask {
+    /// The ports that clients are sent to, on which the task's node looks for a listener.
+    package var checkedPorts: [TaskPort] {
+        guard endpoint?.spec.ports != nil || edgePorts != nil, jobIteration == nil else { return [] }
+        let published: Set<TaskPort> = Set((endpoint?.spec.ports ?? []).compactMap(TaskPort.init(targetOf:)))
+        let all: Set<TaskPort> = Set(TaskPort.withoutRanges(published) + (edgePorts ?? []))
+        return Array(all.subtracting(options.readyIgnorePorts).sorted().prefix(TaskPort.maximumChecked))
+    }
+
+    /// Those of ``requiredPorts`` that the service's options leave in force.
+    private var enforcedPorts: [TaskPort] {
+        guard let requiredPorts, options.updateRequireListening else { return [] }
+        return checkedPorts.filter(requiredPorts.contains)
+    }
+
+    /// The ports on which the task must listen before it gets traffic. Empty once no older task serves in its place.
+    package var awaitedPorts: [TaskPort] {
+        isCanary == true || isReplacing && replacement?.order == .startFirst ? enforcedPorts : []
+    }
+
+    /// Whether the task listens on none of the ports on which its predecessor did.
+    package var lacksRequiredPorts: Bool {
+        guard requiredPorts != nil, let listeners = status.listeners else { return false }
+        let ports: [TaskPort] = enforcedPorts
+        return !ports.isEmpty && !ports.contains(where: listeners.isOpen)
+    }
+}

@@ -1,0 +1,63 @@
+/// Why a task, an update or a service is in its state. Code decides by this, so that messages can be reworded.
+///
+/// It is no enumeration, because a later release may send other codes.
+package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+
+    // MARK: Pending tasks
+
+    package static let noAddress: Self = Self(rawValue: "no-address")
+    package static let noSuitableNode: Self = Self(rawValue: "no-suitable-node")
+    package static let hostPortInUse: Self = Self(rawValue: "host-port-in-use")
+    package static let maxReplicas: Self = Self(rawValue: "max-replicas")
+    /// Other nodes may fit, but the slot's untracked volumes are on one that does not.
+    package static let volumeNode: Self = Self(rawValue: "volume-node")
+    /// The node with the volumes cannot run the task beside the one that it replaces.
+    package static let noRoomBesidePredecessor: Self = Self(rawValue: "no-room-beside-predecessor")
+    package static let volumeWait: Self = Self(rawValue: "volume-wait")
+    /// The user has to restore the volume, or give it up.
+    package static let volumeLost: Self = Self(rawValue: "volume-lost")
+
+    // MARK: Tasks on their nodes
+
+    package static let awaitsStorage: Self = Self(rawValue: "awaits-storage")
+    package static let notReady: Self = Self(rawValue: "not-ready")
+    package static let notListening: Self = Self(rawValue: "not-listening")
+    package static let quarantined: Self = Self(rawValue: "quarantined")
+    package static let draining: Self = Self(rawValue: "draining")
+    package static let unhealthy: Self = Self(rawValue: "unhealthy")
+    package static let exited: Self = Self(rawValue: "exited")
+    package static let outOfMemory: Self = Self(rawValue: "out-of-memory")
+    /// The node no longer meets the task's constraints or reservations.
+    package static let nodeUnsuitable: Self = Self(rawValue: "node-unsuitable")
+    package static let containerLost: Self = Self(rawValue: "container-lost")
+    package static let noSuchImage: Self = Self(rawValue: "no-such-image")
+    /// containerd or the managers did not answer, so the image may well exist.
+    package static let imageLookupFailed: Self = Self(rawValue: "image-lookup-failed")
+    package static let mountFailed: Self = Self(rawValue: "mount-failed")
+    package static let portInUse: Self = Self(rawValue: "port-in-use")
+    package static let commandFailed: Self = Self(rawValue: "command-failed")
+
+    // MARK: Updates
+
+    package static let canaryRunning: Self = Self(rawValue: "canary-running")
+    package static let canaryAwaitsPromotion: Self = Self(rawValue: "canary-awaits-promotion")
+    package static let canaryQuarantined: Self = Self(rawValue: "canary-quarantined")
+    package static let taskFailed: Self = Self(rawValue: "task-failed")
+    package static let missedDeadline: Self = Self(rawValue: "missed-deadline")
+    /// A rollback has completed, and its message names what started it.
+    package static let rolledBack: Self = Self(rawValue: "rolled-back")
+
+    // MARK: Verdicts
+
+    package static let loopbackOnly: Self = Self(rawValue: "loopback-only")
+    package static let wrongAddress: Self = Self(rawValue: "wrong-address")
+    package static let wrongPort: Self = Self(rawValue: "wrong-port")
+    package static let badRoute: Self = Self(rawValue: "bad-route")
+    package static let edgeDown: Self = Self(rawValue: "edge-down")
+    package static let restarting: Self = Self(rawValue: "restarting")
+    package static let nodeSilent: Self = Self(rawValue: "node-silent")
+    package static let updatePaused: Self = Self(rawValue: "update-paused")
+}

@@ -1,0 +1,112 @@
+import SwarmCore
+package import SwarmModel
+
+/// What a key of a stack file sets that Docker, and swarmd up to 0.3, ignore.
+///
+/// A deployed service may depend on the key being ignored, so it gets such a setting only on request.
+struct AddedSetting: Sendable, Equatable {
+    enum Change: Sendable, Equatable {
+        case option(String, value: String)
+        case address(PortAddress)
+        case noNewPrivileges
+        case cpuLimit(Int64)
+        case noNetwork
+        case recursion(target: String?, mode: String)
+        case volumeLabels(target: String?, [String: String])
+    }
+
+    let change: Change
+    let path: String
+    let position: Position
+
+    /// Whether a deployed service has the setting, with any value, or lacks the port or mount that it is for.
+    func isAdopted(by old: ServiceSpec) -> Bool {
+        let container: ContainerSpec? = old.taskTemplate.containerSpec
+        switch change {
+        case .option(let key, _): return old.labels?[ServiceOptionTable.prefix + key] != nil
+        case .address(let item):
+            let present: [PortAddress] = old.options.portAddresses
+            return (old.endpointSpec?.ports ?? []).filter(item.applies).allSatisfy { port in
+                present.contains { $0.applies(to: port) }
+            }
+        case .noNewPrivileges: return container?.privileges?.noNewPrivileges == true
+        case .cpuLimit: return old.taskTemplate.resources?.limits?.nanoCPUs ?? 0 != 0
+        case .noNetwork: return old.attachments.contains { $0.target == "none" }
+        case .recursion(let target, _):
+            guard let mount = container?.mounts?.first(where: { $0.target == target }) else { return true }
+            let bind: BindOptions? = mount.bindOptions
+            return [bind?.nonRecursive, bind?.readOnlyNonRecursive, bind?.readOnlyForceRecursive].contains(true)
+        case .volumeLabels(let target, let labels):
+            guard let mount = container?.mounts?.first(where: { $0.target == target }) else { return true }
+            return labels.keys.contains { mount.volumeOptions?.labels?[$0] != nil }
+        }
+    }
+
+    func apply(to spec: inout ServiceSpec) {
+        func editMount(_ target: String?, _ edit: (inout Mount) -> Void) {
+            var mounts: [Mount] = spec.taskTemplate.containerSpec?.mounts ?? []
+            for index in mounts.indices where mounts[index].target == target { edit(&mounts[index]) }
+            spec.taskTemplate.containerSpec?.mounts = mounts
+        }
+        switch change {
+        case .option(let key, let value): spec.labels?[ServiceOptionTable.prefix + key] = value
+        case .address(let item):
+            let present: String = spec.labels?[PortAddress.label].map { $0 + "," } ?? ""
+            spec.labels?[PortAddress.label] = present + item.description
+        case .noNewPrivileges: spec.taskTemplate.containerSpec?.privileges?.noNewPrivileges = true
+        case .cpuLimit(let nanoCPUs):
+            var limits: ResourceLimit = spec.taskTemplate.resources?.limits ?? ResourceLimit()
+            limits.nanoCPUs = nanoCPUs
+            spec.taskTemplate.resources?.limits = limits
+        case .noNetwork: spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "none")]
+        case .recursion(let target, let mode):
+            editMount(target) {
+                $0.bindOptions?.nonRecursive = mode == "disabled" ? true : nil
+                $0.bindOptions?.readOnlyNonRecursive = mode == "writable" ? true : nil
+                $0.bindOptions?.readOnlyForceRecursive = mode == "readonly" ? true : nil
+            }
+        case .volumeLabels(let target, let labels):
+            editMount(target) {
+                var options: VolumeOptions = $0.volumeOptions ?? VolumeOptions()
+                options.labels = labels.merging(options.labels ?? [:]) { $1 }
+                $0.volumeOptions = options
+            }
+        }
+    }
+
+    fileprivate func warning(for service: String) -> Diagnostic {
+        var (effect, other): (String, String) = ("is not applied", "")
+        if case .option(let key, _) = change { other = ", or set \(key) in x-swarmd" }
+        if case .address(let item) = change {
+            effect = "the port stays open beyond \(item.host)"
+            other = ", or add x-swarmd: {publish: {address-by-port: \"\(item)\"}}"
+        }
+        return Diagnostic(
+            .warning, at: position, path: path,
+            "\(effect), because \(service) is deployed without this setting and may depend on that. To switch, deploy "
+                + "once with --apply-all-keys\(other)")
+    }
+}
+
+extension StackSpecs {
+    package var hasAddedSettings: Bool { services.contains { !$0.added.isEmpty } }
+
+    /// Takes back the settings that would change how a deployed service behaves, and returns a warning for each.
+    package mutating func keepBehavior(of deployed: [ServiceSpec]) -> [Diagnostic] {
+        var warnings: [Diagnostic] = []
+        for (index, service) in services.enumerated() {
+            guard var spec = service.specWithoutAdded, let old = deployed.first(where: { $0.name == spec.name }) else {
+                continue
+            }
+            for setting in service.added {
+                if setting.isAdopted(by: old) {
+                    setting.apply(to: &spec)
+                } else {
+                    warnings.append(setting.warning(for: spec.name))
+                }
+            }
+            services[index].spec = spec
+        }
+        return warnings
+    }
+}

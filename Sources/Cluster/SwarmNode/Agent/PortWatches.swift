@@ -1,0 +1,43 @@
+import Admission
+import Execution
+import SwarmCore
+import SwarmModel
+
+/// The tasks of this node whose sockets are being read.
+struct PortWatches: Sendable {
+    private var watches: [ObjectID: PortWatch] = [:]
+
+    /// Returns nil if the task's watch stays as it is. `namespaces` is the directory of the network namespaces.
+    mutating func update(
+        _ id: ObjectID, _ machine: TaskMachine?, _ task: SwarmTask?, _ namespaces: String
+    ) -> AgentEffect? {
+        var watch: PortWatch?
+        if let machine, machine.isProbed, let task { watch = Self.watch(of: task, machine, namespaces) }
+        guard watch != watches[id] else { return nil }
+        let hasJustStarted: Bool = watches[id]?.isStarting == true
+        watches[id] = watch
+        let isInGrace: Bool = machine?.status.listeners.map { !$0.isOverdue && !$0.missing.isEmpty } == true
+        return .watchPorts(task: id, watch, hasHadTime: !isInGrace && !hasJustStarted)
+    }
+
+    private static func watch(of task: SwarmTask, _ machine: TaskMachine, _ namespaces: String) -> PortWatch? {
+        var ports: [TaskPort: Set<String>] = task.checkedPorts.reduce(into: [:]) { $0[$1] = [] }
+        guard !ports.isEmpty else { return nil }
+        func address(where matches: (NetworkSpec) -> Bool) -> String? {
+            task.networksAttachments?.first { matches($0.network.spec) }?.addresses?.first?.address.description
+        }
+        if let ingress = address(where: { $0.ingress == true }) {
+            let published: [PortConfig] = (task.endpoint?.spec.ports ?? []).filter { !$0.isHostMode }
+            for port in published.compactMap(TaskPort.init(targetOf:)) { ports[port]?.insert(ingress) }
+        }
+        if let routed = task.edgePorts, case let network = RouteLabels(task.serviceLabels)?.network ?? "edge",
+            let edge = address(where: { $0.name == network })
+        {
+            for port in routed { ports[port]?.insert(edge) }
+        }
+        let isOnHost: Bool = task.spec.networks?.contains { $0.target == "host" } == true
+        return PortWatch(
+            containerID: machine.containerID, namespace: isOnHost ? nil : namespaces + "/" + machine.containerID,
+            ports: ports, isStarting: machine.status.state < .running)
+    }
+}

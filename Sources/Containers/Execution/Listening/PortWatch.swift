@@ -1,0 +1,58 @@
+package import SwarmModel
+
+/// A socket on which a task accepts connections or datagrams.
+package struct BoundSocket: Sendable, Hashable {
+    package let port: TaskPort
+    /// `0.0.0.0` also for an IPv6 socket that accepts IPv4 on all addresses. `::` accepts only IPv6.
+    package let address: String
+
+    package init(_ address: String, _ port: TaskPort) { (self.address, self.port) = (address, port) }
+
+    fileprivate var isLoopback: Bool { address.hasPrefix("127.") || address == "::1" }
+    fileprivate var host: String { address.contains(":") ? "[\(address)]" : address }
+}
+
+/// The ports of one task on which its node looks for listeners.
+package struct PortWatch: Sendable, Equatable {
+    private static let maximumOthers: Int = 4
+    /// The embedded DNS server has sockets in every task.
+    private static let resolverAddress: String = "127.0.0.11"
+    /// From here on, the kernel gives ports to clients, whose UDP sockets look like those of servers.
+    private static let firstEphemeralPort: UInt16 = 32_768
+
+    package let containerID: String
+    /// Nil on the host's network.
+    package let namespace: String?
+    /// For each port, the task's addresses at which its traffic arrives, as far as they are known.
+    package let ports: [TaskPort: Set<String>]
+    /// The grace period begins again when the task has started.
+    package let isStarting: Bool
+
+    package init(containerID: String, namespace: String?, ports: [TaskPort: Set<String>], isStarting: Bool) {
+        (self.containerID, self.namespace, self.ports, self.isStarting) = (containerID, namespace, ports, isStarting)
+    }
+
+    package func listeners(among all: [BoundSocket], isLate: Bool) -> Listeners {
+        let sockets: [BoundSocket] = Set(all).filter { $0.address != Self.resolverAddress }
+            .sorted { ($0.isLoopback ? 1 : 0, $0.port, $0.address) < ($1.isLoopback ? 1 : 0, $1.port, $1.address) }
+        let states: [Listeners.Port] = ports.keys.sorted().map { port in
+            state(of: port, sockets.filter { $0.port == port })
+        }
+        let others: [String] = sockets.filter {
+            ports[$0.port] == nil && !($0.port.isUDP && $0.port.number >= Self.firstEphemeralPort)
+        }.prefix(Self.maximumOthers).map { "\($0.host):\($0.port)" }
+        return Listeners(
+            states, others: states.contains { $0.state == .closed } ? others : [],
+            isOverdue: isLate && states.contains { $0.state != .open })
+    }
+
+    private func state(of port: TaskPort, _ sockets: [BoundSocket]) -> Listeners.Port {
+        guard let first = sockets.first else { return Listeners.Port(port, .closed) }
+        guard !first.isLoopback else { return Listeners.Port(port, .loopback, address: first.host) }
+        let addresses: [String] = sockets.filter { !$0.isLoopback && !$0.address.contains(":") }.map(\.address)
+        if addresses.contains("0.0.0.0") || !addresses.isEmpty && ports[port]?.isSubset(of: addresses) == true {
+            return Listeners.Port(port, .open)
+        }
+        return Listeners.Port(port, .otherAddress, address: first.host + (addresses.isEmpty ? " without IPv4" : ""))
+    }
+}

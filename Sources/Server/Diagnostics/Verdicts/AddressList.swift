@@ -1,0 +1,58 @@
+package import APITypes
+import Edge
+package import Store
+package import SwarmModel
+
+/// The published ports and the hosts of services, each with what stands behind it.
+package struct AddressList {
+    private let store: ObjectStore
+    private let certificates: [String: String]
+    private let refusals: [ObjectID: String]
+    private var routes: RouteReview
+
+    /// `certificates` are by host, and Traefik's `refusals` by service.
+    package init(_ store: ObjectStore, certificates: [String: String], refusals: [ObjectID: String]) {
+        (self.store, self.certificates, self.refusals, routes) = (store, certificates, refusals, RouteReview(store))
+    }
+
+    /// Of a service's published ports, it lists as many as are checked.
+    package mutating func addresses(of service: Service) -> [ServiceAddress] {
+        let (ports, review) = (PortCensus(of: service.id, in: store), routes.review(service.spec))
+        func address(_ text: String, to targets: [TaskPort], failure: String? = nil) -> ServiceAddress {
+            let (state, problem): (String, String?) =
+                failure.map { ("unreachable", $0) } ?? Self.state(of: targets, ports, service)
+            return ServiceAddress(text, service: service.spec.name, state: state, problem: problem)
+        }
+        var all: [ServiceAddress] = []
+        for route in review.routes {
+            let failure: String? =
+                review.failure(of: route)?.text ?? (review.failure == nil ? refusals[service.id] : nil)
+                ?? (routes.isEdgeServing ? nil : "the edge has no ready task")
+            for (text, host) in route.addresses {
+                var item: ServiceAddress = address(text, to: route.ports, failure: failure)
+                item.certificate = host.map { certificates[$0] ?? "none" }
+                if !all.contains(item) { all.append(item) }
+            }
+        }
+        let options: ServiceOptions = service.spec.options
+        for port in (service.endpoint.ports ?? service.spec.endpointSpec?.ports ?? []).prefix(TaskPort.maximumChecked) {
+            let own: [String] = options.portAddresses.filter { $0.applies(to: port) }.map(\.host)
+            let hosts: [String] = own.isEmpty ? options.publishAddress.map { "\($0)" } : own
+            let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : String($0) } ?? "*"
+            let text: String =
+                "\(hosts.isEmpty ? "*" : hosts.joined(separator: ",")):\(number)/\(port.effectiveProtocol)"
+            all.append(address(text, to: TaskPort(targetOf: port).map { [$0] } ?? []))
+        }
+        return all
+    }
+
+    private static func state(of targets: [TaskPort], _ ports: PortCensus, _ service: Service) -> (String, String?) {
+        guard !targets.isEmpty, !service.spec.isExternal else { return ("unknown", nil) }
+        guard ports.tasks > 0 else { return ("unreachable", "no task serves") }
+        guard let gap = targets.compactMap(ports.gap).first else {
+            return (targets.allSatisfy(ports.isOpenEverywhere) ? "listening" : "unknown", nil)
+        }
+        let state: String = ports.isClosedEverywhere(gap.port) ? "unreachable" : "degraded"
+        return (gap.isOverdue ? state : "starting", ports.describe(gap))
+    }
+}

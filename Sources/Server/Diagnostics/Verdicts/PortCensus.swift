@@ -1,0 +1,85 @@
+package import Store
+package import SwarmModel
+
+/// A port on which a task does not listen.
+struct PortGap: Hashable {
+    let port: TaskPort
+    let reason: StatusReason
+    /// To follow the task's name.
+    let problem: String
+    let isRouted: Bool
+    let isOverdue: Bool
+    /// The task listens on another of its ports, so this one may be meant to be closed.
+    let isOptional: Bool
+
+    static func all(of task: SwarmTask) -> [PortGap] {
+        guard let seen = task.status.listeners else { return [] }
+        return seen.missing.map { port in
+            let isRouted: Bool = task.edgePorts?.contains(port.port) == true
+            return PortGap(
+                port: port.port, reason: seen.reason(for: port), problem: seen.problem(of: port), isRouted: isRouted,
+                isOverdue: seen.isOverdue,
+                isOptional: port.state == .closed && !isRouted && seen.missing.count < seen.ports.count)
+        }
+    }
+
+    var remedy: String {
+        let setting: String = isRouted ? "the label loadbalancer.server.port" : "the published port's target"
+        let ignore: String = "If the port is optional, list it in ready.ignore-ports."
+        return switch reason {
+        case .loopbackOnly, .wrongAddress: "Make the server listen on 0.0.0.0:\(port.number)."
+        case .wrongPort: "Set \(setting) to the server's port, or make it listen on 0.0.0.0:\(port.number). \(ignore)"
+        default: "Unless the server is still starting, make it listen on 0.0.0.0:\(port.number). \(ignore)"
+        }
+    }
+}
+
+/// What the serving tasks of a service were seen to listen on.
+package struct PortCensus {
+    private(set) var tasks: Int = 0
+    private var open: [TaskPort: Int] = [:]
+    private var missing: [TaskPort: (count: Int, task: String, gap: PortGap)] = [:]
+
+    package init(of service: ObjectID, in store: ObjectStore) {
+        store.forEachTask(ofService: service) { task in
+            var isDown: Bool = false
+            store.nodes.visit(task.nodeID ?? "") { isDown = $0.isDown }
+            guard task.isServing, !isDown else { return }
+            tasks += 1
+            for port in task.status.listeners?.ports ?? [] where port.state == .open {
+                open[port.port, default: 0] += 1
+            }
+            for gap in PortGap.all(of: task) {
+                var entry = missing[gap.port] ?? (count: 0, task: task.id, gap: gap)
+                // The same example on every manager.
+                if (gap.isOverdue ? 0 : 1, task.id) < (entry.gap.isOverdue ? 0 : 1, entry.task) {
+                    (entry.task, entry.gap) = (task.id, gap)
+                }
+                entry.count += 1
+                missing[gap.port] = entry
+            }
+        }
+    }
+
+    /// One for each port, the most serious first.
+    var gaps: [PortGap] {
+        func rank(_ gap: PortGap) -> (Int, Int, TaskPort) { (isHarmless(gap) ? 1 : 0, gap.isOverdue ? 0 : 1, gap.port) }
+        return missing.values.map(\.gap).sorted { rank($0) < rank($1) }
+    }
+
+    var hasOpenPort: Bool { !open.isEmpty }
+
+    /// Why the edge does not reach all of the tasks.
+    package var edgeProblem: String? { gaps.first { $0.isRouted && $0.isOverdue }.map(describe) }
+
+    /// A port on which other tasks listen is not optional.
+    func isHarmless(_ gap: PortGap) -> Bool { gap.isOptional && open[gap.port] == nil }
+    func gap(on port: TaskPort) -> PortGap? { missing[port]?.gap }
+    func isOpenEverywhere(_ port: TaskPort) -> Bool { open[port] == tasks }
+    func isClosedEverywhere(_ port: TaskPort) -> Bool { missing[port]?.count == tasks }
+
+    func describe(_ gap: PortGap) -> String {
+        let count: Int = missing[gap.port]?.count ?? 0
+        return (count == tasks ? "it " : "in \(count) of \(tasks) tasks, it ") + gap.problem
+    }
+}

@@ -1,0 +1,129 @@
+import Edge
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// Computes the verdict of a service. Lists, `explain`, the waits, the dashboard and the metrics all show this one.
+package struct ServiceJudge: Sendable {
+    private static let obstacles: [StatusReason: String] = [
+        .noAddress: "a network has no free address", .noSuitableNode: "no node is suitable",
+        .hostPortInUse: "its host port is in use", .maxReplicas: "the nodes have their most replicas",
+        .volumeLost: "a volume is lost", .volumeWait: "a volume is not available",
+        .volumeNode: "the node with its volumes is not available", .awaitsStorage: "its storage has another writer",
+        .notReady: "a task is not ready", .quarantined: "a task is quarantined",
+        .unhealthy: "a task has failed its health check", .exited: "a task has exited",
+        .outOfMemory: "a task ran out of memory", .noSuchImage: "the image was not found",
+        .imageLookupFailed: "the image could not be looked up", .mountFailed: "a mount has failed",
+        .portInUse: "a published port is in use", .commandFailed: "the command cannot start",
+        .nodeSilent: "a node is down", .containerLost: "a task was lost with its node",
+        .taskFailed: "a task has failed",
+    ]
+
+    private let store: ObjectStore
+    private let now: Timestamp
+    var routes: RouteReview
+
+    package init(_ store: ObjectStore, at now: Timestamp) {
+        (self.store, self.now, routes) = (store, now, RouteReview(store))
+    }
+
+    package mutating func verdict(of service: Service) -> ServiceVerdict {
+        guard !service.spec.isExternal else { return ServiceVerdict(.external) }
+        let slots: SlotCensus = SlotCensus(of: service, in: store, at: now)
+        guard !service.spec.isJob else { return Self.verdict(ofJob: service, slots) }
+        guard slots.serving > 0 else { return Self.verdict(ofIdle: service, slots) }
+        guard slots.silent < slots.serving else {
+            return ServiceVerdict(.unknown, .nodeSilent, "the nodes of its tasks do not respond")
+        }
+        let (tasks, review) = (Self.verdict(ofServing: service, slots), routes.review(service.spec))
+        let hasPorts: Bool = service.spec.endpointSpec?.ports?.isEmpty == false || slots.hasListeners
+        guard hasPorts || !review.routes.isEmpty || review.failure != nil else { return tasks }
+        let ports: PortCensus = PortCensus(of: service.id, in: store)
+        guard var verdict = reachability(of: service, ports, review, otherwise: tasks.state) else { return tasks }
+        if verdict.state != .unreachable, tasks.isProblem || tasks.state == .starting && !verdict.isProblem {
+            verdict = tasks
+        }
+        verdict.missingPorts = ports.gaps.isEmpty ? nil : ports.gaps.map(\.port).sorted()
+        return verdict
+    }
+
+    private static func verdict(ofIdle service: Service, _ slots: SlotCensus) -> ServiceVerdict {
+        guard slots.wanted > 0 else {
+            return service.spec.isGlobal
+                ? ServiceVerdict(.down, .noSuitableNode, "no node has a task of it") : ServiceVerdict(.stopped)
+        }
+        guard slots.finished < slots.wanted else { return ServiceVerdict(.completed) }
+        let isStuck: Bool = service.updateStatus?.isPaused == true
+        return shortfall(slots.obstacle != nil || isStuck ? .down : .starting, slots)
+    }
+
+    private static func verdict(ofServing service: Service, _ slots: SlotCensus) -> ServiceVerdict {
+        let isShort: Bool = slots.serving + slots.finished < slots.wanted
+        if isShort, slots.obstacle != nil { return shortfall(.degraded, slots) }
+        if slots.silent > 0 { return ServiceVerdict(.degraded, .nodeSilent, "the node of a task does not respond") }
+        if let status = service.updateStatus, status.isPaused {
+            return ServiceVerdict(
+                .degraded, .updatePaused, "its \(status.isRollback ? "rollback" : "update") is paused")
+        }
+        if slots.recentEnds >= SlotCensus.restartLoop.count { return restarting }
+        return isShort ? shortfall(.starting, slots) : ServiceVerdict(slots.areAllChecked ? .healthy : .running)
+    }
+
+    private static func verdict(ofJob service: Service, _ slots: SlotCensus) -> ServiceVerdict {
+        let cause: String? = slots.obstacle.flatMap { obstacles[$0] }
+        if slots.active > 0 {
+            if slots.recentEnds >= SlotCensus.restartLoop.count { return restarting }
+            guard slots.serving == 0 else { return ServiceVerdict(.running) }
+            return ServiceVerdict(slots.obstacle == nil ? .starting : .degraded, slots.obstacle, cause)
+        }
+        if let failure = JobFailure(of: service) {
+            let text: String = "run \(failure.run) " + (failure.isMissed ? "was missed" : "has failed")
+            return ServiceVerdict(.failed, failure.isMissed ? .missedDeadline : .taskFailed, text)
+        }
+        if service.spec.isScheduledJob { return ServiceVerdict(.scheduled) }
+        if slots.obstacle != nil { return ServiceVerdict(.failed, slots.obstacle, cause) }
+        return ServiceVerdict(slots.finished > 0 ? .completed : .stopped)
+    }
+
+    private static var restarting: ServiceVerdict {
+        ServiceVerdict(.degraded, .restarting, "several of its tasks have ended in the last two minutes")
+    }
+
+    private static func shortfall(_ state: ServiceVerdict.State, _ slots: SlotCensus) -> ServiceVerdict {
+        let cause: String = slots.obstacle.flatMap { obstacles[$0] }.map { "; " + $0 } ?? ""
+        let count: String = "\(slots.serving) of \(Wording.count(slots.wanted, "task")) serving"
+        return ServiceVerdict(state, slots.obstacle, count + cause)
+    }
+
+    /// Nil if nothing is known to keep clients from the tasks.
+    private func reachability(
+        of service: Service, _ ports: PortCensus, _ review: RouteReview.Result, otherwise: ServiceVerdict.State
+    ) -> ServiceVerdict? {
+        let isPublished: Bool = (service.spec.endpointSpec?.ports ?? []).contains {
+            TaskPort(targetOf: $0).map(ports.isClosedEverywhere) != true
+        }
+        let isRouted: Bool =
+            review.routes.isEmpty
+            ? review.failure == nil && ports.hasOpenPort
+            : routes.isEdgeServing
+                && review.routes.contains {
+                    review.failure(of: $0) == nil && !$0.ports.contains(where: ports.isClosedEverywhere)
+                }
+        let state: ServiceVerdict.State = isPublished || isRouted ? .degraded : .unreachable
+        if let problem = review.failure {
+            return ServiceVerdict(state, .badRoute, problem.text, remedy: problem.remedySentence)
+        }
+        let isEdgeDown: Bool = !review.routes.isEmpty && !routes.isEdgeServing
+        guard let gap = ports.gaps.first, !(isEdgeDown && ports.isHarmless(gap)) else {
+            let remedy: String = "See `swarmctl explain edge`."
+            return isEdgeDown ? ServiceVerdict(state, .edgeDown, "the edge has no ready task", remedy: remedy) : nil
+        }
+        return ServiceVerdict(
+            !gap.isOverdue ? .starting : ports.isHarmless(gap) ? otherwise : state, gap.reason, ports.describe(gap),
+            remedy: gap.remedy)
+    }
+}
+
+extension RouteProblem {
+    var remedySentence: String { remedy.prefix(1).uppercased() + remedy.dropFirst() + "." }
+}
