@@ -82,7 +82,7 @@ extension Workspace {
         for key in places.filter({ !taken.contains($0) && isOpen($0) }).prefix(max(0, needed - staying.count)) {
             guard !draft.isFull else { break }
             var task: SwarmTask = createTask(of: service, in: key, desired: .running, isCanary: true)
-            task.requiredPorts = stable[key]?.live.first.flatMap { RequiredPorts.of(task, replacing: $0) }
+            task.requiredPorts = stable[key].flatMap { RequiredPorts.of(task, in: $0) }
             if task.requiredPorts != nil { draft.put(.task(task)) }
             staying.append(task)
         }
@@ -182,6 +182,8 @@ extension Service {
                 message += "\(UpdateStatus.promotionNotice); run swarmctl service promote \(spec.name)"
             }
         }
+        // An upgrade does not rewrite the service only to add the reason.
+        if updateStatus?.state == "updating", updateStatus?.message == message, !canary.isPromoted { return }
         updateStatus = UpdateStatus(state: "updating", startedAt: updateStatus?.startedAt ?? time)
         updateStatus?.setMessage(message, reason)
     }

@@ -45,7 +45,9 @@ extension Workspace {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
         }
         // Nothing is lost with a task that does not serve. One without a node may need the room of the others.
-        func isIdle(_ slot: Slot) -> Bool { !slot.current.contains { $0.isServing || $0.isUnplaceable } }
+        func isIdle(_ slot: Slot) -> Bool {
+            !slot.current.contains { $0.isServing && !RequiredPorts.isUnreachable($0) || $0.isUnplaceable }
+        }
         let startsFirst = config.isStartFirst || service.canary != nil && service.spec.exclusiveStorage.isEmpty
         // A task on a node that new constraints exclude has no successor there, so it waits for one on another node.
         let mayLeave = !service.spec.isGlobal || !startsFirst || !awaitsFirstTask(of: service)
@@ -158,12 +160,17 @@ extension Workspace {
         var old = isExcluded ? nil : slot.live.first
         if !startFirst, !usesStandby || old?.status.state ?? .new < .starting { old = nil }
         for task in slot.current where task.id != old?.id { want(.shutdown, of: task) }
+        var new: SwarmTask?
         if let old {
             let replacement = TaskReplacement(.update, startFirst ? .startFirst : .stopFirst, of: old.id)
-            startReplacement(replacement, in: slot.key, of: service)
+            new = startReplacement(replacement, in: slot.key, of: service)
         } else if !startFirst || !isExcluded {
-            createTask(of: service, in: slot.key, desired: startFirst ? .running : .ready)
+            new = createTask(of: service, in: slot.key, desired: startFirst ? .running : .ready)
         }
+        // A rollback must not wait for a port that only the abandoned version has opened.
+        guard var new, service.updateStatus?.isRollback != true else { return }
+        new.requiredPorts = RequiredPorts.of(new, in: slot)
+        if new.requiredPorts != nil { draft.put(.task(new)) }
     }
 
     /// Whether a slot's new task still has to take traffic, or has not yet run for the delay between batches.
@@ -191,6 +198,8 @@ extension Workspace {
     ) -> Bool {
         // What the restart policy made after the update's own task is not judged.
         let failed = renewed.compactMap(\.attempts.first).filter { task in
+            // It has never been reachable, however long it ran.
+            if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
             guard [.failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable else {
                 return false
             }

@@ -63,6 +63,8 @@ enum MadeUp {
                 case is TaskMove.State.Type: [TaskMove.State.started, .completed, .cancelled, .failed][dice.roll(4)]
                 case is TaskReplacement.Reason.Type: TaskReplacement.Reason.allCases[dice.roll(4)]
                 case is VolumeOrigin.Type: [VolumeOrigin.existing, .staged][dice.roll(2)]
+                case is TaskPort.Type: TaskPort(UInt16(1 + dice.roll(999)))
+                case is Listeners.State.Type: [Listeners.State.open, .loopback][dice.roll(2)]
                 case is VolumeWait.Type: [VolumeWait.dataLost, .arriving][dice.roll(2)]
                 case is TaskReplacement.Order.Type: TaskReplacement.Order.allCases[dice.roll(2)]
                 case is TaskReplacement.Outcome.Type: TaskReplacement.Outcome.allCases[dice.roll(3)]

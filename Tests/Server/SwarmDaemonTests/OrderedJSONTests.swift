@@ -65,6 +65,7 @@ import Testing
             if var status = value as? TaskStatus {
                 // These fields are private, so the API does not write them.
                 (status.isNotReady, status.isInterrupted) = (nil, nil)
+                (status.isChecked, status.listeners, status.reasonDigest) = (nil, nil, nil)
                 value = try #require(status as? Value)
             }
             let data = Data(try OrderedJSON.encode(value))

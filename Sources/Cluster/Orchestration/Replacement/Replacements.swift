@@ -7,22 +7,19 @@ import SwarmModel
 ///
 /// A slot has one replacement at a time.
 extension Workspace {
-    mutating func startReplacement(
+    @discardableResult mutating func startReplacement(
         _ replacement: TaskReplacement, in key: SlotKey, of service: Service, startAfter: Timestamp? = nil,
         move: TaskMove? = nil
-    ) {
+    ) -> SwarmTask {
         let startsFirst: Bool = replacement.order == .startFirst
         let desired: TaskState = startsFirst && startAfter == nil ? .running : .ready
         var task: SwarmTask = createTask(of: service, in: key, desired: desired, startAfter: startAfter)
         (task.replacement, task.move) = (replacement, move)
-        // A rollback must not wait for a port that only the abandoned version has opened.
-        if replacement.reason == .update, service.updateStatus?.isRollback != true {
-            task.requiredPorts = store.tasks[replacement.predecessor].flatMap { RequiredPorts.of(task, replacing: $0) }
-        }
         // The tasks of an update are marked when they start to serve.
         let isRouted: Bool = store.tasks[replacement.predecessor]?.sharedNetworks.isEmpty == false
         if startsFirst, isRouted, replacement.reason != .update { task.awaitsRouting = true }
         draft.put(.task(task))
+        return task
     }
 
     /// Takes the next step of each replacement.

@@ -1,3 +1,4 @@
+import Diagnostics
 import Dispatching
 import DockerAPI
 import LogGathering
@@ -49,6 +50,11 @@ struct NodeAPI: ControlPlane {
         default:
             if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
             var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
+            if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.update.isStartFirst,
+                let old = await snapshot().services[id]?.spec, let warning = TargetChange.warning(from: old, to: new)
+            {
+                warnings.append(warning)
+            }
             let response = try await write(request, as: principal)
             if let spec = request.deployedSpec {
                 for feature in node.features { warnings += await feature.warnings(about: spec) }

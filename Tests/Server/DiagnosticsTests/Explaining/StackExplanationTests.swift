@@ -22,7 +22,10 @@ import Testing
         #expect(stack.status == .problem && stack.summary == "1 of 2 services ok, 1 with a problem")
         #expect(stack.reasons == ["no-suitable-node", "services"])
         #expect(stack.findings.map(\.service) == ["db", nil])
-        #expect(try stack.finding("services").details == ["db: 0 of 1 task running", "web: 1 of 1 task running"])
+        #expect(
+            try stack.finding("services").details == [
+                "db: 0 of 1 task running (down)", "web: 1 of 1 task running (running)",
+            ])
         #expect(try swarm().explain("shop", listsAll: true).findings.contains { $0.service == "web" })
     }
 

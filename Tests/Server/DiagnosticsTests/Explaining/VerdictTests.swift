@@ -105,7 +105,7 @@ struct VerdictTests {
         #expect(swarm.store.tasks[old.id]?.isServing == true)
     }
 
-    @Test mutating func `a stop-first update stops at its first unreachable task`() throws {
+    @Test mutating func `a stop-first update stops at its first unreachable task, and so does the next`() throws {
         publish(80, replicas: 2)
         for name in ["web.1", "web.2"] { try see(.open, in: name) }
         try swarm.update()
@@ -114,7 +114,23 @@ struct VerdictTests {
         #expect(try verdict() == "degraded loopback-only")
         swarm.advance(601)
         #expect(try service.updateStatus?.isPaused == true && service.updateStatus?.reason == .missedDeadline)
+        try swarm.changeService { ($0.spec.taskTemplate.forceUpdate, $0.updateStatus) = (7, nil) }
+        swarm.stopTasks()
+        try see(.closed)
+        swarm.advance(60)
+        #expect(try swarm.task().spec.forceUpdate == 7 && swarm.task().lacksRequiredPorts)
+        try swarm.fail()
+        #expect(try service.updateStatus?.reason == .taskFailed)
         #expect(try swarm.task("web.2").spec.containerSpec?.image == "app:1")
+    }
+
+    @Test func `a new target is warned of where start-first promises no outage`() {
+        let old = ServiceSpec(endpointSpec: EndpointSpec(ports: [PortConfig(targetPort: 80, publishedPort: 8080)]))
+        var new = old
+        new.endpointSpec?.ports?[0].targetPort = 81
+        #expect(TargetChange.warning(from: old, to: new) == nil)
+        new.updateConfig = UpdateConfig(order: "start-first")
+        #expect(TargetChange.warning(from: old, to: new)?.contains("8080/tcp now leads to port 81") == true)
     }
 
     @Test mutating func `a canary waits for the stable version's ports`() throws {
