@@ -28,6 +28,7 @@ struct RouteReviewTests {
         ("http.routers.web.entrypoints", "https,htp", "unknown entry point htp"), ("enable", "yes", "true or false"),
         ("http.routers.web.middlewares", "login@file", "no file of routes"), ("http.routers.b.tls", "true", "no rule"),
         ("http.routers.web.rule", "Host(`a.com`,`b.com`)", "several names"),
+        ("http.routers.web.rule", "Host(`https://a.com`)", "a scheme"),
         ("http.middlewares.m.basicaut.users", "a", "unknown type"),
         ("http.services.web.loadbalancer.server.port", "80:80", "invalid port"),
         ("http.services.b.loadbalancer.server.port", "81", "several services"),
@@ -41,6 +42,7 @@ struct RouteReviewTests {
         #expect(try problems { $0.labels?["traefik.enable"] = nil }.contains("traefik.enable=true"))
         #expect(try problems { $0.labels?["traefik.http.routers.web.rule"] = nil }.contains("no router"))
         #expect(try problems(["enable": "false"]) { $0.taskTemplate.networks = nil } == "")
+        #expect(try problems { $0.labels = ["traefik.port": "80"] }.contains("Traefik 1"))
         let ports = EndpointSpec(ports: [PortConfig(targetPort: 3000, publishedPort: 80)])
         #expect(try problems { $0.endpointSpec = ports }.contains("use the target port 3000"))
     }

@@ -51,6 +51,10 @@ package enum EdgeDocuments {
             "swarmd-challenge")
         let lists: String = RouterStatus.transports.map { "Path(`\(RouterStatus.path($0))`)" }.joined(separator: "||")
         router("status", on: "ready", lists, "swarmd-limit", "api@internal")
+        // Without a route, a trusted proxy would get status 418 from the redirection, which lets its requests pass.
+        router("unknown", on: "http", "Header" + EntryPoints.forwardedTLS, "swarmd-unknown", "api@internal")
+        labels["traefik.http.routers.swarmd-unknown.priority"] = String(EdgeService.redirectPriority + 1)
+        labels["traefik.http.middlewares.swarmd-unknown.replacepath.path"] = "/unknown"
         return service("edge", number: 0, at: "127.0.0.1", labels)
     }
 

@@ -12,7 +12,7 @@ struct EntryPoints: Sendable, Equatable {
     /// The priorities of each kind of copy have a range of this size.
     private static let band: Int = 1 << 40
     /// Traefik removes this header from the requests of all but trusted proxies, before it chooses a router.
-    private static let forwardedTLS: String = "Regexp(`X-Forwarded-Proto`,`^(https|wss)$`)"
+    static let forwardedTLS: String = "Regexp(`X-Forwarded-Proto`,`^(https|wss)$`)"
 
     private(set) var names: Set<String> = []
     let servesPlainHTTP: Bool

@@ -41,7 +41,7 @@ struct LabelCheck {
             found.append(RouteProblem(.allRoutes, text, "give it the port on which the tasks listen"))
         }
         if entryPoints.trustsProxy, entryPoints.hasTLSOptions(labels) {
-            let text: String = "it has tls.options, so a trusted proxy's requests to port 80 are redirected"
+            let text: String = "it has tls.options, so a trusted proxy's requests to port 80 do not reach it"
             found.append(RouteProblem(.warning, text, "let the proxy connect to port 443"))
         }
         return found
@@ -92,6 +92,14 @@ struct LabelCheck {
         if let text = labels.setting("rule", of: router)?.value {
             let rule: RouterRule? = RouterRule(text)
             if rule == nil { add("has an invalid rule", "write it like Host(`example.com`), with the backticks") }
+            let hosts: [Substring] = text.split(separator: "Host(", omittingEmptySubsequences: false).dropFirst().map {
+                $0.prefix { $0 != ")" }
+            }
+            if hosts.contains(where: { $0.contains("/") || $0.count { $0 == ":" } == 1 }) {
+                add(
+                    "has a scheme, a port or a path in its Host", "give only the name",
+                    isFatal: rule?.hosts.isEmpty == true)
+            }
             if rule?.listsHosts == true, !entryPoints.usesOldSyntax(router, in: labels) {
                 add("lists several names in one Host", "write Host(`a`) || Host(`b`)")
             }

@@ -3,6 +3,8 @@ package struct RouteProblem: Sendable, Equatable {
     package enum Extent: Sendable, Equatable {
         case allRoutes
         case router(String)
+        /// At least one of them.
+        case someRoutes
         /// The routes may work all the same.
         case warning
     }

@@ -36,12 +36,14 @@ package struct RouteReview: Sendable {
     private let store: ObjectStore
     private let edge: Service?
     private let entryPoints: EntryPoints
+    private let refusals: RouteRefusals
     private var cached: Neighbours?
     package private(set) var isEdgeServing: Bool = false
 
     package init(_ store: ObjectStore) {
         let (service, settings): (Service?, EdgeSettings?) = store.edge
         (self.store, edge, entryPoints) = (store, service, EntryPoints(service?.spec, settings))
+        refusals = RouteRefusals(storedIn: store)
         store.forEachTask(ofService: service?.id ?? "") {
             if $0.isServing(on: store.nodes[$0.nodeID ?? ""]) { isEdgeServing = true }
         }
@@ -53,7 +55,7 @@ package struct RouteReview: Sendable {
         let all: [RouteLabels] = [own, misplaced].compactMap(\.self)
         guard let labels = all.first(where: { !$0.settings.isEmpty }) ?? all.first,
             all.first(where: \.hasSwitch)?.isEnabled != false,
-            labels.hasSwitch || !labels.settings.isEmpty || !labels.malformedKeys.isEmpty
+            labels.hasSwitch || !labels.settings.isEmpty || !labels.malformedKeys.isEmpty || Self.hasFirstSyntax(spec)
         else { return Result() }
         let networks: Set<String> = networkIDs(of: spec)
         let isAttached: Bool = edge.map { !networkIDs(of: $0.spec).isDisjoint(with: networks) } == true
@@ -66,6 +68,10 @@ package struct RouteReview: Sendable {
             return Result(problems: [RouteProblem(.warning, "it has Traefik labels, but the edge is disabled", remedy)])
         }
         var problems: [RouteProblem] = Self.placement(own, misplaced)
+        if labels.settings.isEmpty, Self.hasFirstSyntax(spec) {
+            let remedy: String = "write traefik.http.routers.* and traefik.http.services.* in their place"
+            problems.insert(RouteProblem(.allRoutes, "its labels are for Traefik 1", remedy), at: 0)
+        }
         if !isAttached {
             problems.append(RouteProblem(.allRoutes, "it is on no network of the edge", "add the network edge to it"))
         }
@@ -79,6 +85,10 @@ package struct RouteReview: Sendable {
         {
             let remedy: String = "add the label traefik.http.routers.NAME.rule=Host(`HOST`)"
             problems.append(RouteProblem(.allRoutes, "no router's rule leads to it", remedy))
+        }
+        if problems.allSatisfy({ $0.extent == .warning }), let text = refusals.text(for: spec) {
+            let extent: RouteProblem.Extent = labels.objects(.router).count == 1 ? .allRoutes : .someRoutes
+            problems.insert(RouteProblem(extent, text, "see `swarmctl service logs edge`"), at: 0)
         }
         return Result(routes: routes(in: labels), problems: Array(problems.prefix(Self.maximumProblems)))
     }
@@ -116,6 +126,12 @@ package struct RouteReview: Sendable {
 
     private func networkIDs(of spec: ServiceSpec) -> Set<String> {
         Set(spec.attachments.compactMap(\.target).map { store.networks.named($0)?.id ?? $0 })
+    }
+
+    private static func hasFirstSyntax(_ spec: ServiceSpec) -> Bool {
+        [spec.labels, spec.taskTemplate.containerSpec?.labels].contains {
+            $0?["traefik.frontend.rule"] != nil || $0?["traefik.port"] != nil
+        }
     }
 
     private static func runsTraefik(_ spec: ServiceSpec) -> Bool {

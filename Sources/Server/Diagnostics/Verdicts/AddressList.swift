@@ -17,6 +17,8 @@ package struct AddressList {
 
     /// Of a service's published ports, it lists as many as are checked.
     package mutating func addresses(of service: Service) -> [ServiceAddress] {
+        let spec: ServiceSpec = service.spec
+        guard !spec.isJob, spec.isGlobal || spec.isExternal || spec.replicas > 0 else { return [] }
         let (ports, review) = (PortCensus(of: service.id, in: store), routes.review(service.spec))
         func address(_ text: String, to targets: [TaskPort], failure: String? = nil) -> ServiceAddress {
             let (state, problem): (String, String?) =
@@ -26,7 +28,8 @@ package struct AddressList {
         var all: [ServiceAddress] = []
         for route in review.routes {
             let failure: String? =
-                review.failure(of: route)?.text ?? (review.failure == nil ? refusals[service.id] : nil)
+                review.failure(of: route)?.text
+                ?? ([nil, .someRoutes].contains(review.failure?.extent) ? refusals[service.id] : nil)
                 ?? (routes.isEdgeServing ? nil : "the edge has no ready task")
             for (text, host) in route.addresses {
                 var item: ServiceAddress = address(text, to: route.ports, failure: failure)

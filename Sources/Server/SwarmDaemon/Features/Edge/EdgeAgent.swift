@@ -51,19 +51,20 @@ final class EdgeAgent {
         held = (number, task)
     }
 
-    /// The routes that this node's Traefik refuses, by their keys. Empty if it does not catch up in time.
-    func problems() async -> [String: String] {
-        guard let feed = running?.feed else { return [:] }
-        return await Deadline.value(within: .seconds(3)) { [clients = proxies.values.map(\.client), context] in
+    /// The routes that this node's Traefik refuses, by their keys. Nil if it does not catch up in time.
+    func problems() async -> [String: String]? {
+        guard let feed = running?.feed else { return nil }
+        return await Deadline.value(within: .seconds(3)) {
+            [clients = proxies.values.map(\.client), context] () -> [String: String]? in
             repeat {
                 let list: ServiceList = await feed.list
                 for client in clients where await client.uses(version: list.version) {
-                    guard let status = try? await client.routers() else { return [:] }
+                    guard let status = try? await client.routers() else { return nil }
                     if await feed.list.version == list.version { return list.problems(in: status) }
                 }
             } while await context.clock.sleep(for: .milliseconds(100))
-            return [:]
-        } ?? [:]
+            return nil
+        } ?? nil
     }
 
     func stop() {

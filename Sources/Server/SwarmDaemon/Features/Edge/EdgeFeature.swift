@@ -16,26 +16,34 @@ struct EdgeFeature: DaemonFeature {
     private let store: EdgeStore
     private let agent: EdgeAgent
     private let issuer: EdgeIssuer
+    private let refusals: RefusalRecorder
 
     init(_ node: NodeParts) {
         (driver, store) = (node.driver, EdgeStore(node.context, node.driver))
         agent = EdgeAgent(node.context, node.driver, store)
         issuer = EdgeIssuer(node.context, node.driver, store)
+        refusals = RefusalRecorder(node, store)
         node.networkUpdater.edge = agent
     }
 
     func addCalls(to calls: ClusterCallServer) {
         store.add(to: calls)
-        calls.on(EdgeAgent.problemsCall) { _, _ in await agent.problems() }
+        calls.on(EdgeAgent.problemsCall) { _, _ throws(SwarmError) in
+            guard let problems = await agent.problems() else {
+                throw SwarmError(.unavailable, "this node's Traefik has not loaded the routes yet")
+            }
+            return problems
+        }
     }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
-        EdgeRoutes(api: api, store: store).add(to: &router)
+        EdgeRoutes(api: api, store: store, refusals: refusals).add(to: &router)
         EdgeCertificateRoutes(api: api, store: store).add(to: &router)
     }
 
     func run(_ api: NodeAPI) async { await issuer.run() }
     func didCommit(_ commit: Commit) { store.note(commit) }
+    func tick() { refusals.check() }
     func swarmErased() { agent.stop() }
 
     /// The edge's tasks get every private key.

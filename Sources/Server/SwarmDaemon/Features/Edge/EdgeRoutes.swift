@@ -20,11 +20,12 @@ struct EdgeRoutes: Sendable {
 
     let api: NodeAPI
     let store: EdgeStore
+    let refusals: RefusalRecorder
 
     func add(to router: inout Router) {
         router.on(.GET, "/swarmd/edge", access: .viewer, stacks: .filtered) { request in
             let state: EdgeState = try await store.read()
-            let problems: [String: String] = await problems(on: state.servingNodes)
+            let problems: [String: String] = await refusals.problems(on: state.servingNodes) ?? [:]
             let objects: ObjectStore = await api.snapshot()
             return try .report(
                 EdgeListing.report(state, problems: problems, for: request.principal, at: api.now()) {
@@ -53,18 +54,8 @@ struct EdgeRoutes: Sendable {
         let isRouted: Bool = services.contains { $0.spec.labels?.keys.contains(where: RouteLabels.isTraefik) == true }
         var list: AddressList = AddressList(
             objects, certificates: EdgeListing.certificates(state, for: request.principal, at: api.now()),
-            refusals: state.byService(await problems(on: isRouted ? state.servingNodes : [])))
+            refusals: state.byService(await refusals.problems(on: isRouted ? state.servingNodes : []) ?? [:]))
         return services.sorted { $0.spec.name < $1.spec.name }.flatMap { list.addresses(of: $0) }
-    }
-
-    /// Every Traefik has the same labels, so one answer is enough.
-    private func problems(on nodes: [ObjectID]) async -> [String: String] {
-        let own: ObjectID = await api.localState().nodeID
-        for node in (nodes.filter { $0 == own } + nodes.filter { $0 != own }).prefix(2) {
-            let result = await api.node.nodeCalls.call(EdgeAgent.problemsCall, on: node, (), timeout: .seconds(4))
-            if case .success(let problems) = result { return problems }
-        }
-        return [:]
     }
 
     /// The decoder's own errors may quote a secret.

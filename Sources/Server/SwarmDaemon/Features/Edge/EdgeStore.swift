@@ -71,8 +71,16 @@ final class EdgeStore {
         let objects: ObjectStore = driver.store
         guard let service = objects.services[id], EdgeService.isEdge(service.spec), await state().serviceID == id
         else { return }
-        let spec = try CustomResourceSpec(name: DisabledEdge.name, DisabledEdge(service.spec, in: objects))
-        let old: CustomResource? = objects.resource(ofKind: spec.kind, named: spec.name)
+        try await put(CustomResourceSpec(name: DisabledEdge.name, DisabledEdge(service.spec, in: objects)))
+    }
+
+    func save(_ refusals: RouteRefusals) async throws(SwarmError) {
+        guard refusals != RouteRefusals(storedIn: driver.store) else { return }
+        try await put(CustomResourceSpec(name: RouteRefusals.name, refusals))
+    }
+
+    private func put(_ spec: CustomResourceSpec) async throws(SwarmError) {
+        let old: CustomResource? = driver.store.resource(ofKind: spec.kind, named: spec.name)
         try await write(old.map { .update(id: $0.id, version: $0.version.index, spec) } ?? .create(spec))
     }
 
