@@ -77,7 +77,11 @@ struct LocalVisibility: Sendable {
     func image(_ reference: String) async throws(SwarmError) -> ImageInfo {
         guard principal.isLimited else { return try await node.images.image(reference) }
         let used = Set(try await containers().map(\.imageID))
-        guard let image = try? await node.images.image(reference), used.contains(image.id) else {
+        var found: ImageInfo?
+        do { found = try await node.images.image(reference) } catch {
+            if error.code == .unavailable || error.code == .deadlineExceeded { throw error }
+        }
+        guard let image = found, used.contains(image.id) else {
             throw SwarmError(.notFound, "No such image: \(reference)")
         }
         return image

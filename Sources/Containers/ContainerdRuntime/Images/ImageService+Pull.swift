@@ -67,7 +67,8 @@ extension ImageService {
             // Docker's agent says only that the image is missing; why it could not be had is what a person needs.
             let name = try Self.familiarName(reference)
             throw SwarmError(
-                .unavailable, "No such image: \(name): \(error.message)", cause: error.cause, reason: .noSuchImage)
+                .unavailable, "No such image: \(name): \(error.message)", cause: error.cause, reason: .noSuchImage,
+                underlying: error)
         } catch let error as SwarmError {
             throw error
         } catch {

@@ -74,12 +74,12 @@ struct TaskImage: Sendable {
         }
         guard let location else { throw failure }
         if location.image != nil { return try await fetch(from: location) }
-        // The name says which registry has the image, so that registry's answer is all there is to say.
-        guard ImageReference(reference)?.domain == ImageReference.defaultDomain else { throw failure }
         guard location.silent.isEmpty else {
             let remedy: String = "check the name, bring that node back, or build or load the image on a manager"
             throw unanswered(by: location.silent.joined(separator: ", "), after: failure, remedy)
         }
+        // The name says which registry has the image, so that registry's answer is all there is to say.
+        guard ImageReference(reference)?.domain == ImageReference.defaultDomain else { throw failure }
         throw SwarmError(
             failure.code,
             "\(failure.description). No \(key.isTag ? "manager" : "node") has a built or loaded copy; build or load it "
@@ -87,8 +87,8 @@ struct TaskImage: Sendable {
     }
 
     private func unanswered(by nodes: String, after failure: SwarmError, _ remedy: String) -> SwarmError {
-        let isAbsent: Bool = failure.code == .notFound || failure.reason == .noSuchImage
-        let registry: String = isAbsent ? "its registry did not supply it" : failure.description
+        let cause: SwarmError = failure.reason == .noSuchImage ? failure.underlying as? SwarmError ?? failure : failure
+        let registry: String = cause.code == .notFound ? "its registry does not have it" : cause.description
         return SwarmError(.unavailable, "\(registry), and \(nodes) did not answer; \(remedy)", underlying: Unanswered())
     }
 }
