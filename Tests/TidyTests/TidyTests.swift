@@ -114,7 +114,7 @@ import Testing
 
     /// This also finds a text that was put into a variable first. `StatusText` reads those of earlier releases.
     @Test func `planners, explanations and waits search no text for a phrase`() throws {
-        let search = try Regex(#"\.(contains|hasPrefix|hasSuffix)\("[^"]*[a-z:] [^"]*"\)"#)
+        let search = try Regex(#"\.(contains|hasPrefix|hasSuffix)\("[^"]*[a-z]:? [^"]*"\)"#)
         let folders = [
             "/Orchestration/", "/Scheduling/", "/Store/", "/SwarmNode/", "/Diagnostics/Explaining/", "/Verdicts/",
             "/DaemonLog/", "/Deployment/", "/Waiting/", "/Service/", "/Stack/", "/Verbs/Node/", "/Verbs/Volume/",

@@ -177,6 +177,7 @@ import Testing
         if let condition { spec.taskTemplate.restartPolicy = RestartPolicy(condition: condition) }
         var service = Service(id: "s", spec: spec)
         service.updateStatus = update.map { UpdateStatus(state: $0, message: "because") }
+        if update == "rollback_completed" { service.updateStatus?.reason = .rolledBack }
         if spec.isJob { service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 1)) }
         return service
     }

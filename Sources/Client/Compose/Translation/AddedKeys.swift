@@ -55,7 +55,8 @@ struct AddedKeys {
             let transport: String = port["protocol"]?.string.flatMap { $0.isEmpty ? nil : $0.lowercased() } ?? "tcp"
             let bracketed: String = host.contains(":") && !host.hasPrefix("[") ? "[\(host)]" : host
             if spec.attachments.contains(where: { $0.target == "host" }) {
-                return ignore(value, "ports", "on the host's network, the server itself must listen on \(host)")
+                let remedy: String = "bind the server itself to \(host), and remove the port"
+                return ignore(value, "ports", "the service is on the host's network, so \(remedy)")
             } else if let item = PortAddress("\(bracketed):\(number)/\(transport)") {
                 items.append((item, value))
             } else {
@@ -81,14 +82,17 @@ struct AddedKeys {
     }
 
     private mutating func readSecurityOptions() {
-        for (index, item) in (service["security_opt"]?.list ?? []).enumerated() {
+        if let value = service["privileged"], value.bool == true {
+            ignore(value, "privileged", "it grants privileges, so use x-swarmd: {container: {privileged: true}}")
+        }
+        for item in service["security_opt"]?.list ?? [] {
             switch (item.string ?? "").replacing("=", with: ":").lowercased() {
-            case "no-new-privileges", "no-new-privileges:true": add(.noNewPrivileges, item, "security_opt.\(index)")
+            case "no-new-privileges", "no-new-privileges:true": add(.noNewPrivileges, item, "security_opt")
             case "no-new-privileges:false": break
             default:
                 let reason: String =
                     "another profile may grant privileges, so the task has the default seccomp and AppArmor ones"
-                ignore(item, "security_opt.\(index)", reason)
+                ignore(item, "security_opt", reason)
             }
         }
     }
@@ -147,5 +151,13 @@ struct AddedKeys {
             let labels: [String: String] = Dictionary(entries.map { ($0.key, $0.value.string ?? "") }) { $1 }
             add(.volumeLabels(target: target, labels), value, path + ".volume.labels")
         }
+    }
+}
+
+extension Project {
+    /// For a command that does not translate the project, and so would not see these.
+    package var ignoredValues: [Diagnostic] {
+        dialect == .docker
+            ? [] : (document["services"]?.entries ?? []).flatMap { AddedKeys($0, ServiceSpec()).warnings }
     }
 }

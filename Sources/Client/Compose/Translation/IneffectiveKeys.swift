@@ -63,9 +63,6 @@ struct IneffectiveKeys {
         if service["devices"]?.list?.contains(where: { $0.cdiName == nil }) == true {
             note(service, path, "devices", "a path grants privileges, so use x-swarmd: {container: {devices: [...]}}")
         }
-        if service["privileged"]?.bool == true {
-            note(service, path, "privileged", "it grants privileges, so use x-swarmd: {container: {privileged: true}}")
-        }
         if let health = service["healthcheck"] { healthcheck(health, "\(path).healthcheck") }
         if let rollback = service["deploy"]?["rollback_config"], rollback["failure_action"]?.string == "rollback" {
             note(rollback, "\(path).deploy.rollback_config", "failure_action", "a rollback that fails is paused")

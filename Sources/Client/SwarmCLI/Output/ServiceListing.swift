@@ -9,9 +9,9 @@ package enum ServiceListing {
             columns: [
                 Column("ID", "ID"), Column("Name", "NAME"), Column("Mode", "MODE"),
                 Column("Replicas", "REPLICAS"),
-                Column("Image", "IMAGE"), Column("Ports", "PORTS"), Column("Verdict", "VERDICT"),
+                Column("Image", "IMAGE"), Column("Ports", "PORTS"),
             ], shown: ["ID", "Name", "Mode", "Replicas", "Image", "Ports"])
-        if services.contains(where: { $0.serviceStatus?.verdict != nil }) { listing.shown.append("Verdict") }
+        listing.addVerdictColumn(isKnown: services.allSatisfy { $0.serviceStatus?.verdict != nil })
         let sorted = services.sorted { NaturalOrder.precedes($0.spec.name, $1.spec.name) }
         listing.rows = sorted.map { service in
             [
@@ -90,5 +90,14 @@ package enum ServiceListing {
             range.count == 1 ? "\(range.lowerBound)" : "\(range.lowerBound)-\(range.upperBound)"
         }
         return runs.map { "\($0.host):\(text($0.published))->\(text($0.target))/\($0.proto)" }.joined(separator: ", ")
+    }
+}
+
+extension Listing {
+    /// Without verdicts, as from Docker's engine, the list is the same as Docker's.
+    mutating func addVerdictColumn(isKnown: Bool) {
+        guard isKnown else { return _ = inner.insert("Verdict") }
+        columns.append(Column("Verdict", "VERDICT"))
+        shown.append("Verdict")
     }
 }

@@ -38,14 +38,14 @@ package struct TaskListing: Sendable {
             columns: [
                 Column("ID", "ID"), Column("Name", "NAME"), Column("Image", "IMAGE"), Column("Node", "NODE"),
                 Column("DesiredState", "DESIRED STATE"), Column("CurrentState", "CURRENT STATE"),
-                Column("Error", "ERROR"), Column("Ports", "PORTS"), Column("Verdict", "VERDICT"),
+                Column("Error", "ERROR"), Column("Ports", "PORTS"),
             ], shown: ["ID", "Name", "Image", "Node", "DesiredState", "CurrentState", "Error", "Ports"],
             quietKey: "FullID", inner: ["FullID"])
         let named = tasks.map { (task: $0, name: name($0)) }.sorted { left, right in
             if left.name != right.name { return NaturalOrder.precedes(left.name, right.name) }
             return (left.task.createdAt, left.task.id) > (right.task.createdAt, right.task.id)
         }
-        if !verdicts.isEmpty { listing.shown.append("Verdict") }
+        listing.addVerdictColumn(isKnown: !verdicts.isEmpty)
         var previous = ""
         for (task, name) in named {
             // Older tasks of the same slot hang under the newest.

@@ -46,7 +46,7 @@ enum ConvergenceWait {
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             let verdict = outcome == .converged ? try await verdict(of: service, invocation) : nil
             if let verdict {
-                if verdicts.isPending([verdict], at: StackClock.now) { outcome = .waiting }
+                if verdicts.isPending([(verdict, service.spec)], at: StackClock.now) { outcome = .waiting }
                 if outcome == .waiting || verdict.concernsClients && ![.healthy, .running].contains(verdict.state) {
                     let detail: String = outcome == .waiting ? verdict.message.map { ": " + $0 } ?? "" : ""
                     lines.removeAll { $0.key == "verify" }

@@ -7,11 +7,11 @@ import SwarmModel
 /// The end of `stack deploy --wait`: what keeps clients from a service, and each address with its state.
 enum StackAddresses {
     /// `verdicts` are by the services' keys. A daemon that gives none has no list of addresses either.
-    static func report(on specs: StackSpecs, _ verdicts: [String: ServiceVerdict], _ invocation: Invocation)
+    static func report(on intent: StackIntent, _ verdicts: [String: ServiceVerdict], _ invocation: Invocation)
         async throws
     {
         guard !verdicts.isEmpty else { return }
-        let console: Console = invocation.console
+        let (console, specs): (Console, StackSpecs) = (invocation.console, intent.specs)
         var (failures, named): ([String], Set<String>) = ([], [])
         for service in specs.services {
             guard let verdict = verdicts[service.key], verdict.concernsClients,
@@ -28,12 +28,17 @@ enum StackAddresses {
             try await invocation.client.get("/swarmd/addresses", ["stack": specs.namespace])
         }
         // Only Traefik itself finds some mistakes.
-        named.formUnion(specs.services.filter { verdicts[$0.key]?.state == .stopped }.map(\.spec.name))
+        named.formUnion(specs.services.filter { verdicts[$0.key]?.state == .completed }.map(\.spec.name))
         for item in addresses {
             guard let problem = item.problem, named.insert(item.service).inserted else { continue }
             console.complain("Warning: \(item.address) is \(item.state): \(problem)".printable)
         }
-        if !addresses.isEmpty, !invocation.isOn("quiet") { console.write(table(addresses)) }
+        if !addresses.isEmpty, !invocation.isOn("quiet") {
+            // Scripts take an empty standard output to mean that nothing has changed.
+            for line in table(addresses).split(separator: "\n").map(String.init) {
+                if intent.plan.isEmpty { console.complain(line) } else { console.print(line) }
+            }
+        }
         console.flush()
         guard failures.isEmpty else {
             throw CommandFailure(failures.joined(separator: "\n"), status: StackStatus.unsettled)

@@ -68,8 +68,8 @@ struct StackDeployment {
         } catch let error as SwarmError {
             throw CommandFailure(account.words(stack, error.description), status: 1)
         }
-        try await StackCleanup.run(stack, client)
-        if waits { try await StackAddresses.report(on: intent.specs, verdicts, invocation) }
+        try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
+        if waits { try await StackAddresses.report(on: intent, verdicts, invocation) }
     }
 
     // MARK: Networks, secrets and configs
@@ -170,8 +170,9 @@ struct StackDeployment {
                 stableUntil = rollout.isStable ? until : nil
                 if rollout.isStable && now >= until {
                     verdicts = keyed(services).compactMapValues(\.verdict)
-                    // The tasks run, so a port that is still closed at the timeout is only a warning.
-                    if !verdictWait.isPending(Array(verdicts.values), at: now) || now > deadline ?? now { break }
+                    let judged = intent.specs.services.compactMap { own in verdicts[own.key].map { ($0, own.spec) } }
+                    // The tasks run, so at the timeout the verdicts decide.
+                    if !verdictWait.isPending(judged, at: now) || now > deadline ?? now { break }
                 }
             }
             if Interrupt.happened {

@@ -36,7 +36,8 @@ enum StackSource {
             let project = try StackLoader.read(names, options, from: StackDisk())
             // Warnings come first: an unset variable often explains an error. Docker's `stack config` prints none.
             if isTranslated || options.dialect != .docker {
-                let warnings = project.warnings.filter { !(builds && $0.isAboutUnusedBuild) }
+                var warnings = project.warnings.filter { !(builds && $0.isAboutUnusedBuild) }
+                if interpolates, !isTranslated { warnings += project.ignoredValues }
                 for line in project.notices + warnings.map(\.description) { invocation.console.complain(line) }
             }
             guard isTranslated || project.errors.isEmpty else { throw StackFileErrors(project.errors) }

@@ -3,15 +3,21 @@ import SwarmModel
 
 /// The last step of a wait for services whose tasks run: whether clients can reach them.
 struct VerdictWait: Sendable {
-    private static let limit: Duration = Listeners.gracePeriod * 2
+    /// Long enough for an image that first listens on loopback to set up its data, as some databases do.
+    private static let limit: Duration = .seconds(60)
 
     private var start: Instant?
 
-    /// Whether a node has yet to say what its tasks listen on.
-    mutating func isPending(_ verdicts: [ServiceVerdict], at now: Instant) -> Bool {
+    /// Whether a node has yet to say what its tasks listen on, or the deployment would fail now.
+    mutating func isPending(_ services: [(verdict: ServiceVerdict, spec: ServiceSpec)], at now: Instant) -> Bool {
         let since: Instant = start ?? now
         start = since
-        return now - since < Self.limit && verdicts.contains { $0.state == .starting || $0.state == .unknown }
+        return now - since < Self.limit
+            && services.contains { verdict, spec in
+                [.starting, .unknown].contains(verdict.state) || verdict.failsDeployment(of: spec)
+                    || verdict.reason == .restarting && verdict.missingPorts != nil
+                        && now - since < Listeners.gracePeriod
+            }
     }
 }
 
@@ -24,10 +30,11 @@ extension ServiceVerdict {
     }
 
     /// Whether the verdict says more than a wait sees in the tasks' states.
-    var concernsClients: Bool { remedy != nil || state == .unknown }
+    var concernsClients: Bool { remedy != nil || missingPorts != nil || state == .unknown }
 
-    /// A server that has bound its ports out of reach is not a slow starter, so that fails a deployment.
+    /// A server that has bound its ports out of reach fails a deployment. On the host's network, it may mean to.
     func failsDeployment(of spec: ServiceSpec) -> Bool {
         state == .unreachable && [.loopbackOnly, .wrongAddress].contains(reason) && spec.options.updateRequireListening
+            && !spec.attachments.contains { $0.target == "host" }
     }
 }

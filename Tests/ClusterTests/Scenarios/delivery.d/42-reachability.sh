@@ -56,6 +56,8 @@ forwarded=(-H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 192.0.2.7' http://
 is "a visitor behind the proxy" "nginx https 192.0.2.7, 198.18.0.200" "$(get "${forwarded[@]}")"
 is "a visitor of the proxy without TLS" 301 "$(get -o /dev/null -w '%{http_code}' http://secure.example.com/)"
 is "a client that poses as the proxy" 301 "$(cluster run 2 curl -s -o /dev/null -w '%{http_code}' "${forwarded[@]}")"
+is "the proxy's request for an unknown host" 404 \
+  "$(cluster client curl -s -o /dev/null -w '%{http_code}' "${forwarded[@]:0:2}" http://other.example.com/api/rawdata)"
 for port in 8086 8088; do
   cluster run 1 curl -q -fsS -m 10 -o /dev/null http://127.0.0.1:$port/
   refused "connect" get http://node1:$port/
@@ -81,6 +83,7 @@ echo "a stack of mistakes (at $SECONDS s)"
   service network 'site 80' 'init: false' "$(route network 80)"
   service entry 'site 80' "$on_edge" "$(route entry 80 entrypoints=secure)"
   service middleware 'site 80' "$on_edge" "$(route middleware 80 middlewares=login)"
+  service typo 'site 80' "$on_edge" "$(route typo 80 tls.optons=x)"
 } | stack >bad.yml
 deploy bad
 for cause in 'loopback.*only at 127.0.0.1' 'port.*not listen on port 80, but on 0.0.0.0:8000' 'ipv6.*without IPv4' \
@@ -88,13 +91,14 @@ for cause in 'loopback.*only at 127.0.0.1' 'port.*not listen on port 80, but on 
   says_soon bad.out "bad_$cause"
   is "the verdict of ${cause%%.*}" unreachable "$(verdict "bad_${cause%%.*}")"
 done
-says bad.out 'Warning: service bad_optional is running, but it does not listen on port 443'
+says bad.out 'Warning: service bad_optional is running, although it does not listen on port 443'
+says bad.out 'bad_typo is unreachable: Traefik has dropped'
 says bad.out 'status 3'
 is "the verdict in ps" unreachable "$(ctl service ps --format '{{.Verdict}}' bad_port)"
 is "the explanation" "unreachable wrong-port" \
   "$(ctl explain --format json bad_port | jq -r '"\(.Verdict) \(.Findings[0].Reason)"')"
 get http://node1:9323/metrics | finds '^swarmd_service_verdict.*bad_port.*verdict="unreachable"' || fail "no metric"
-is "the tasks, none of them restarted" 8 "$(ctl stack ps -q bad | wc -l)"
+is "the tasks, none of them restarted" 9 "$(ctl stack ps -q bad | wc -l)"
 ctl stack rm bad >/dev/null
 
 echo "Docker's client, and a corrected label (at $SECONDS s)"
@@ -107,17 +111,26 @@ ctl service update -d --label-add $label=80 --label-add "traefik.http.routers.la
 eventually 30 "the corrected route" has_verdict late running
 
 echo "a wait without a quorum (at $SECONDS s)"
+cluster ctl 3 image import - "$registry/unseen:1" <"$CLUSTER_DIR/busybox.tar" >/dev/null
 timed wait.out ctl service update --no-resolve-image --update-monitor 10s --env-add A=1 late &
 update=$!
 eventually 30 "the update begins" grep progress wait.out
 for node in 2 3; do cluster stop $node TERM >/dev/null; done
 eventually 30 "the outage shows" grep "Still waiting" wait.out
-for node in 2 3; do cluster start $node >/dev/null; done
+cluster start 2 >/dev/null
 wait $update
 says wait.out 'Service late converged'
+
+echo "an image on a silent manager (at $SECONDS s)"
+create unseen --constraint node.hostname==node1 --restart-delay 1s "$registry/unseen:1" /bin/sleep 1000
+has_reason() { api 1 /tasks | jq -r '.[].Status.Reason' | finds -x "$1"; }
+eventually 60 "the failed lookup" has_reason image-lookup-failed
+! ctl service ps --no-trunc unseen | finds "No such image" || fail "the image was called missing"
+cluster start 3 >/dev/null
+eventually 60 "the image arrives" runs unseen 1
 await_healthy
 
-ctl service rm late >/dev/null
+ctl service rm late unseen >/dev/null
 ctl edge disable >/dev/null
 ctl stack rm --wait good >/dev/null
 eventually 60 "the edge's network is free" ctl network rm edge
