@@ -29,7 +29,8 @@ example() {
   status 0 "$name: deploy" stack deploy "${files[@]}" --resolve-image never --wait --timeout 60s "$name"
   status 0 "$name: the plan after" stack plan "${files[@]}" --resolve-image never "$name"
   ctl stack deploy "${files[@]}" --resolve-image never --wait "$name" >"$CLUSTER_DIR/out" 2>"$CLUSTER_DIR/addresses"
-  ! finds -vE '^ADDRESS| listening *$' "$CLUSTER_DIR/addresses" || fail "$name: $(cat "$CLUSTER_DIR/addresses")"
+  # Not every stand-in for an image has a server.
+  ! finds -vE '^ADDRESS| listening *$|does not listen on port' "$CLUSTER_DIR/addresses" || fail "$name: $(cat "$CLUSTER_DIR/addresses")"
   [ ! -s "$CLUSTER_DIR/out" ] || fail "$name: deploying the same did something: $(cat "$CLUSTER_DIR/out")"
   status 2 "$name: the plan of a change" env "$change" "$root/Scripts/cluster" ctl 1 stack plan "${files[@]}" --resolve-image never "$name"
   said '^~ service'

@@ -80,7 +80,9 @@ struct CallRightsTests {
                         let result = await listener.answer(PeerCall(name: call, body: [0xff]), callers[caller], "test")
                         var code: SwarmError.Code?
                         if case .failure(let error) = result, error.code != .invalidArgument { code = error.code }
-                        let expected = Self.refusal(of: call, from: caller, onManager: node.driver.isManager)
+                        var expected = Self.refusal(of: call, from: caller, onManager: node.driver.isManager)
+                        // Its handler finds no Traefik here.
+                        if call == "nodes.edge.problems", expected == nil { expected = .unavailable }
                         #expect(code == expected, "\(call) from \(caller) to \(host.address)")
                     }
                 }

@@ -119,7 +119,9 @@ struct VerdictTests {
         try see(.closed)
         swarm.advance(60)
         #expect(try swarm.task().spec.forceUpdate == 7 && swarm.task().lacksRequiredPorts)
-        try swarm.fail()
+        // A node's last report keeps what it has seen.
+        let crashing = try swarm.task()
+        swarm.report(crashing, .failed) { $0.listeners = crashing.status.listeners }
         #expect(try service.updateStatus?.reason == .taskFailed)
         #expect(try swarm.task("web.2").spec.containerSpec?.image == "app:1")
     }
