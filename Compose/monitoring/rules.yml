@@ -208,3 +208,26 @@ groups:
           summary: "A good backup of volume {{ $labels.volume }} is more than an hour overdue."
           description: >-
             See `swarmctl volume status {{ $labels.volume }}`, and run `swarmctl volume backup {{ $labels.volume }}`.
+      - alert: BackupScheduleIdle
+        expr: max by (service) (swarmd_service_backup_idle and on (instance) swarmd_raft_has_leader == 1) == 1
+        labels: {severity: warn}
+        annotations:
+          summary: "The backup schedule of {{ $labels.service }} saves nothing. See `swarmctl explain`."
+      - alert: VolumeVerificationFailing
+        expr: |
+          max by (stack, volume) (
+            swarmd_volume_verification_failing and swarmd_volume_verification_due_timestamp_seconds
+            and on (instance) swarmd_raft_has_leader == 1
+          ) == 1
+        labels: {severity: page}
+        annotations:
+          summary: "A backup of volume {{ $labels.volume }} has failed its verification. See `swarmctl volume status`."
+      # A day, because the first verification waits for the first backup.
+      - alert: VolumeVerificationOverdue
+        expr: |
+          time() - max by (stack, volume) (
+            swarmd_volume_verification_due_timestamp_seconds and on (instance) swarmd_raft_has_leader == 1
+          ) > 86400
+        labels: {severity: warn}
+        annotations:
+          summary: "A verification of volume {{ $labels.volume }} is more than a day overdue."

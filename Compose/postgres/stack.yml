@@ -1,4 +1,4 @@
-# PostgreSQL with nightly backups. Install restic on the nodes, and keep a copy of the target's password.
+# PostgreSQL with nightly, verified backups. Install restic on the nodes, and keep a copy of the target's password.
 #
 #   swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET
 #   head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create postgres_password -
@@ -24,6 +24,10 @@ services:
         # In UTC. The server is frozen during the last part of the copy.
         com.swarmd.backup.schedule: "0 3 * * *"
         com.swarmd.backup.keep: 7d,4w
+        # A second server starts on the restored backup, without a network, and checks every table and index.
+        # A large database needs a longer com.swarmd.backup.verify-timeout than the 5 minutes.
+        com.swarmd.backup.verify: "0 5 * * *"
+        com.swarmd.backup.verify-command: pg_amcheck -U "$${POSTGRES_USER:-postgres}" --all --install-missing --heapallindexed
 
 volumes:
   data:

@@ -59,3 +59,16 @@ debian13_buildah() {
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's buildah" >&2; return 1; }
   echo "$prefix/bin"
 }
+
+# debian13_restic: prints the path of Debian 13's restic, which is fetched on first use.
+debian13_restic() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-restic
+  mkdir -p "$prefix"
+  (
+    flock 9 || exit
+    [ ! -x "$prefix/restic" ] || exit 0
+    debian_unpack trixie "$prefix/root" restic && "$prefix/root/usr/bin/restic" version >/dev/null &&
+      mv "$prefix/root/usr/bin/restic" "$prefix" && rm -r "${prefix:?}/root"
+  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's restic" >&2; return 1; }
+  echo "$prefix/restic"
+}

@@ -226,6 +226,8 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var removedNodes: [ObjectID: Timestamp]?
     /// The default of `volume.on-loss`; nil in a swarm that an earlier release created. Hidden from Docker's API.
     package var volumeOnLoss: VolumeLossPolicy?
+    /// New with each `swarm restore`, which keeps the swarm's ID.
+    package var restoreID: String?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -254,7 +256,8 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
             dataPathPort = "DataPathPort", joinTokens = "JoinTokens", rootKey = "RootKey", unlockKey = "UnlockKey",
             rootCertificates = "RootCertificates", rootRotation = "RootRotation", rootEpoch = "RootEpoch",
             lastForcedRotation = "LastForcedRotation", gossipKeys = "GossipKeys",
-            gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss"
+            gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss",
+            restoreID = "RestoreID"
     }
 
     package var uniqueName: String? { spec.name }

@@ -28,8 +28,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let operations = FeatureLevel(rawValue: 11)
     /// The options about listening ports, and addresses for single published ports.
     package static let reachability = FeatureLevel(rawValue: 12)
+    /// Verifying backups, pinned snapshots, backups without staging, and restoring a whole stack.
+    package static let verification = FeatureLevel(rawValue: 13)
     /// The level of this build.
-    package static let newest = reachability
+    package static let newest = verification
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

@@ -46,6 +46,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var isChecked: Bool?
     /// Nil if the task has no port to check, or its node cannot see its sockets.
     package var listeners: Listeners?
+    /// The paths at which a `VOLUME` of the image has given the task an anonymous volume.
+    package var imageVolumes: [String]?
     /// Use ``reason``.
     package var storedReason: StatusReason?
     package var reasonDigest: UInt32?
@@ -78,7 +80,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
-            reasonDigest = "ReasonDigest"
+            reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes"
     }
 }
 
@@ -199,6 +201,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     /// The copies of its tracked volumes that the task must find on its node.
     package var volumeClaims: [VolumeClaim]?
     package var volumeWait: VolumeWait?
+    /// A move, a backup or a restore has asked it to stop, and nothing serves in its place meanwhile.
+    package var stopsForVolume: Bool?
     /// The ports that the service's Traefik labels name. The leader keeps them current.
     package var edgePorts: [TaskPort]?
     /// The ports that lead to a listener in the version that the task replaces.
@@ -252,7 +256,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             imageRule = "ImageRule",
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
             secretGeneration = "SecretGeneration",
-            volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts"
+            volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",
+            stopsForVolume = "StopsForVolume"
     }
 
     package var uniqueName: String? { nil }

@@ -73,7 +73,7 @@ extension Mount {
             && !Self.networkFileSystems.contains(driver?.options?["type"] ?? "")
     }
 
-    fileprivate var outlivesTask: Bool {
+    package var outlivesTask: Bool {
         guard let source, !source.isEmpty, !["tmpfs", "image", "npipe"].contains(type) else { return false }
         return volumeOptions?.driverConfig?.options?["type"] != "tmpfs"
             && !source.hasTemplate(".Task.ID") && !source.hasTemplate(".Task.Name")

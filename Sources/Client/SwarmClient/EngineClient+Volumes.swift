@@ -13,10 +13,34 @@ extension EngineClient {
 
     /// `action` is the last part of the route, such as `move`.
     package func changeVolume(
-        _ name: String, _ action: String, _ body: VolumeRequest
+        _ name: String, _ action: String, _ body: VolumeRequest, _ query: Query = [:]
     ) async throws(SwarmError) -> VolumeResponse {
         let path: String = "/swarmd/volumes/\(try Self.part(name, "volume name"))/\(action)"
-        return try await Self.supported { () throws(SwarmError) in try Self.decode(await post(path, body: body)) }
+        return try await Self.supported { () throws(SwarmError) in try Self.decode(await post(path, query, body: body))
+        }
+    }
+
+    package func restoreStack(_ name: String, _ body: VolumeRequest, _ query: Query = [:]) async throws(SwarmError)
+        -> StackRestoreResponse
+    {
+        let path: String = "/swarmd/volume-stacks/\(try Self.part(name, "stack name"))/restore"
+        return try await Self.supported { () throws(SwarmError) in try Self.decode(await post(path, query, body: body))
+        }
+    }
+
+    package func backupTargetContents(_ name: String) async throws(SwarmError) -> [BackupTargetContent] {
+        let path: String = "/swarmd/backup-targets/\(try Self.part(name, "target name"))"
+        return try await Self.supported { () throws(SwarmError) in try await get(path) }
+    }
+
+    package func reviewMounts(_ review: MountReview) async throws(SwarmError) -> MountReport {
+        try Self.decode(await post("/swarmd/mounts/review", body: review))
+    }
+
+    /// The data that a node's removal, or else its drain, leaves behind. Empty if the daemon cannot tell.
+    package func dataRisks(ofNode node: String, isRemoval: Bool) async -> [String] {
+        let report: MountReport? = try? await get("/swarmd/mounts", isRemoval ? ["remove": node] : ["drain": node])
+        return report?.warnings ?? []
     }
 
     package func discardOldCopy(_ id: String, of name: String) async throws(SwarmError) {
@@ -46,7 +70,7 @@ extension EngineClient {
         do { return try await send() } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
             throw SwarmError(
-                .unimplemented, "this daemon does not track volumes: connect to a current release of swarmd")
+                .unimplemented, "this daemon cannot do that with volumes: connect to a current release of swarmd")
         }
     }
 }

@@ -70,7 +70,16 @@ package struct Scheduler {
             let wait = draft.store.volumeAwaited(byBystander: task).map {
                 ServicePlacer.Decision.waitsForVolume("no suitable node (volume \($0) is being copied)", .temporary)
             }
-            switch wait ?? placer.decide(task, with: volumes, after: predecessors, ledger, locations) {
+            let bystander = BystanderVolumes(of: task, in: draft.store)
+            if let node = bystander?.newNode { task.volumeNode = node }
+            var decision = wait ?? placer.decide(task, with: volumes, after: predecessors, ledger, locations)
+            // A task with tracked volumes of its own goes where those are.
+            if case .node(let position) = decision, volumes == nil,
+                let objection = bystander?.objection(to: ledger.nodes[position].id, at: now)
+            {
+                decision = .waitsForVolume(objection.text, objection.wait)
+            }
+            switch decision {
             case .node(let position):
                 task.volumeClaims = volumes?.claim(on: ledger.nodes[position], in: &draft)
                 if case .arriving = volumes?.rule { task.volumeWait = .arriving } else { task.volumeWait = nil }

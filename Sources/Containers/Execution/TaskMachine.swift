@@ -33,6 +33,8 @@ package enum TaskEvent: Sendable, Equatable {
     case failed(TaskOperation, String, StatusReason? = nil)
     /// The image brings a health check of its own; comes before `created`.
     case healthCheckFound
+    /// The paths of the anonymous volumes that the image has added.
+    case imageVolumesFound([String])
     case exited(code: Int, oomKilled: Bool)
     case health(isHealthy: Bool, output: String)
     /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
@@ -170,6 +172,9 @@ package struct TaskMachine: Sendable, Equatable {
             return proceed(at: time)
         case .healthCheckFound:
             hasHealthCheck = true
+            return []
+        case .imageVolumesFound(let paths):
+            status.imageVolumes = paths.isEmpty ? nil : paths
             return []
         case .started(let pid): return started(pid, at: time)
         case .draining(let message):

@@ -11,7 +11,7 @@ package struct Confinement: Sendable {
     /// The script's exit status if it could not start the program.
     static let failureStatus: Int32 = 125
 
-    /// Takes the daemon's process ID, pairs of a mode and a directory, `--`, and the command.
+    /// Takes the daemon's process ID, a mode, a directory and its place for each mount, `--`, and the command.
     ///
     /// The shell stays as the leader of the process group, and kills the group when the daemon dies. A PID namespace
     /// would do that too, but restic recognizes a stale lock by its process ID. An older `mount` ignores `nosymfollow`.
@@ -21,9 +21,9 @@ package struct Confinement: Sendable {
         [ "$PPID" = "$1" ] || exit 125
         shift
         while [ "$1" != -- ]; do
-            mount -n --bind --make-private -o "$1,nosymfollow,nodev" -- "$2" "$2" >&2 || exit 125
-            case $(findmnt -n -o VFS-OPTIONS -M "$2") in *nosymfollow*) ;; *) exit 125 ;; esac
-            shift 2
+            mount -n --bind --make-private -o "$1,nosymfollow,nodev" -- "$2" "$3" >&2 || exit 125
+            case $(findmnt -n -o VFS-OPTIONS -M "$3") in *nosymfollow*) ;; *) exit 125 ;; esac
+            shift 3
         done
         shift
         exec 3<&0
@@ -32,10 +32,17 @@ package struct Confinement: Sendable {
         """
 
     private let directory: String
+    private let place: String
     private let mode: String
 
-    package static func reading(_ directory: String) -> Self { Self(directory: directory, mode: "ro") }
-    package static func writing(_ directory: String) -> Self { Self(directory: directory, mode: "rw") }
+    /// With `place`, the program sees it in that directory instead.
+    package static func reading(_ directory: String, at place: String? = nil) -> Self {
+        Self(directory: directory, place: place ?? directory, mode: "ro")
+    }
+
+    package static func writing(_ directory: String) -> Self {
+        Self(directory: directory, place: directory, mode: "rw")
+    }
 
     static func program(
         _ path: String, _ arguments: [String], environment: [String], in confinements: [Self]
@@ -46,7 +53,7 @@ package struct Confinement: Sendable {
             words += [try EngineProcess.find("unshare", package: "util-linux"), "--mount", "--propagation", "slave"]
         }
         words += ["/bin/sh", "-c", script, "swarmd-engine", String(getpid())]
-        words += confinements.flatMap { [$0.mode, $0.directory] } + ["--", path] + arguments
+        words += confinements.flatMap { [$0.mode, $0.directory, $0.place] } + ["--", path] + arguments
         let own: [String] = environment.filter { !$0.hasPrefix("PATH=") && !$0.hasPrefix("LC_ALL=") }
         return Program(
             try EngineProcess.find("setpriv", package: "util-linux"), words,

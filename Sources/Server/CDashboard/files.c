@@ -116,6 +116,9 @@ END
 BEGIN("model.js")
 #embed "Page/model.js"
 END
+BEGIN("mounts.js")
+#embed "Page/mounts.js"
+END
 BEGIN("node-view.js")
 #embed "Page/node-view.js"
 END

@@ -28,8 +28,37 @@ package struct VolumeChecks {
     package var findings: [Finding] {
         guard let store else { return programFindings }
         let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, in: store, at: now) }
-        let groups: [[Finding]] = [volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup)]
-        return programFindings + settings(of: store, volumes) + groups.flatMap(shortened)
+        let groups: [[Finding]] = [
+            volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup),
+            volumes.compactMap(verification),
+            volumes.flatMap { ShorterRetention.all(of: $0.volume, in: store) }.map {
+                .note(.disk, $0.text, remedy: "`swarmctl volume backups \($0.volume)` shows what would go")
+            },
+        ]
+        return programFindings + settings(of: store, volumes) + (groups + mounts(in: store)).flatMap(shortened)
+    }
+
+    /// The verdicts' warnings, and the data that no one has asked to back up.
+    private func mounts(in store: ObjectStore) -> [[Finding]] {
+        var (risks, unsaved): ([Finding], [Finding]) = ([], [])
+        for service in store.services.sorted {
+            let verdicts: [MountVerdict] = MountJudge(service, in: store).verdicts()
+            let more: String = "see `swarmctl explain \(service.spec.name)`"
+            risks += verdicts.flatMap(\.warnings).map { finding(isProblem: verdicts.hasIdleSchedule, $0, more) }
+            unsaved += verdicts.filter { $0.holdsData && $0.backup == .notAsked && $0.warnings.isEmpty }.map {
+                let remedy: String =
+                    $0.fate == .followsTask ? "if you need it, set backup.target and backup.schedule" : more
+                return .note(.disk, "service \($0.service): \($0.subject): \($0.text)", remedy: remedy)
+            }
+        }
+        return [risks, unsaved]
+    }
+
+    private func verification(_ text: VolumeText) -> Finding? {
+        guard let failure = text.volume.failedVerification else { return nil }
+        return finding(
+            isProblem: text.health.verificationDue != nil, text.description(of: failure, showsOutput: true),
+            text.verificationRemedy)
     }
 
     private var programFindings: [Finding] {

@@ -39,6 +39,21 @@ import Testing
         #expect(outcomes == [.waiting, .waiting, .waiting, .notRunning(volume.users), .done, .failed(failure)])
     }
 
+    @Test mutating func `a restore does not take a moment of running for a start`() {
+        var progress = VolumeOperationProgress()
+        (move.action, move.phase, move.interrupted) = (.restore, .completed, volume.users)
+        var outcomes: [VolumeOperationProgress.Outcome] = []
+        for (second, isRunning, failures) in [(0, true, 0), (1, false, 1), (6, true, 1), (12, true, 2), (13, false, 3)]
+        {
+            (move.interrupted[0].isRunning, move.interrupted[0].failures) = (isRunning, failures)
+            outcomes.append(progress.observe(move, at: at(second)))
+        }
+        #expect(outcomes == [.waiting, .waiting, .waiting, .waiting, .notRunning(move.interrupted)])
+        move.interrupted[0].isRunning = true
+        outcomes = [20, 23].map { progress.observe(move, at: at($0)) }
+        #expect(outcomes == [.waiting, .done])
+    }
+
     @Test func `an outage is retried within a limit, and a refusal is not`() {
         var progress = VolumeOperationProgress()
         let outage = SwarmError(.unavailable, "")

@@ -9,7 +9,8 @@ import Testing
 @Suite struct VolumeWorkloadTests {
     @Test func `no acknowledged write is lost through moves, backups, restores and faults`() {
         var completed: Set<VolumeOperation.Action> = []
-        for seed in 4...19 as ClosedRange<UInt64> where seed <= 6 || completed.count < 3 {
+        var fates: Set<MountVerdict.Fate> = []
+        for seed in 4...29 as ClosedRange<UInt64> where seed <= 6 || completed.count < 4 || fates.count < 4 {
             var plan = WorldPlan(seed: seed)
             (plan.workloads, plan.hasClients, plan.isVaried) = (["volumes"], false, seed % 3 == 0)
             var world = World(seed: seed, plan: plan)
@@ -17,9 +18,10 @@ import Testing
                 let flags: String = plan.isVaried ? " --varied" : ""
                 Issue.record("Scripts/simulate \(seed) --workload volumes --no-clients\(flags) fails: \(error)")
             }
+            fates.formUnion(world.volumes.verdicts.checkedFates)
             completed.formUnion(world.checker.truth.volumes.operations.filter { $0.phase == .completed }.map(\.action))
         }
-        #expect(completed == [.move, .backup, .restore])
+        #expect(completed == [.move, .backup, .restore, .verify] && fates.count == 4)
     }
 
     @Test func `a move that is requested while the leader plans another one is the only one`() throws {

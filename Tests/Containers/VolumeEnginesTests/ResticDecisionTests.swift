@@ -10,7 +10,9 @@ import Testing
     }
 
     private func expired(_ all: [ResticSnapshot], _ keep: String, sparing: [String] = []) throws -> [String] {
-        ResticSnapshot.expired(all, keeping: try #require(BackupRetention(keep)), sparing: sparing).map(\.id)
+        RetentionRule(subject: [], series: [], host: "a", keep: try #require(BackupRetention(keep))).expired(
+            among: all, sparing: sparing
+        ).map(\.id)
     }
 
     @Test func `retention keeps the newest snapshot of each period`() throws {
@@ -43,14 +45,40 @@ import Testing
         #expect(try expired(all, "2") == ["2", "4", "6"])
     }
 
-    @Test func `the latest snapshot is this swarm's, and a prefix must be unique`() throws {
+    @Test func `the snapshots are this swarm's or the only one's, and a prefix must be unique`() throws {
         let all = [snapshot("ab", "03-01T01"), snapshot("ac", "03-01T02", host: "b")]
-        func choose(_ asked: String?, _ swarm: String = "a") throws -> String {
-            try ResticSnapshot.choose(asked, from: all, swarm: swarm, subject: "db").id
+        func choose(_ asked: String?, in swarm: String, restored: String? = nil, from count: Int = 2) throws -> String {
+            var cluster = Cluster(id: swarm)
+            cluster.restoreID = restored
+            return try SnapshotChoice(all.suffix(count), of: "db").snapshots(ofSwarm: asked, in: cluster).snapshots[0]
+                .id
         }
-        #expect(try [choose(nil), choose("latest", "new"), choose("AC")] == ["ab", "ac", "ac"])
-        #expect(throws: SwarmError(.invalidArgument, "")) { try choose("a") }
-        for unknown in ["f", ""] { #expect(throws: SwarmError(.notFound, "")) { try choose(unknown) } }
+        #expect(try [choose(nil, in: "a"), choose(nil, in: "a", restored: "x")] == ["ab", "ab"])
+        #expect(try [choose("b", in: "a"), choose(nil, in: "new", from: 1)] == ["ac", "ac"])
+        for asked in [nil, "c"] { #expect(throws: SwarmError(.conflict, "")) { try choose(asked, in: "new") } }
+        let choice = SnapshotChoice(all, of: "db")
+        #expect(try choice.snapshot(beginningWith: "AC").id == "ac")
+        #expect(throws: SwarmError(.invalidArgument, "")) { try choice.snapshot(beginningWith: "a") }
+        for unknown in ["f", ""] {
+            #expect(throws: SwarmError(.notFound, "")) { try choice.snapshot(beginningWith: unknown) }
+        }
+    }
+
+    @Test func `a stack comes back from the last moment that all its volumes have`() throws {
+        var all = [
+            snapshot("db1", "03-01T01", "volume=db"), snapshot("db2", "03-02T01", "volume=db", "operation=x"),
+            snapshot("sql", "03-02T02", "volume=sql", "mode=command"),
+            snapshot("files", "03-02T05", "volume=files", "operation=x"),
+            snapshot("db3", "03-02T06", "volume=db"),
+        ]
+        func ids(until time: Timestamp? = nil) throws -> [String] {
+            try StackMoment(all, until: time).snapshots.map(\.id)
+        }
+        #expect(try ids() == ["db2", "files"] && ids(until: all[1].time) == ["db2", "files"])
+        #expect(try ids(until: all[4].time) == ["db3", "files"] && ids(until: all[0].time) == ["db1"])
+        #expect(try StackMoment(all, until: nil).warnings.map { $0.split(separator: " ")[1] } == ["sql", "db"])
+        all.append(snapshot("db4", "03-09T01", "volume=db"))
+        #expect(throws: SwarmError(.conflict, "")) { try ids() }
     }
 
     @Test func `a stack's name cannot add a tag`() {
@@ -66,6 +94,8 @@ import Testing
         #expect(kind("Stat: The specified bucket does not exist") == .missing)
         #expect(kind("Stat: The access key ID you provided does not exist in our records.") == .credentials)
         #expect(kind("Stat: dial tcp: lookup s3: no such host") == .unreachable)
+        #expect(
+            kind("storage: object doesn't exist") == .missing && kind("b2_download_file_by_name: 404: ") == .missing)
         #expect(kind("context canceled") == .unknown)
     }
 

@@ -6,19 +6,20 @@ import Testing
 
 @testable import VolumeEngines
 
-/// Runs the installed restic, and also the one that `NEWER_RESTIC` names.
+/// Runs the installed restic, and also those that `DEBIAN_13_RESTIC` and `NEWER_RESTIC` name.
 @Suite(.serialized) struct ResticTests {
     static let programs: [String] =
         [Program.find("restic") ?? "restic"]
-        + [ProcessInfo.processInfo.environment["NEWER_RESTIC"]].compactMap(\.self)
+        + ["DEBIAN_13_RESTIC", "NEWER_RESTIC"].compactMap { ProcessInfo.processInfo.environment[$0] }
+    static let series = BackupSeries(service: "db", isScheduled: true, target: "store")
 
-    @Test(.enabled(if: programs.count == 2, "needs a newer restic, which Scripts/test installs with micromamba"))
-    func `the suite runs two versions of restic`() throws {
+    @Test(.enabled(if: programs.count == 3, "needs a newer restic, which Scripts/test installs with micromamba"))
+    func `the suite runs three versions of restic`() throws {
         let versions = try Self.programs.map { program in
             try Program(program, ["version"], environment: nil).start()
                 .wait(timeout: .seconds(60), output: .keepLast(4096)).text
         }
-        #expect(Set(versions).count == 2)
+        #expect(Set(versions).count == 3)
     }
 
     /// Each start of restic spends half a second on a usual key. So the tests write an empty repository whose key, for
@@ -77,7 +78,19 @@ import Testing
         ) async throws -> String {
             let tags = ResticSnapshot.tags(volume: "db", stack: "a,b", mode: .pause, operation: operation, bytes: 8192)
             return try await (repository ?? self.repository())
-                .backUp("db", in: path + "/stage", host: host, tags: tags) { _ in }.id
+                .backUp("db", in: path + "/stage", host: host, tags: tags + ResticSnapshot.tags(of: ResticTests.series))
+            { _ in }.id
+        }
+
+        /// Kills a restic once it has its lock. Under this machine's host name, a namesake's live lock looks the same.
+        func leaveLock(by command: String) throws {
+            try shell(
+                """
+                mkfifo pipe; exec 3<>pipe
+                RESTIC_PASSWORD=sesame \(program) -r repo --no-cache \(command) <&3 >/dev/null 2>&1 &
+                until ls repo/locks | grep -qxE '[0-9a-f]{64}'; do sleep 0.01; done
+                kill -9 $!; wait $! || true
+                """)
         }
 
         func ids() async throws -> [String] {
@@ -114,13 +127,15 @@ import Testing
         let repository = try bench.repository()
         let snapshot = try #require(try await repository.snapshots(ofVolume: "db").first)
         #expect(snapshot.stack == "a,b" && snapshot.host == "swarm" && !snapshot.isDump)
-        try await repository.restore(snapshot, into: bench.path + "/out") { _ in }
+        try await repository.restore(snapshot, into: bench.path + "/out", reserve: { _ in }, progress: { _ in })
         let found = try bench.shell("stat -c '%u:%g %a' out; stat -c %h out/hard; readlink out/link; cat out/sub/file")
         #expect(found == "70:71 710\n2\n/etc\nrows\n")
         try bench.shell("! \(program) restore --help | grep -q -e --sparse || [ $(stat -c %b out/hole) -lt 4096 ]")
 
         try bench.shell("for f in repo/data/*/*; do printf XXXX | dd of=$f bs=1 seek=20 conv=notrunc; done")
-        let damage = await message { try await repository.restore(snapshot, into: bench.path + "/bad") { _ in } }
+        let damage = await message {
+            try await repository.restore(snapshot, into: bench.path + "/bad", reserve: { _ in }, progress: { _ in })
+        }
         #expect(damage.contains("is damaged"))
         #expect(try bench.shell("ls | grep -c ^bad || true") == "0\n")
     }
@@ -131,7 +146,9 @@ import Testing
         let repository = try bench.repository()
         func save(fails: Bool) async throws {
             let tags = ResticSnapshot.tags(volume: "db", stack: nil, mode: .command, operation: "1", bytes: nil)
-            _ = try await repository.backUp(file: "db/dump", host: "swarm", tags: tags, progress: { _ in }) {
+            _ = try await repository.backUp(
+                file: repository.dumpPath(of: "db"), host: "swarm", tags: tags, progress: { _ in }
+            ) {
                 input throws(SwarmError) in
                 try await input.write([UInt8](repeating: 7, count: 3 << 20))
                 if fails { throw SwarmError(.unknown, "the command failed") }
@@ -141,18 +158,27 @@ import Testing
         #expect(try bench.shell("ls repo/snapshots repo/locks") == "repo/locks:\n\nrepo/snapshots:\n")
         try await save(fails: false)
         let snapshot = try #require(try await repository.snapshots(ofVolume: "db").first)
-        try await repository.restore(snapshot, into: bench.path + "/out") { _ in }
+        try await repository.restore(snapshot, into: bench.path + "/out", reserve: { _ in }, progress: { _ in })
         #expect(try bench.shell("stat -c '%n %a' out out/*; wc -c < out/dump") == "out 755\nout/dump 644\n3145728\n")
     }
 
-    @Test(arguments: programs) func `retention removes only this swarm's snapshots`(program: String) async throws {
+    @Test(arguments: programs) func `retention removes only this swarm's snapshots, and no pinned one`(program: String)
+        async throws
+    {
         let bench = try Bench(program)
         defer { bench.remove() }
         let foreign = try await bench.backUp("1", host: "other")
-        try await bench.backUp("2")
+        let pinned = try await bench.backUp("2")
         let newest = try await bench.backUp("3")
-        try await bench.repository().forget(
-            [ResticSnapshot.tags(volume: "db")], of: "swarm", keeping: #require(BackupRetention("1")), sparing: [])
+        let (keeper, snapshot) = try await (
+            SnapshotKeeper(bench.repository()), bench.repository().snapshots(ofVolume: "db")[1]
+        )
+        let rule = RetentionRule(volume: "db", Self.series, host: "swarm", keep: try #require(BackupRetention("1")))
+        try await keeper.pin(snapshot, host: "other")
+        try await keeper.apply([rule], sparing: [])
+        #expect(try await bench.ids() == [foreign, pinned, newest])
+        try await keeper.unpin(snapshot)
+        try await keeper.apply([rule], sparing: [])
         #expect(try await bench.ids() == [foreign, newest])
     }
 
@@ -168,6 +194,28 @@ import Testing
             """)
         #expect(await message { try await bench.backUp("2", with: failing) }.contains("could not read"))
         #expect(try await bench.ids() == [good])
+    }
+
+    @Test(arguments: programs) func `the lock of a machine with the same name stays`(program: String) async throws {
+        let bench = try Bench(program)
+        defer { bench.remove() }
+        try bench.leaveLock(by: "backup --stdin")
+        _ = try await ResticRun(bench.repository(), ["unlock"]).run()
+        #expect(try bench.shell("ls repo/locks | wc -l") == "1\n")
+    }
+
+    @Test(arguments: programs) func `a dead node's exclusive lock holds no restore up`(program: String) async throws {
+        let bench = try Bench(program)
+        defer { bench.remove() }
+        let repository = try bench.repository()
+        _ = try await repository.backUp(
+            "db", in: bench.path + "/view", live: bench.path + "/stage/db", host: "swarm",
+            tags: ResticSnapshot.tags(volume: "db")
+        ) { _ in }
+        try bench.leaveLock(by: "key passwd --new-password-file pipe")
+        let snapshot = try #require(try await repository.snapshots(ofVolume: "db").first)
+        try await repository.restore(snapshot, into: bench.path + "/out", reserve: { _ in }, progress: { _ in })
+        #expect(try bench.shell("cat out/sub/file; stat -c %u out; ls repo/locks | wc -l") == "rows\n70\n1\n")
     }
 
     @Test func `a backup waits for a lock, and a silent target fails in time`() async throws {

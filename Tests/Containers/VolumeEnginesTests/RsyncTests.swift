@@ -36,12 +36,14 @@ private final class Scratch: Sendable {
     }
 
     func copy(
-        _ pass: Rsync.Pass, isRemote: Bool, progress: @escaping @Sendable (VolumeProgress) -> Void = { _ in }
+        _ pass: Rsync.Pass, isRemote: Bool, inPlace: Bool = false,
+        progress: @escaping @Sendable (VolumeProgress) -> Void = { _ in }
     ) async throws {
-        let rsync: Rsync = try Rsync()
-        guard isRemote else { return try await rsync.copy(source, to: target, pass, progress: progress) }
-        let (ends, bytes) = (SocketPair(), try await rsync.measure(source, for: pass))
-        async let sent: Void = rsync.send(source, pass, over: ends.link(0))
+        var rsync: Rsync = try Rsync()
+        rsync.writesInPlace = inPlace
+        let (ends, bytes) = (SocketPair(), try await rsync.measure(source, for: pass)?.bytes)
+        guard isRemote else { return try await rsync.copy(source, to: target, pass, bytes: bytes, progress: progress) }
+        async let sent: Void = Rsync().send(source, pass, over: ends.link(0))
         try await rsync.receive(into: target, pass, bytes: bytes, over: ends.link(1), progress: progress)
         try await sent
         withExtendedLifetime(ends) {}
@@ -93,7 +95,7 @@ struct RsyncTests {
         try await scratch.copy(.final, isRemote: isRemote)
 
         #expect(try scratch.listing("target") == scratch.listing("source"))
-        #expect(try #require(DiskSpace.used(by: scratch.target, timeout: .seconds(30))) < 1 << 20)
+        #expect(try #require(TreeSize.of(scratch.target)?.bytes) < 1 << 20)
         try scratch.run(
             """
             python3 -c 'import os
@@ -144,6 +146,24 @@ struct RsyncTests {
             let error: SwarmError? = await failure { try await scratch.copy(pass, isRemote: isRemote) }
             #expect(error?.code == .resourceExhausted && error?.reason == .diskFull, "\(String(describing: error))")
         }
+    }
+
+    @Test(arguments: [false, true]) func `in place, a file needs its room once, and new holes are empty`(isRemote: Bool)
+        async throws
+    {
+        let scratch = try Scratch(
+            "mkdir target; mount -t tmpfs -o size=4m tmpfs target; head -c 3M /dev/urandom > source/db")
+        try await scratch.copy(.first, isRemote: isRemote)
+        try scratch.run(
+            "truncate -s 2500K source/db; truncate -s 3M source/db; dd if=/dev/zero of=source/db count=64 conv=notrunc")
+        try await scratch.copy(.final, isRemote: isRemote, inPlace: true)
+        #expect(try scratch.listing("target") == scratch.listing("source"))
+    }
+
+    @Test func `a file system without reflinks fails the trial, which leaves nothing`() async throws {
+        let scratch = try Scratch("mkdir target; mount -t tmpfs tmpfs target; mkdir target/a; echo x > target/a/file")
+        #expect(await !Reflinks.canClone(scratch.target + "/a", to: scratch.target + "/b"))
+        #expect(try scratch.run("ls target") == "a\n")
     }
 
     @Test func `a missing source deletes nothing`() async throws {

@@ -112,6 +112,19 @@ import Testing
         #expect(!"\(list(Self.limited))".contains("blog"))
     }
 
+    @Test(arguments: [nil, "status 1"]) mutating func `a viewer reads no command's output`(bare: String?) {
+        var backup = BackupResult(startedAt: .zero, endedAt: .zero, target: "t", mode: .command)
+        var verification = VerificationResult(time: .zero, target: "t", snapshot: "s")
+        (backup.error, backup.errorWithoutOutput) = ("status 1: hunter2", bare)
+        (verification.error, verification.errorWithoutOutput) = ("status 1: hunter2", "status 1")
+        record.add(backup)
+        record.add(verification)
+        draft.put(record)
+        let seen = list(Principal(.daemon, role: .viewer))
+        #expect(!"\(seen)".contains("hunter2") && seen.volumes.first?.failedBackup?.error != nil)
+        #expect(list().volumes.first?.failedBackup?.error == backup.error)
+    }
+
     @Test mutating func `a host name means the node that is ready`() throws {
         addNode("old", "host-a", state: "down")
         #expect(try scope().node("host-a") == "a")
@@ -173,7 +186,10 @@ import Testing
         hold("shop_kv1", on: "b", stack: nil)
         hold("shop_kv2", on: "a", bytes: 0)
         #expect(discovery()?.names.count == VolumeDiscovery.maximumSlots)
-        #expect(discovery()?.commands(given: answers) == [])
+        #expect(
+            discovery()?.commands(given: answers) == [
+                .noteCandidates(volume: "shop_kv1", nodes: ["a", "b"], stack: "shop")
+            ])
         spec.taskTemplate.placement = Placement(constraints: ["node.hostname==host-b"])
         #expect(discovery()?.commands(given: answers) == [.track(volume: "shop_kv1", node: "b", stack: "shop")])
         spec = Self.spec("shop_web", volume: "shop_cache", replicas: 2)

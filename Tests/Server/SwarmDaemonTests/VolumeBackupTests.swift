@@ -48,8 +48,8 @@ import VolumeEngines
 
     @Test func `a command fails by its status or by writing nothing`() {
         func failure(_ code: Int, hasOutput: Bool) -> String? {
-            BackupUpload.failure(CommandResult(exitCode: code, output: "no\nrole\n"), in: "db.1", hasOutput: hasOutput)?
-                .description
+            BackupUpload.failure(CommandResult(exitCode: code, output: "no\nrole\n"), in: "db.1", hasOutput: hasOutput)
+                .flatMap { VolumeStepResult($0).error }
         }
         #expect(failure(0, hasOutput: true) == nil && failure(0, hasOutput: false) != nil)
         #expect(failure(2, hasOutput: true)?.hasSuffix("status 2, so nothing was saved: no role") == true)

@@ -48,6 +48,28 @@ package struct BackupTargetSummary: Sendable, Codable {
     enum CodingKeys: String, CodingKey { case name = "Name", address = "Address", createdAt = "CreatedAt" }
 }
 
+/// An element of `GET /swarmd/backup-targets/{name}`: one swarm's snapshots of one volume.
+package struct BackupTargetContent: Sendable, Codable, Equatable {
+    package var swarm: String
+    package var isThisSwarm: Bool = false
+    /// Nil for backups of the swarm's own state.
+    package var volume: String?
+    package var stack: String?
+    package var count: Int = 0
+    package var oldest: Timestamp
+    /// The time, the ID, the mode and the size of the latest one.
+    package var latest: VolumeBackupList.Entry
+
+    package init(swarm: String, oldest: Timestamp, latest: VolumeBackupList.Entry) {
+        (self.swarm, self.oldest, self.latest) = (swarm, oldest, latest)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case swarm = "Swarm", isThisSwarm = "ThisSwarm", volume = "Volume", stack = "Stack", count = "Snapshots"
+        case oldest = "Oldest", latest = "Latest"
+    }
+}
+
 /// The response of `GET /swarmd/volumes/{name}/backups`.
 package struct VolumeBackupList: Sendable, Codable, Equatable {
     /// A snapshot, or an attempt that failed.
@@ -61,12 +83,17 @@ package struct VolumeBackupList: Sendable, Codable, Equatable {
         package var otherSwarm: String?
         package var error: String?
         package var warning: String?
+        /// Such as `schedule of db` or `on request`; nil for a snapshot of release 0.3.
+        package var series: String?
+        package var isPinned: Bool?
+        /// The shorter `backup.keep` that would remove it.
+        package var removedBy: String?
 
         package init(id: String?, time: Timestamp, mode: String) { (self.id, self.time, self.mode) = (id, time, mode) }
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", time = "Time", mode = "Mode", bytes = "Bytes", otherSwarm = "OtherSwarm"
-            case error = "Error", warning = "Warning"
+            case error = "Error", warning = "Warning", series = "Series", isPinned = "Pinned", removedBy = "RemovedBy"
         }
     }
 

@@ -9,7 +9,16 @@ package struct VolumeRequest: Sendable, Equatable, Codable {
     package var target: String?
     /// For `backup`.
     package var mode: String?
+    /// For `backup` and `verify`.
     package var command: String?
+    /// For `backup`: `true` or `false`.
+    package var staging: String?
+    /// For `verify`, such as `10m`.
+    package var timeout: String?
+    /// For `restore` and `verify`: the beginning of the ID of the swarm that made the snapshots.
+    package var swarm: String?
+    /// For the restore of a stack: a time, or how long ago it was.
+    package var time: String?
     /// For `restore`: a snapshot's or an old copy's ID, and the name of the new volume.
     package var snapshot: String?
     package var copy: String?
@@ -19,7 +28,7 @@ package struct VolumeRequest: Sendable, Equatable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case node = "Node", target = "Target", mode = "Mode", command = "Command", snapshot = "Snapshot"
-        case copy = "Copy", newName = "As"
+        case copy = "Copy", newName = "As", staging = "Staging", timeout = "Timeout", swarm = "Swarm", time = "At"
     }
 }
 
@@ -47,4 +56,15 @@ package struct VolumeSettingsBody: Sendable, Equatable, Codable {
     package init(onLoss: VolumeLossPolicy) { self.onLoss = onLoss.rawValue }
 
     enum CodingKeys: String, CodingKey { case onLoss = "OnLoss" }
+}
+
+/// The response of `POST /swarmd/volume-stacks/{name}/restore`.
+package struct StackRestoreResponse: Sendable, Equatable, Codable {
+    /// By volume. With `?dry-run=1`, they have no operation.
+    package var volumes: [String: VolumeResponse] = [:]
+    package var warnings: [String] = []
+
+    package init() {}
+
+    enum CodingKeys: String, CodingKey { case volumes = "Volumes", warnings = "Warnings" }
 }

@@ -49,6 +49,8 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         /// The error of its newest task, unless one runs.
         package var error: String?
         package var reason: StatusReason?
+        /// Its tasks that have failed on the present copy, as far as the history reaches.
+        package var failures: Int?
 
         package init(service: String, serviceID: ObjectID, slot: Int? = nil) {
             (self.service, self.serviceID, self.slot) = (service, serviceID, slot)
@@ -60,6 +62,7 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         enum CodingKeys: String, CodingKey {
             case service = "Service", serviceID = "ServiceID", slot = "Slot", isReadOnly = "ReadOnly"
             case follows = "Follows", isWanted = "Wanted", isRunning = "Running", error = "Error", reason = "Reason"
+            case failures = "Failures"
         }
     }
 
@@ -137,6 +140,24 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         }
     }
 
+    package struct Verification: Sendable, Equatable, Codable {
+        package var time: Timestamp
+        package var target: String
+        package var snapshot: String
+        package var check: VolumeVerification.Check?
+        package var error: String?
+
+        package init(_ result: VerificationResult, error: String?) {
+            (time, target, snapshot, check, self.error) = (
+                result.time, result.target, result.snapshot, result.check, error
+            )
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case time = "Time", target = "Target", snapshot = "Snapshot", check = "Check", error = "Error"
+        }
+    }
+
     package var name: String
     package var stack: String?
     package var state: State
@@ -158,6 +179,14 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
     package var lastBackup: Backup?
     /// The latest attempt, if it failed.
     package var failedBackup: Backup?
+    /// The verification in progress, the last one that passed, and the last attempt if it failed.
+    package var verification: VolumeOperationStatus?
+    package var lastVerification: Verification?
+    package var failedVerification: Verification?
+    /// One for each service's mount of it.
+    package var mounts: [MountVerdict]?
+    /// A retention that is about to get shorter, or a move that is not tried again.
+    package var notes: [String]?
 
     package init(name: String, state: State) { (self.name, self.state) = (name, state) }
 
@@ -165,7 +194,9 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         case name = "Name", stack = "Stack", state = "State", node = "Node", nodeID = "NodeID"
         case generation = "Generation", size = "Size", onLoss = "OnLoss", users = "Users", operation = "Operation"
         case failedMove = "FailedMove", oldCopies = "OldCopies", otherCopies = "OtherCopies"
-        case lastBackup = "LastBackup", failedBackup = "FailedBackup"
+        case lastBackup = "LastBackup", failedBackup = "FailedBackup", verification = "Verification"
+        case lastVerification = "LastVerification", failedVerification = "FailedVerification", mounts = "Mounts"
+        case notes = "Notes"
     }
 }
 
@@ -194,6 +225,8 @@ package struct VolumeOperationStatus: Sendable, Equatable, Codable {
     package var endedAt: Timestamp?
     /// For a backup.
     package var mode: BackupMode?
+    /// What a verification has passed.
+    package var check: VolumeVerification.Check?
     /// Nil unless the node works on it and has responded.
     package var progress: Progress?
     /// The IDs of the snapshots that a backup has saved, by volume.
@@ -208,6 +241,7 @@ package struct VolumeOperationStatus: Sendable, Equatable, Codable {
         (self.node, cause, startedAt, endedAt) = (node, operation.cause, operation.startedAt, operation.endedAt)
         (mode, error, warning) = (operation.backup?.mode, operation.error, operation.result?.warning)
         snapshots = operation.result?.snapshots.mapValues(\.id) ?? [:]
+        check = operation.result?.check
     }
 
     package var isActive: Bool { phase != .completed && phase != .failed }
@@ -216,5 +250,6 @@ package struct VolumeOperationStatus: Sendable, Equatable, Codable {
         case id = "ID", action = "Action", phase = "Phase", volumes = "Volumes", node = "Node", cause = "Cause"
         case startedAt = "StartedAt", endedAt = "EndedAt", mode = "Mode", progress = "Progress"
         case snapshots = "Snapshots", interrupted = "Interrupted", error = "Error", warning = "Warning"
+        case check = "Check"
     }
 }

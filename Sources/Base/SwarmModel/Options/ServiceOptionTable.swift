@@ -296,6 +296,23 @@ package struct ServiceOptionTable: Sendable {
         "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60), since: .volumes,
         scope: .policy, help: "A backup fails instead of pausing the tasks for longer than this")
 
+    package let backupStaging = ServiceOption(
+        "backup.staging", .bool, default: true, since: .verification, scope: .policy,
+        help: "Upload from a copy on the node; without one, the tasks wait while restic reads the volume")
+
+    package let backupVerify = ServiceOption<String?>(
+        "backup.verify", .optional(.line("schedule", "five cron fields, @daily or @every 6h", maximumBytes: 512)),
+        default: nil, since: .verification, scope: .protection("its backups are no longer verified"),
+        help: "On this schedule, in UTC, restore the latest backup to a scratch volume and start the image on it")
+
+    package let backupVerifyCommand = ServiceOption<String?>(
+        "backup.verify-command", .optional(.command), default: nil, since: .verification, scope: .policy,
+        help: "Command that must pass on the restored data, in place of the health check")
+
+    package let backupVerifyTimeout = ServiceOption<Duration>(
+        "backup.verify-timeout", .duration(VolumeVerification.timeouts), default: .seconds(300), since: .verification,
+        scope: .policy, help: "How long the restored data has to pass its check")
+
     package let persistFile = ServiceOption<String?>(
         "persist.file", .optional(.filePath), default: nil, since: .automation,
         scope: .protection("new tasks start without the file; roll back before the next update to keep it"),

@@ -27,6 +27,10 @@ package struct VolumeReport: Sendable, Equatable, Codable {
     package var removed: [String: String] = [:]
     /// The claimed names that stand for a plugin's volume or a mount.
     package var external: [String] = []
+    /// Those of them that are a plugin's or on a network file system.
+    package var shared: [String]?
+    /// The volumes with a copy that a move has left behind.
+    package var moved: [String]?
     /// The volumes with a moved copy that has been kept for long enough.
     package var expired: [String] = []
     package var steps: [Step] = []
@@ -53,6 +57,8 @@ package struct VolumeOrders: Sendable, Equatable, Codable {
     package var outdated: [Outdated] = []
     /// Of the report's `expired`, those whose successor is known to be well.
     package var deletable: [String] = []
+    /// The same for `moved`. They may go early if the node needs their room.
+    package var expendable: [String]?
     /// Of the report's `removed`, those that no record names any more.
     package var forgotten: [String] = []
     /// The operations whose work this node does.
@@ -68,11 +74,16 @@ package struct VolumeOrders: Sendable, Equatable, Codable {
 /// An operation, with what its node needs beyond the stored form.
 package struct VolumeJob: Sendable, Equatable, Codable {
     package var operation: VolumeOperation
+    /// See `Cluster.snapshotHost`.
     package var swarmID: ObjectID
     /// Nil if the operation needs none, or it has been removed.
     package var target: BackupTarget?
     /// For a backup: ``TrackedVolume/history`` by volume.
     package var histories: [String: String] = [:]
+    /// For a backup: snapshots that stay whatever the retention says.
+    package var spared: [String]?
+    /// For a verification; nil if its service has been removed.
+    package var subject: VerificationSubject?
     /// For a restore: the labels of the volume, unless the node has one of that name.
     package var labels: [String: String] = [:]
     /// For a move: `host:port` of each source, by node ID, as far as the manager knows.
@@ -123,6 +134,8 @@ package struct VolumeInventory: Sendable, Equatable, Codable {
     package var oldCopies: [OldCopy] = []
     /// By operation.
     package var progress: [ObjectID: VolumeProgress] = [:]
+    /// Of the names that were asked for, those that stand for a mount or a link.
+    package var external: [String]?
     /// Those of `rsync` and `restic` that are not installed.
     package var missingPrograms: [String] = []
 

@@ -13,6 +13,17 @@ package struct TrackedVolume: ResourcePayload, Equatable {
 
     /// The failed moves since the last one that completed.
     package struct MoveFailure: Sendable, Equatable, Codable {
+        package struct Stop: Sendable, Equatable, Codable {
+            package var target: ObjectID
+            package var fault: VolumeStepResult.Fault
+
+            package init(target: ObjectID, fault: VolumeStepResult.Fault) {
+                (self.target, self.fault) = (target, fault)
+            }
+        }
+
+        package static let maximumStops: Int = 3
+
         package var count: Int
         /// The time, the target and the reason of the latest one.
         package var time: Timestamp
@@ -20,6 +31,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
         package var reason: String
         /// The services that ran when a move began. They may start again on the data's node, even if it is drained.
         package var returningServices: [ObjectID]
+        /// Those that failed in their final pass, and so have stopped the tasks for nothing.
+        package var stops: [Stop]?
 
         package init(count: Int, time: Timestamp, target: ObjectID, reason: String, returningServices: [ObjectID]) {
             (self.count, self.time, self.target) = (count, time, target)
@@ -28,6 +41,13 @@ package struct TrackedVolume: ResourcePayload, Equatable {
 
         /// After 10 s, and twice as long each time, up to an hour.
         package var retryTime: Timestamp { time + min(.seconds(10 << min(max(count - 1, 0), 9)), .seconds(3600)) }
+
+        /// Whether a move to the node could stop the tasks again for the same failure. Only a request tries that.
+        package func rulesOut(_ node: ObjectID) -> Bool {
+            let all: [Stop] = stops ?? []
+            return all.count >= Self.maximumStops
+                || all.contains { $0.fault == .lasting || $0.fault == .noRoom && $0.target == node }
+        }
     }
 
     package var name: String
@@ -45,9 +65,13 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var isMissing: Bool = false
     /// The node found a plugin's volume or a mount under this name, which the services' specs do not show.
     package var isExternal: Bool = false
+    /// That is a plugin's volume or a network file system.
+    package var isShared: Bool?
+    /// The nodes on which data was found under this name, as long as none of them is chosen.
+    package var candidateNodes: [ObjectID]?
     /// The names of the services that have used the data.
     package var services: [String] = []
-    /// The names of the services that use another node's volume of the same name, and are left alone.
+    /// The names of the services that have used another node's volume of the same name. Ask `isSeparate`.
     package var separateServices: [String] = []
     /// The IDs of the copies that completed moves have left behind. Only those are ever deleted without a request.
     package var movedCopies: [String] = []
@@ -57,8 +81,13 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     /// The latest attempts, oldest first.
     package var backups: [BackupResult] = []
     package var lastGoodBackup: BackupResult?
-    /// The next scheduled backup is the first one after this time.
+    /// Release 0.3's one time for all schedules. It applies to a series that has none of its own.
     package var scheduledAt: Timestamp?
+    /// The one that was changed last comes last.
+    package var series: [SeriesState]?
+    /// The last one that passed, and the last attempt if that failed.
+    package var lastVerification: VerificationResult?
+    package var failedVerification: VerificationResult?
 
     package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)
@@ -93,11 +122,32 @@ package struct TrackedVolume: ResourcePayload, Equatable {
         setOwner(owner)
     }
 
-    package mutating func setOwner(_ owner: Node?) { (node, hostname) = (owner?.id, owner?.displayName ?? "") }
+    package mutating func setOwner(_ owner: Node?) {
+        (node, hostname, candidateNodes) = (owner?.id, owner?.displayName ?? "", nil)
+    }
 
+    /// A frequent schedule does not push out another target's last success or failure.
     package mutating func add(_ result: BackupResult) {
-        backups = (backups + [result]).suffix(Self.maximumBackups)
+        backups.append(result)
         if result.error == nil { lastGoodBackup = result }
+        guard backups.count > Self.maximumBackups else { return }
+        let superseded: Int? = backups.indices.first { index in
+            let old: BackupResult = backups[index]
+            return backups[(index + 1)...].contains { new in
+                new.target == old.target && new.mode == old.mode && (new.error == nil || old.error != nil)
+            }
+        }
+        backups.remove(at: superseded ?? 0)
+    }
+
+    package mutating func add(_ result: VerificationResult) {
+        failedVerification = result.error == nil ? nil : result
+        if result.error == nil { lastVerification = result }
+    }
+
+    /// The attempts, oldest first.
+    package func backups(at target: String) -> [BackupResult] {
+        backups.filter { $0.target.lowercased() == target.lowercased() }
     }
 
     package mutating func append(_ item: String, to list: WritableKeyPath<TrackedVolume, [String]>) {
@@ -115,12 +165,20 @@ package struct BackupResult: Sendable, Equatable, Codable {
     /// Nil if it failed.
     package var snapshot: String?
     package var bytes: Int64?
+    package var series: BackupSeries?
+    /// May quote a command's output.
     package var error: String?
+    package var errorWithoutOutput: String?
     /// The snapshot is good, but something else is not, such as the removal of older ones.
     package var warning: String?
 
     package init(startedAt: Timestamp, endedAt: Timestamp, target: String, mode: BackupMode) {
         (self.startedAt, self.endedAt, self.target, self.mode) = (startedAt, endedAt, target, mode)
+    }
+
+    package func error(withOutput: Bool) -> String? {
+        guard error != nil, !withOutput, mode == .command else { return error }
+        return errorWithoutOutput ?? VolumeStepResult.hiddenError
     }
 }
 

@@ -35,6 +35,13 @@ package struct BackupRetention: Sendable, Hashable, CodableAsText {
         }
     }
 
+    /// Keeps what either keeps.
+    package func union(_ other: BackupRetention) -> BackupRetention {
+        var both: BackupRetention = self
+        both.counts.merge(other.counts) { max($0, $1) }
+        return both
+    }
+
     package var description: String {
         Period.allCases.compactMap { period in counts[period].map { "\($0)\(period.rawValue)" } }.joined(separator: ",")
     }
@@ -48,17 +55,19 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
     /// For the mode `command`: a shell command, and the service in whose task it runs.
     package var command: String?
     package var service: ObjectID?
-    /// Nil keeps all snapshots.
-    package var keep: BackupRetention?
+    /// Nil if an earlier release began the backup, which then removes nothing.
+    package var series: BackupSeries?
+    /// False if restic reads the volumes themselves.
+    package var usesStaging: Bool?
     /// The backup fails instead of freezing the writers for longer.
     package var maximumPauseNanoseconds: Int64
 
     /// The settings of a service's labels, or the defaults.
-    package init(target: String, options: ServiceOptions, service: ObjectID?) {
-        (self.target, self.service) = (target, service)
+    package init(target: String, service: Service?, isScheduled: Bool) {
+        let options = ServiceOptions(labels: service?.spec.labels)
+        (self.target, self.service, usesStaging) = (target, service?.id, options.backupStaging)
         (mode, command) = (options.effectiveBackupMode, options.backupCommand)
-        // The retention is meant for the service's own target.
-        keep = options.backupTarget == target ? options.backupKeep : nil
+        series = BackupSeries(service: service?.spec.name ?? "", isScheduled: isScheduled, target: target)
         maximumPauseNanoseconds = options.backupMaxPause.wholeNanoseconds
     }
 
@@ -78,6 +87,11 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
         }
         if options.effectiveBackupMode != .command, options.backupCommand != nil {
             problems.append("\(prefix)command runs only in the mode command: remove it, or \(prefix)mode")
+        }
+        if options.effectiveBackupMode == .command, options.backupVerify != nil, options.backupVerifyCommand == nil {
+            problems.append(
+                "\(prefix)verify cannot load a dump by itself: set \(prefix)verify-command to a command that loads "
+                    + "\(VolumeVerification.dumpDirectory)/dump")
         }
         return problems
     }

@@ -1,20 +1,26 @@
 package import SwarmCore
 
-/// A move, a backup or a restore. It is stored in the swarm, so a new leader or a restarted node continues it.
+/// A move, a backup, a restore or a verification. It is stored, so a new leader or a restarted node continues it.
 ///
-/// A volume has one at a time. One node does the work of each phase and reports it, and the planner then advances.
+/// A volume has one at a time, and beside it one verification, which does not touch the volume. One node does the work
+/// of each phase and reports it, and the planner then advances.
 package struct VolumeOperation: ResourcePayload, Equatable {
     package static let kind: String = "volume-operation"
     /// A finished operation can be looked up for this long, unless more than `maximumFinished` have followed.
     package static let retention: Duration = .seconds(3600)
     package static let maximumFinished: Int = 100
+    package static let maximumBatchSize: Int = 50
     package static let maximumTextLength: Int = 1000
     /// The ``cause`` of an operation that a user has asked for.
     package static let requested: String = "requested"
     /// The ``error`` of a move whose reason has gone, such as a drain that was undone.
     package static let noLongerNeeded: String = "the move is no longer needed"
 
-    package enum Action: String, Sendable, Codable { case move, backup, restore }
+    package enum Action: String, Sendable, Codable {
+        case move, backup, restore, verify
+
+        package var noun: String { self == .verify ? "verification" : rawValue }
+    }
 
     package enum Phase: String, Sendable, Codable {
         /// The tasks run. A move and a backup by `stop` make their first pass; other operations do all their work.
@@ -33,6 +39,8 @@ package struct VolumeOperation: ResourcePayload, Equatable {
         /// The volume's node and copy when the operation began. Nil for a restore to a new name.
         package var source: ObjectID?
         package var copy: VolumeCopy?
+        /// For a backup: what stays of its series; nil keeps all. Release 0.3, which knows no series, ignores it.
+        package var keep: BackupRetention?
 
         package init(name: String, source: ObjectID?, copy: VolumeCopy?) {
             (self.name, self.source, self.copy) = (name, source, copy)
@@ -64,7 +72,11 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package var cause: String
     package var startedAt: Timestamp
     package var backup: VolumeBackupSettings?
+    /// Also what a verification reads.
     package var restore: Restore?
+    package var verification: VolumeVerification?
+    /// The same for restores that take each step together, and all fail if one does.
+    package var batch: ObjectID?
     /// What the node has reported for the present phase.
     package var result: VolumeStepResult?
     /// The services that ran on the volumes when it began.
@@ -89,12 +101,21 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package var nextPhase: Phase {
         switch (phase, action) {
         case (.preparing, .backup): backup?.mode == .stop ? .stopping : .completed
+        case (.preparing, .verify): .completed
         case (.preparing, _): .stopping
         case (.stopping, .move), (.stopping, .backup): .finishing
         case (.finishing, .backup): .uploading
         case (.failed, _): .failed
         default: .completed
         }
+    }
+
+    /// Only those who may read logs may see the output of a command or a container.
+    package func error(withOutput: Bool) -> String? {
+        guard !withOutput, error != nil, result?.error != nil, backup?.mode == .command || action == .verify else {
+            return error
+        }
+        return result?.errorWithoutOutput ?? VolumeStepResult.hiddenError
     }
 
     package func validate() {}
@@ -109,12 +130,27 @@ package struct VolumeStepResult: Sendable, Equatable, Codable {
         package init(id: String, bytes: Int64) { (self.id, self.bytes) = (id, bytes) }
     }
 
+    package enum Fault: String, Sendable, Codable {
+        case noRoom, interrupted
+        /// Another attempt would fail too, on any node.
+        case lasting
+    }
+
+    /// For release 0.3's errors, which do not say where a command's output begins.
+    static let hiddenError: String = "the reason may quote the command's output, which needs the right to read logs"
+
     package var error: String?
+    package var errorWithoutOutput: String?
+    package var fault: Fault?
     package var warning: String?
-    /// What a backup has saved, by volume.
+    /// What a verification has passed.
+    package var check: VolumeVerification.Check?
+    /// What a backup has saved, or a verification has restored, by volume.
     package var snapshots: [String: Snapshot] = [:]
 
-    package init(error: String? = nil) { self.error = error }
+    package init(error: String? = nil, output: String = "") {
+        (self.error, errorWithoutOutput) = (error.map { output.isEmpty ? $0 : "\($0): \(output)" }, error)
+    }
 }
 
 /// How far a node has come with an operation. It is not stored.

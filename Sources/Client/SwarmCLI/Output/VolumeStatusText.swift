@@ -14,8 +14,10 @@ struct VolumeStatusText {
                 Column("State", "STATE"), Column("Generation", "GENERATION"), Column("Size", "SIZE"),
                 Column("Users", "USERS"), Column("OldCopies", "OLD COPIES"), Column("LastBackup", "LAST BACKUP"),
                 Column("Snapshot", "SNAPSHOT"), Column("OnLoss", "ON LOSS"), Column("Operation", "OPERATION"),
-                Column("Error", "ERROR"),
-            ], shown: ["Name", "Node", "State", "Size", "Users", "OldCopies", "LastBackup"], quietKey: "Name",
+                Column("Error", "ERROR"), Column("Verified", "VERIFIED"), Column("Data", "DATA"),
+                Column("Backup", "BACKUP"),
+            ], shown: ["Name", "Node", "State", "Size", "Users", "OldCopies", "LastBackup", "Verified", "Data"],
+            quietKey: "Name",
             rows: volumes.sorted { NaturalOrder.precedes($0.name, $1.name) }.map(row))
     }
 
@@ -23,7 +25,12 @@ struct VolumeStatusText {
         let backups: [String?] = [
             volume.lastBackup.map { ago($0.endedAt) }, volume.failedBackup.map { _ in "(latest failed)" },
         ]
-        let error: String? = volume.failedMove?.error ?? volume.failedBackup?.error
+        let proofs: [String?] = [
+            volume.lastVerification.map { ago($0.time) + ($0.check == .start ? " (start only)" : "") },
+            volume.failedVerification.map { _ in "(latest failed)" },
+        ]
+        let mounts: [MountVerdict] = volume.mounts ?? []
+        let error: String? = volume.failedMove?.error ?? volume.failedBackup?.error ?? volume.failedVerification?.error
         let cells: [String: String?] = [
             "Name": volume.name, "Stack": volume.stack, "Node": volume.node, "State": volume.state.rawValue,
             "Generation": volume.generation.map { String($0) }, "Size": volume.size.map(Size.human),
@@ -31,7 +38,9 @@ struct VolumeStatusText {
             "OldCopies": volume.oldCopies.map(\.id).joined(separator: ","),
             "LastBackup": backups.compactMap(\.self).joined(separator: " "), "Snapshot": volume.lastBackup?.snapshot,
             "OnLoss": volume.onLoss?.rawValue, "Operation": volume.operation?.progressLine(showsBytes: true).text,
-            "Error": error,
+            "Error": error, "Verified": proofs.compactMap(\.self).joined(separator: " "),
+            "Data": Set(mounts.map(\.fate.text)).sorted().joined(separator: ", "),
+            "Backup": Set(mounts.map(\.backupText)).sorted().joined(separator: ", "),
         ]
         return cells.mapValues { .string(($0 ?? "").printable) }
     }
@@ -42,11 +51,15 @@ struct VolumeStatusText {
             ("Generation", volume.generation.map { String($0) }), ("On loss", volume.onLoss?.rawValue),
         ]
         facts += volume.users.map { ("User", Self.describe($0)) }
+        facts += (volume.mounts ?? []).map { ("Mount", "\($0.service) at \($0.path): \($0.text)") }
         facts += [
             ("In progress", volume.operation.map { "\($0.progressLine(showsBytes: true).text) (\($0.cause))" }),
             ("Failed move", volume.failedMove.map { "to \($0.node), \(ago($0.time)): \($0.error)" }),
             ("Last backup", volume.lastBackup.map(describe)), ("Failed backup", volume.failedBackup.map(describe)),
         ]
+        facts.append(("In progress", volume.verification?.progressLine(showsBytes: true).text))
+        facts.append(("Verified", volume.lastVerification.map(describe)))
+        facts.append(("Not verified", volume.failedVerification.map(describe)))
         facts += volume.otherCopies.map { copy in
             let size: String? = copy.isEmpty ? "empty" : copy.size.map(Size.human)
             return ("Also on", Self.join([copy.node, size, copy.generation.map { "generation \($0)" }]))
@@ -98,6 +111,10 @@ struct VolumeStatusText {
         ]) + ((backup.error ?? backup.warning).map { ": \($0)" } ?? "")
     }
 
+    private func describe(_ result: VolumeStatus.Verification) -> String {
+        "\(ago(result.time)), snapshot \(result.snapshot): \(result.error ?? result.check?.text ?? "")"
+    }
+
     private func ago(_ time: Timestamp) -> String { Age.text(max(.zero, now - time)) + " ago" }
     private static func join(_ parts: [String?]) -> String { parts.compactMap(\.self).joined(separator: ", ") }
 }
@@ -105,7 +122,7 @@ struct VolumeStatusText {
 extension VolumeOperationStatus {
     /// Such as `move of db_data to node2`.
     var subject: String {
-        "\(action.rawValue) of \(volumes.joined(separator: ", ")) \(action == .move ? "to" : "on") \(node)"
+        "\(action.noun) of \(volumes.joined(separator: ", ")) \(action == .move ? "to" : "on") \(node)"
     }
 
     /// Without the bytes, the text changes only with the phase.
@@ -123,6 +140,9 @@ extension VolumeOperationStatus {
             switch action {
             case .move: "Moved \(name) to \(node)"
             case .restore: "Restored \(name) on \(node)"
+            case .verify:
+                snapshots[name].map { "Verified snapshot \($0) of \(name): \(check?.text ?? "")" }
+                    ?? "Not verified: \(name), which that backup does not include"
             case .backup: "Backed up \(name)" + (snapshots[name].map { " as snapshot \($0)" } ?? "")
             }
         }
@@ -131,6 +151,7 @@ extension VolumeOperationStatus {
     private var step: String {
         let stopped: [String] = interrupted.filter { !$0.isRunning }.map(\.name)
         return switch (phase, action) {
+        case (.preparing, .verify): "restoring and checking a scratch copy"
         case (.preparing, .restore): "reading the data"
         case (.preparing, .backup) where mode != .stop: "saving the data"
         case (.preparing, _): "first pass"

@@ -1,3 +1,4 @@
+import APITypes
 import Compose
 import SwarmClient
 import SwarmCore
@@ -92,13 +93,19 @@ struct StackIntent {
     }
 
     /// Prints the plan. Fails with status 2, and no words, when it has anything to do.
-    func show(_ invocation: Invocation) throws {
+    func show(_ invocation: Invocation) async throws {
+        let report: MountReport = await StackMounts.review(plan, invocation.client)
         if invocation.flag("format") == "json" {
-            invocation.console.print(try JSONValue(encoding: plan).compact)
+            var json = try JSONValue(encoding: plan)
+            if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
+            invocation.console.print(json.compact)
         } else {
             invocation.console.write(plan.lines.printableLines)
             if plan.isEmpty { invocation.console.print("Nothing to change in stack \(plan.stack).") }
+            // Scripts read the standard output as the list of changes.
+            for line in StackMounts.table(report.mounts) { invocation.console.complain(line) }
         }
+        for warning in report.warnings { invocation.console.complain("Warning: " + warning.printable) }
         if !plan.isEmpty { throw CommandFailure("", status: StackStatus.changes) }
     }
 

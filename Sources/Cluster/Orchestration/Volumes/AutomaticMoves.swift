@@ -49,6 +49,7 @@ extension Workspace {
             return false
         }
         let failures: [TrackedVolume.MoveFailure] = group.volumes.compactMap(\.moveFailure).filter { $0.time <= now }
+        guard !group.volumes.contains(where: { $0.moveFailure?.rulesOut(target) == true }) else { return true }
         if let retry = failures.map(\.retryTime).max(), retry > now {
             revisit(at: retry)
             return true
@@ -79,7 +80,10 @@ extension Workspace {
         // If it suits again, the scheduler places the tasks there in this plan.
         if let owner = owners.first, owners.count == 1, targets.obstacle(for: group, on: owner) == nil { return nil }
         let failed: Set<ObjectID> = Set(binding.compactMap(\.moveFailure?.target))
-        return targets.best(for: group, excluding: failed) ?? targets.best(for: group, excluding: [])
+        let full: Set<ObjectID> = Set(
+            binding.flatMap { $0.moveFailure?.stops ?? [] }.filter { $0.fault == .noRoom }.map(\.target))
+        return targets.best(for: group, excluding: failed.union(full)) ?? targets.best(for: group, excluding: full)
+            ?? targets.best(for: group, excluding: [])
     }
 
     /// One slot of a service is interrupted at a time, and the next one only when the last runs again.

@@ -51,7 +51,36 @@ package struct NewVolumeOperation {
         var restore: VolumeOperation = try operation(
             .restore, [item], on: node, stopping: store.tasks(claiming: name, on: item.source ?? ""))
         (restore.restore, restore.stack) = (source, restore.stack ?? stack)
+        // Those that wait for lost data are to run afterwards too.
+        restore.runningServices = Set(store.followers(ofVolume: name).map(\.service)).sorted()
         return restore
+    }
+
+    /// Without a node, it runs on the volume's own, or else on any that the service may use.
+    package func verification(
+        of source: VolumeOperation.Restore, _ settings: VolumeVerification, on asked: ObjectID?
+    ) throws(SwarmError) -> VolumeOperation {
+        try requireTarget(source.target ?? "")
+        guard let service = store.services[settings.service] else { throw SwarmError(.notFound, "its service is gone") }
+        guard store.volumes.activeVerification(of: source.volume) == nil else {
+            throw SwarmError(
+                .conflict, "a verification is under way. Wait for it, or run `swarmctl volume cancel \(source.volume)`")
+        }
+        // The node gets the service's secrets.
+        let usable: [ObjectID] = store.nodes.sorted.filter { node in
+            node.status.state == "ready" && node.spec.availability != "drain" && asked ?? node.id == node.id
+                && node.satisfies(service.spec.taskTemplate.placement)
+        }.map(\.id)
+        guard let node = usable.first(where: { $0 == store.volumes[source.volume]?.node }) ?? usable.first else {
+            throw SwarmError(
+                .conflict,
+                "it needs a node that is ready, is not drained, and meets the constraints of \(service.spec.name)")
+        }
+        let others: [String] = store.trackedVolumes(of: service, slot: settings.slot).filter { $0 != source.volume }
+        let items: [VolumeOperation.Item] = ([source.volume] + others).map { .init(name: $0, source: nil, copy: nil) }
+        var verification: VolumeOperation = try operation(.verify, items, on: node, stopping: [])
+        (verification.restore, verification.verification) = (source, settings)
+        return verification
     }
 
     private func operation(

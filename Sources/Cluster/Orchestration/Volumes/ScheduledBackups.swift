@@ -3,57 +3,97 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// Starts the backups of `backup.schedule`. Runs that were missed become one, and a run never overlaps another.
+/// Starts the runs of `backup.schedule` and `backup.verify`. Missed runs become one, and none overlaps its like.
 extension Workspace {
+    /// After its backup, a schedule leaves a volume to the others for this long, or one that is always due would keep
+    /// it.
+    private static var turnDelay: Duration { .seconds(1) }
+
     /// Returns false if the draft is full.
     mutating func planBackups(of service: Service) -> Bool {
-        let options: ServiceOptions = service.spec.options
-        guard let target = options.backupTarget, let text = options.backupSchedule, let schedule = try? Schedule(text)
-        else { return true }
-        let settings = VolumeBackupSettings(target: target, options: options, service: service.id)
-        let numbers: [Int] = slots(of: service).values.compactMap(\.newest?.slot).sorted()
+        guard let target = service.spec.options.backupTarget else { return true }
+        let series = BackupSeries(service: service.spec.name, isScheduled: true, target: target)
+        let coverage = BackupCoverage(store)
         // The slot that has waited longest goes first, or a slow backup of slot 1 would leave no turn for the others.
-        let turns: [(since: Timestamp, slot: Int)] = (numbers.isEmpty ? [1] : numbers).map { slot in
-            let times: [Timestamp] = store.trackedVolumes(of: service, slot: slot)
-                .compactMap { store.volumes[$0]?.scheduledAt }
-            return (times.min() ?? .zero, slot)
+        let turns: [(since: Timestamp, slot: Int, name: String)] = coverage.slots(of: service).compactMap { slot in
+            guard let volume = store.volumes[coverage.firstVolume(of: service, slot: slot) ?? ""], volume.hasData else {
+                return nil
+            }
+            return (volume[series].scheduledAt ?? .zero, slot, volume.name)
         }
-        for (_, slot) in turns.sorted(by: <) {
-            let names: [String] = store.trackedVolumes(of: service, slot: slot)
-            guard let volume = names.compactMap({ store.volumes[$0] }).first(where: \.hasData) else { continue }
+        for (_, slot, name) in turns.sorted(by: <) {
             guard !draft.isFull else { return false }
-            if let last = volume.scheduledAt, last <= now {
-                guard let due = schedule.next(after: last) else { continue }
-                guard due <= now else {
-                    revisit(at: due)
-                    continue
-                }
-                let group = VolumeGroup(of: names, in: store)
-                guard store.volumes.survey == nil, isTurn(of: group) else {
-                    awaitsOtherService = true
-                    continue
-                }
-                startBackup(of: volume, in: group, settings)
+            run(service.spec.options.backupVerify, \.verificationScheduledAt, of: series, on: name) {
+                $0.startVerification(of: $1, service, slot: slot, at: target)
             }
-            for var record in names.compactMap({ store.volumes[$0] }) {
-                record.scheduledAt = now
-                draft.put(record)
-            }
-            if let next = schedule.next(after: now) { revisit(at: next) }
+            run(
+                service.spec.options.backupSchedule, \.scheduledAt, of: series, on: name,
+                fallback: store.volumes[name]?.scheduledAt
+            ) { $0.startBackup(of: $1, VolumeBackupSettings(target: target, service: service, isScheduled: true)) }
         }
         return true
     }
 
+    /// Calls `start` if the schedule is due. That returns false if it has to wait.
+    private mutating func run(
+        _ text: String?, _ time: WritableKeyPath<SeriesState, Timestamp?>, of series: BackupSeries, on name: String,
+        fallback: Timestamp? = nil, start: (inout Workspace, TrackedVolume) -> Bool
+    ) {
+        guard let text, let schedule = try? Schedule(text), let volume = store.volumes[name] else { return }
+        if let last = volume[series][keyPath: time] ?? fallback, last <= now {
+            guard let due = schedule.next(after: last) else { return }
+            guard due <= now else { return revisit(at: due) }
+            guard store.volumes.survey == nil, start(&self, volume) else { return awaitsOtherService = true }
+        }
+        guard var record = store.volumes[name] else { return }
+        record[series][keyPath: time] = now
+        draft.put(record)
+        if let next = schedule.next(after: now) { revisit(at: next) }
+    }
+
     /// A backup that cannot start is in the volume's history as a failed one.
-    private mutating func startBackup(of volume: TrackedVolume, in group: VolumeGroup, _ settings: VolumeBackupSettings)
-    {
-        let new = NewVolumeOperation(id: Identifier.random(using: &generator), cause: "scheduled", in: store, at: now)
-        do { draft.put(try new.backup(volume, in: group, settings)) } catch {
+    private mutating func startBackup(of volume: TrackedVolume, _ settings: VolumeBackupSettings) -> Bool {
+        let group = VolumeGroup(of: [volume.name], in: store)
+        guard isTurn(of: group) else { return false }
+        if let last = volume.backups.last, last.series == settings.series, last.endedAt <= now,
+            now < last.endedAt + Self.turnDelay
+        {
+            revisit(at: last.endedAt + Self.turnDelay)
+            return false
+        }
+        let new: NewVolumeOperation = newScheduledOperation()
+        do { draft.begin(try new.backup(volume, in: group, settings)) } catch {
             var result = BackupResult(startedAt: now, endedAt: now, target: settings.target, mode: settings.mode)
-            result.error = error.message
-            var record: TrackedVolume = volume
+            (result.error, result.errorWithoutOutput) = (error.message, error.message)
+            for var record in settings.mode == .command ? [volume] : group.volumes {
+                record.add(result)
+                draft.put(record)
+            }
+        }
+        return true
+    }
+
+    /// It waits for the first backup, and for one under way, whose retention could remove the snapshot.
+    private mutating func startVerification(
+        of volume: TrackedVolume, _ service: Service, slot: Int, at target: String
+    ) -> Bool {
+        let isDump: Bool = service.spec.options.effectiveBackupMode == .command
+        let last: BackupResult? = volume.backups(at: target).last { $0.error == nil && ($0.mode == .command) == isDump }
+        guard let snapshot = last?.snapshot, store.volumes.activeOperation(on: volume.name) == nil,
+            store.volumes.activeVerification(of: volume.name) == nil
+        else { return false }
+        let new: NewVolumeOperation = newScheduledOperation()
+        let source = VolumeOperation.Restore(volume: volume.name, target: target, snapshot: snapshot)
+        do { draft.put(try new.verification(of: source, VolumeVerification(of: service, slot: slot), on: nil)) } catch {
+            var (record, result) = (volume, VerificationResult(time: now, target: target, snapshot: snapshot))
+            (result.error, result.errorWithoutOutput) = (error.message, error.message)
             record.add(result)
             draft.put(record)
         }
+        return true
+    }
+
+    private mutating func newScheduledOperation() -> NewVolumeOperation {
+        NewVolumeOperation(id: Identifier.random(using: &generator), cause: "scheduled", in: store, at: now)
     }
 }

@@ -1,3 +1,4 @@
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -16,10 +17,15 @@ extension Workspace {
             recordStart(of: task)
             guard task.isLive, let slot = task.slot else { continue }
             let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
+            for var record in names.compactMap({ store.volumes[$0] }) where !record.separateServices.isEmpty {
+                record.separateServices.removeAll { $0 == service.spec.name }
+                draft.put(record)
+            }
             if task.volumeWait == .arriving || task.isReplacing && task.replacement?.reason == .volume {
                 followMove(task, names, of: service)
             } else if task.status.state < .assigned {
                 for name in names { separateIfNeeded(service, from: name) }
+                if let end = BystanderVolumes(of: task, in: store)?.delayEnd, end > now { revisit(at: end) }
             } else if store.volumes.survey == nil {
                 checkClaims(of: task, names, of: service, among: tasks)
             }

@@ -31,7 +31,23 @@ struct VolumeOperationRule {
         holders = (claiming + store.bystanders(of: operation)).filter { seen.insert($0.id).inserted }
     }
 
+    /// The restores of a batch wait for each other, so that all data is replaced in one write, or none.
     var step: Step {
+        var step: Step = ownStep
+        guard let batch = operation.batch else { return step }
+        if case .fail = step { return step }
+        let others: [VolumeOperation] = store.volumes.operations.filter { $0.batch == batch && $0.id != operation.id }
+        guard !others.contains(where: { $0.phase == .completed }) else { return step }
+        for other in others {
+            let theirs: Step = other.error.map(Step.fail) ?? VolumeOperationRule(other, in: store, at: now).ownStep
+            if case .fail(let reason) = theirs { return .fail("volume \(other.names.joined()) failed: \(reason)") }
+            let isBehind: Bool = other.phase == operation.phase ? theirs != .advance : other.phase == .preparing
+            if isBehind, step == .advance { step = .wait() }
+        }
+        return step
+    }
+
+    private var ownStep: Step {
         if let reason = operation.result?.error ?? obstacle { return .fail(reason) }
         switch operation.phase {
         case .preparing:
@@ -83,8 +99,8 @@ struct VolumeOperationRule {
     private var obstacle: String? {
         guard let node = store.nodes[operation.node] else { return "node \(operation.node) was removed" }
         if node.status.state == "down" { return "node \(node.displayName) is down" }
-        // Its data is staged, whatever happens to the volumes.
-        guard operation.phase != .uploading else { return nil }
+        // It has its own copy of the data, whatever happens to the volumes.
+        guard operation.phase != .uploading, operation.action != .verify else { return nil }
         for item in operation.volumes {
             let record: TrackedVolume? = store.volumes[item.name]
             if record?.copy != item.copy || record?.node != item.source { return "volume \(item.name) was replaced" }
@@ -105,7 +121,9 @@ struct VolumeOperationRule {
             return "node \(node.displayName) no longer meets the constraints of \(member.service.spec.name)"
         }
         for name in operation.names {
-            let separate: [Service] = (store.volumes[name]?.separateServices ?? []).compactMap(store.services.named)
+            guard let record = store.volumes[name] else { continue }
+            let separate: [Service] = store.volumes.users(of: name).compactMap { store.services[$0.service] }
+                .filter { store.isSeparate($0, from: record) }
             let tasks: [SwarmTask] = separate.flatMap { store.tasks(ofService: $0.id) }
             if let task = tasks.first(where: { $0.isLive && $0.nodeID == node.id }) {
                 return "task \(task.displayName) uses its own volume \(name) on \(node.displayName)"

@@ -1,6 +1,6 @@
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Takes the steps of moves, backups and restores.
 ///
@@ -55,6 +55,10 @@ extension Workspace {
         for task in rule.holders where task.isCurrent {
             guard let service = store.services[task.serviceID ?? ""] else { continue }
             begin(service)
+            if var holder = store.tasks[task.id], holder.volumeClaims != nil {
+                holder.stopsForVolume = true
+                draft.put(.task(holder))
+            }
             replaceAtOnce(task, of: service)
         }
     }
@@ -79,12 +83,20 @@ extension Service {
 
 extension StoreDraft {
     /// Ends an operation. Without an error, this one write makes the new copies of a move or a restore current.
-    fileprivate mutating func finish(_ active: VolumeOperation, error: String?, at now: Timestamp) {
+    package mutating func finish(_ active: VolumeOperation, error: String?, at now: Timestamp) {
         var operation: VolumeOperation = active
         (operation.phase, operation.endedAt) = (error == nil ? .completed : .failed, now)
         operation.error = error.map { String($0.prefix(VolumeOperation.maximumTextLength)) }
         for name in operation.names {
-            if let record = Self.record(store.volumes[name], named: name, after: operation, store) { put(record) }
+            guard var record = Self.record(store.volumes[name], named: name, after: operation, store) else { continue }
+            if active.action == .move, active.phase == .finishing, let fault = active.result?.fault {
+                let earlier: [TrackedVolume.MoveFailure.Stop] = record.moveFailure?.stops ?? []
+                record.moveFailure?.stops =
+                    Array(earlier.suffix(TrackedVolume.MoveFailure.maximumStops)) + [
+                        .init(target: active.node, fault: fault)
+                    ]
+            }
+            put(record)
         }
         put(operation)
     }
@@ -102,7 +114,15 @@ extension StoreDraft {
             let snapshot: VolumeStepResult.Snapshot? = operation.result?.snapshots[name]
             (result.snapshot, result.bytes) = (snapshot?.id, snapshot?.bytes)
             result.error = snapshot == nil ? operation.error ?? "the node reported no snapshot" : nil
-            result.warning = operation.result?.warning
+            if settings.mode == .command { result.errorWithoutOutput = operation.error(withOutput: false) }
+            (result.warning, result.series) = (operation.result?.warning, settings.series)
+            record?.add(result)
+        case (.verify, _):
+            let asked: String? = name == operation.restore?.volume ? operation.restore?.snapshot : nil
+            guard let snapshot = operation.result?.snapshots[name]?.id ?? asked else { break }
+            var result = VerificationResult(time: time, target: operation.restore?.target ?? "", snapshot: snapshot)
+            (result.error, result.errorWithoutOutput) = (operation.error, operation.error(withOutput: false))
+            result.check = operation.result?.check
             record?.add(result)
         case (.move, let error?):
             guard error != VolumeOperation.noLongerNeeded else { break }
@@ -110,6 +130,7 @@ extension StoreDraft {
             record?.moveFailure = TrackedVolume.MoveFailure(
                 count: (stored?.moveFailure?.count ?? 0) + 1, time: time, target: operation.node, reason: error,
                 returningServices: Set(returning).sorted())
+            record?.moveFailure?.stops = stored?.moveFailure?.stops
         case (.restore, _?): break
         case (_, nil):
             let copy: VolumeCopy = stored?.copy.successor(id: operation.id) ?? VolumeCopy(id: operation.id)

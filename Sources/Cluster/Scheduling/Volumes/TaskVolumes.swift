@@ -58,7 +58,17 @@ struct TaskVolumes {
             }
             return apart.map { .waits(.needsMove, "is moving without volume \($0.name)") } ?? .arriving(on: move.node)
         }
-        var binding: [TrackedVolume] = []
+        var (binding, found): ([TrackedVolume], ObjectID?) = ([], nil)
+        for record in records {
+            let candidates: [Node] = store.candidates(for: record, suiting: service)
+            found = found ?? candidates.first?.id
+            guard candidates.count > 1, store.lossPolicy(ofVolume: record.name) == .wait else { continue }
+            subject = record.name
+            return .waits(
+                .dataLost,
+                "has data on \(candidates.map(\.displayName).sorted().joined(separator: ", ")): choose with "
+                    + "`swarmctl volume adopt --node NODE \(subject)`, or run `swarmctl volume start-empty \(subject)`")
+        }
         for record in records where store.isBinding(record) {
             let policy: VolumeLossPolicy = store.lossPolicy(ofVolume: record.name)
             if isLost(record, in: store), policy == .startEmpty, store.lossPolicy(of: service) == policy { continue }
@@ -69,7 +79,7 @@ struct TaskVolumes {
             binding.append(record)
         }
         guard let last = binding.last, let node = last.node else {
-            return .anywhere(preferred: records.first { !$0.hasData }?.node ?? nodeOfReader(in: store))
+            return .anywhere(preferred: found ?? records.first { !$0.hasData }?.node ?? nodeOfReader(in: store))
         }
         if let other = binding.first(where: { $0.node != node }) {
             return .waits(.needsMove, "is on \(last.hostname), and volume \(other.name) on \(other.hostname)")
@@ -85,7 +95,7 @@ struct TaskVolumes {
         return node.hasLost(task) || node.status.state != "ready" && node.spec.availability == "drain"
     }
 
-    private static func choices(for record: TrackedVolume, in store: ObjectStore) -> String {
+    static func choices(for record: TrackedVolume, in store: ObjectStore) -> String {
         let state: String =
             record.isMissing
             ? "is gone from \(record.hostname)"

@@ -6,7 +6,7 @@ import SwarmNode
 /// What a user can do to a service of the ``VolumeWorkload``, or to one of its volumes, at any moment.
 enum VolumeVerb: CaseIterable {
     case deploy, deployFaulty, constrain, rollBack, scale, remove, schedule, drain
-    case move, backUp, restore, startEmpty, cancel
+    case move, backUp, restore, restoreAll, verify, startEmpty, cancel
 
     /// Nil if the verb does not apply to the service now.
     func request(for service: Service, _ kind: VolumeWorkload.Kind, _ world: inout World) throws -> ControlRequest? {
@@ -24,6 +24,7 @@ enum VolumeVerb: CaseIterable {
             guard let node = volume?.node, ![.sticky, .partner, .job].contains(kind) else { return nil }
             spec.taskTemplate.placement = Placement(constraints: ["node.hostname!=\(node)"])
         case .rollBack: options.rollback = true
+        case .scale where kind == .replicas: spec.mode.replicated?.replicas = UInt64(2 + world.below(2))
         case .scale: spec.mode.replicated?.replicas = UInt64(world.below([.perSlot, .sticky].contains(kind) ? 4 : 2))
         case .remove: return .removeService(id: service.id)
         case .schedule:
@@ -35,10 +36,15 @@ enum VolumeVerb: CaseIterable {
             guard var node = drained ?? store.nodes[volume?.node ?? ""] else { return nil }
             node.spec.availability = drained == nil ? "drain" : "active"
             return .updateNode(id: node.id, version: node.version.index, node.spec)
-        case .move, .backUp, .restore, .startEmpty, .cancel:
+        case .move, .backUp, .restore, .restoreAll, .verify, .startEmpty, .cancel:
             return try volume.flatMap { command(for: $0, &world) }?.request()
         }
         return .updateService(id: service.id, version: service.version.index, spec, options)
+    }
+
+    private func latest(of name: String, _ world: World) -> VolumeOperation.Restore? {
+        world.volumes.check.snapshots.lastIndex { $0.name == name }
+            .map { VolumeOperation.Restore(volume: name, target: VolumeWorkload.target, snapshot: String($0)) }
     }
 
     private func command(for volume: TrackedVolume, _ world: inout World) -> VolumeCommand? {
@@ -47,9 +53,15 @@ enum VolumeVerb: CaseIterable {
         case .backUp:
             let mode: BackupMode = world.pick(BackupMode.allCases)
             return .backup(volume: name, target: nil, mode: mode, command: mode == .command ? "dump" : nil)
+        case .verify:
+            return latest(of: name, world).map { .verify($0, node: nil, command: nil, timeoutNanoseconds: nil) }
+        case .restoreAll:
+            let names: [String] = world.checker.truth.volumes.all.map(\.name).filter {
+                $0.hasPrefix(VolumeWorkload.volumePrefix)
+            }
+            return .restoreAll(names.compactMap { latest(of: $0, world) }.map { .init($0, node: nil) }, stack: "all")
         case .restore:
-            guard let index = world.volumes.check.snapshots.lastIndex(where: { $0.name == name }) else { return nil }
-            let source = VolumeOperation.Restore(volume: name, target: VolumeWorkload.target, snapshot: String(index))
+            guard let source = latest(of: name, world) else { return nil }
             return .restore(volume: name, from: source, node: world.chance(500) ? node : nil, stack: nil)
         case .startEmpty: return .startEmpty(volume: name, node: world.chance(500) ? node : nil)
         case .cancel: return world.checker.truth.volumes.activeOperations.first.map { .cancel(operation: $0.id) }

@@ -9,6 +9,8 @@ struct VolumeWorkload: Workload {
     enum Kind: String, CaseIterable {
         /// `writer`, `partner` and `job` share a volume, and `partner` has a second one.
         case single, perSlot, writer, partner, job, sticky, startFirst, startEmpty
+        /// Two replicas on one name, with an anonymous volume and one on a file server.
+        case replicas
 
         var name: String { "vol-" + rawValue.lowercased() }
 
@@ -17,6 +19,7 @@ struct VolumeWorkload: Workload {
             return switch self {
             case .perSlot, .sticky: [own + "-{{.Task.Slot}}"]
             case .partner: Kind.writer.volumes + [own]
+            case .replicas: ["untracked", "", "served"]
             case .job: Kind.writer.volumes
             case .single, .writer, .startFirst, .startEmpty: [own]
             }
@@ -60,7 +63,7 @@ struct VolumeWorkload: Workload {
     }
 
     func observe(_ before: ObjectStore, _ after: ObjectStore, in world: inout World) throws(Violation) {
-        let busy: [String] = after.volumes.operations.filter(\.isActive).flatMap(\.names)
+        let busy: [String] = after.volumes.operations.filter { $0.isActive && $0.action != .verify }.flatMap(\.names)
         guard Set(busy).count == busy.count else { throw Violation(text: "a volume has two operations: \(busy)") }
         for service in after.services.sorted where owns(service) {
             for line in FeatureWorkload.changes(of: service, before, after) { world.note(line) }
@@ -71,6 +74,7 @@ struct VolumeWorkload: Workload {
         throws(Violation)
     {
         for service in after.services.sorted where owns(service) { try SlotCheck.check(service, in: after) }
+        try MountVerdictCheck.checkBackups(from: before, to: after)
         try world.volumes.check.checkPlan(from: before, to: after, mayLose: Kind.startEmpty.volumes.contains)
     }
 
@@ -139,7 +143,11 @@ struct VolumeWorkload: Workload {
             spec.mode.replicatedJob = ReplicatedJobMode(maxConcurrent: 1, totalCompletions: 2)
             return spec
         }
-        spec.mode.replicated = ReplicatedMode(replicas: kind == .perSlot ? 2 : 1)
+        spec.mode.replicated = ReplicatedMode(replicas: kind == .perSlot || kind == .replicas ? 2 : 1)
+        if kind == .replicas {
+            let server = VolumeOptions(driverConfig: Driver(name: "local", options: ["type": "nfs"]))
+            spec.taskTemplate.containerSpec?.mounts?[2].volumeOptions = server
+        }
         spec.updateConfig = UpdateConfig(
             parallelism: 1, failureAction: "continue", monitor: 500_000_000,
             order: kind == .startFirst ? "start-first" : "stop-first")
@@ -157,9 +165,10 @@ struct VolumeWorkload: Workload {
 
     /// Nothing may be written at rest.
     static func endSchedule(of service: Service, in world: inout World, through leader: Int) throws(Violation) {
-        guard service.spec.options.backupSchedule != nil else { return }
+        guard service.spec.options.backupSchedule != nil || service.spec.options.backupVerify != nil else { return }
         var spec: ServiceSpec = service.spec
         spec[option: "backup.schedule"] = nil
+        spec[option: "backup.verify"] = nil
         try world.ask(leader, .other, .updateService(id: service.id, version: service.version.index, spec, .init()))
     }
 }

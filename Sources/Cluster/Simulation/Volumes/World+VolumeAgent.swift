@@ -43,6 +43,7 @@ enum VolumeHappening {
 /// The world's part of the volumes. Nothing here draws a random number before a task has one.
 struct SimulatedVolumes {
     var check = VolumeDataCheck()
+    var verdicts = MountVerdictCheck()
     /// The reports that a manager is writing to the store, by ticket.
     var openCalls: [UInt64: VolumeCall] = [:]
     var isReminding: Bool = false
@@ -228,7 +229,7 @@ extension World {
     }
 
     func unsettledVolumes(_ store: ObjectStore) -> String? {
-        if let operation = store.volumes.activeOperations.first {
+        if let operation = store.volumes.operations.first(where: \.isActive) {
             return "the \(operation.action) of \(operation.names) is \(operation.phase)"
         }
         return nodes.first { $0.isUp && !$0.volumeDisk.staging.isEmpty }.map { "\($0.id) has staged data" }

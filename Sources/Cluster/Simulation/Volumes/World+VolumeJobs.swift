@@ -24,6 +24,7 @@ extension World {
             case .move: result.error = try pull(item, in: operation, to: node)
             case .restore: result.error = restore(item, in: operation, on: node)
             case .backup: try backUp(item, in: operation, on: node, into: &result)
+            case .verify: result.check = .health
             }
         }
         return result
@@ -101,6 +102,8 @@ extension World {
             try volumes.check.start(on: directory.data, as: claim)
             nodes[node].containers[id]?.volumes.append((claim, directory.id))
         }
+        let (host, store): (SimulatedNode, ObjectStore) = (nodes[node], checker.truth)
+        if let container = host.containers[id] { try volumes.verdicts.start(container, on: host, in: store) }
         try writeToVolumes(on: node)
     }
 

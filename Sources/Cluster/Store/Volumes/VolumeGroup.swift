@@ -56,6 +56,28 @@ extension ObjectStore {
             .filter { volume.services.contains($0.spec.name) }
     }
 
+    /// Whether the service uses another node's volume of that name. That ends once it can run on the tracked data, and
+    /// has none of its own in use.
+    package func isSeparate(_ service: Service, from volume: TrackedVolume) -> Bool {
+        guard volume.separateServices.contains(service.spec.name) else { return false }
+        guard let owner = nodes[volume.node ?? ""], owner.satisfies(service.spec.taskTemplate.placement) else {
+            return true
+        }
+        let slot: Int? = volumes.users(of: volume.name).first { $0.service == service.id }?.slot
+        let all: [SwarmTask] = tasks(ofService: service.id).filter { slot == nil || $0.slot == slot }
+        let live: [SwarmTask] = all.filter { !$0.status.state.isTerminal }
+        var places: [ObjectID?] = (live.isEmpty ? all : live).map { $0.nodeID ?? $0.volumeNode }
+        places.append(service.placementState?.slotNodes?[String(slot ?? 1)])
+        if all.isEmpty { places.append(service.placementState?.volumeNodes?[String(slot ?? 1)]) }
+        return places.contains { $0 ?? owner.id != owner.id }
+    }
+
+    /// The nodes that were found with data under the volume's name, and on which the service may run.
+    package func candidates(for volume: TrackedVolume, suiting service: Service) -> [Node] {
+        (volume.candidateNodes ?? []).compactMap { nodes[$0] }
+            .filter { $0.satisfies(service.spec.taskTemplate.placement) }
+    }
+
     /// Whether a service that has never used the data has constraints that no node of its users can meet.
     package func isKeptApart(_ service: Service, from volume: TrackedVolume) -> Bool {
         guard !volume.services.contains(service.spec.name) else { return false }

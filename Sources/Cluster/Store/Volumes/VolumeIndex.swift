@@ -16,6 +16,7 @@ package struct VolumeIndex: Sendable {
     private var operationsByID: TreeDictionary<ObjectID, VolumeOperation> = [:]
     /// The active operation of each volume.
     private var operationIDs: TreeDictionary<String, ObjectID> = [:]
+    private var verificationIDs: Set<ObjectID> = []
     private var namesByNode = MultiIndex()
     private var mountsByService: TreeDictionary<ObjectID, [VolumeMount]> = [:]
     private var servicesByKey = MultiIndex()
@@ -37,6 +38,11 @@ package struct VolumeIndex: Sendable {
     package var operations: [VolumeOperation] {
         operationsByID.values.sorted { ($0.startedAt, $0.id) < ($1.startedAt, $1.id) }
     }
+    package var activeVerifications: [VolumeOperation] { verificationIDs.sorted().compactMap(operation(id:)) }
+    package func activeVerification(of name: String) -> VolumeOperation? {
+        activeVerifications.first { $0.names.contains(name) }
+    }
+    /// Without verifications, which hold nothing up.
     package var activeOperations: [VolumeOperation] { Set(operationIDs.values).sorted().compactMap(operation(id:)) }
     package func operation(id: ObjectID) -> VolumeOperation? { operationsByID[id] }
     package func activeOperation(on name: String) -> VolumeOperation? { operationIDs[name].flatMap(operation(id:)) }
@@ -81,12 +87,14 @@ package struct VolumeIndex: Sendable {
         case VolumeOperation.kind:
             if let former = operationsByID.removeValue(forKey: old?.id ?? ""), former.isActive {
                 for name in former.names where operationIDs[name] == former.id { operationIDs[name] = nil }
+                verificationIDs.remove(former.id)
                 names = former.names
             }
             guard let operation = try? new?.spec.payload(as: VolumeOperation.self) else { break }
             operationsByID[operation.id] = operation
             guard operation.isActive else { break }
-            for name in operation.names { operationIDs[name] = operation.id }
+            if operation.action == .verify { verificationIDs.insert(operation.id) }
+            for name in operation.names where operation.action != .verify { operationIDs[name] = operation.id }
             names = operation.names
         case VolumeSurvey.kind:
             survey = try? new?.spec.payload(as: VolumeSurvey.self)
@@ -116,7 +124,7 @@ extension ObjectStore {
         let record: TrackedVolume? = volumes[name]
         guard !volumes.isPerNode(name) else { return [] }
         return volumes.users(of: name).filter { user in
-            user.mount.hasOneSlot && services[user.service].map { record?.applies(to: $0) ?? true } == true
+            user.mount.hasOneSlot && services[user.service].map { record?.applies(to: $0, in: self) ?? true } == true
         }
     }
 
@@ -133,7 +141,7 @@ extension ObjectStore {
             guard let record = volumes[name] else {
                 return mount.isWritable && volumes.count < TrackedVolume.maximumCount ? name : nil
             }
-            return record.applies(to: service) ? name : nil
+            return record.applies(to: service, in: self) ? name : nil
         }
         return Set(names).sorted()
     }
@@ -171,8 +179,8 @@ extension ObjectStore {
 
 extension TrackedVolume {
     /// A service that its admission policy keeps from another stack's volume must not make that volume move.
-    fileprivate func applies(to service: Service) -> Bool {
+    fileprivate func applies(to service: Service, in store: ObjectStore) -> Bool {
         if let rule = service.volumeRule, rule.covers(name), stack != nil, stack != rule.stack { return false }
-        return !isExternal && !separateServices.contains(service.spec.name)
+        return !isExternal && !store.isSeparate(service, from: self)
     }
 }

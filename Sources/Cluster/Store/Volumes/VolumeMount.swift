@@ -9,6 +9,8 @@ package struct VolumeMount: Sendable, Equatable {
 
     /// The name, cut where the slot's number goes.
     private let parts: [String]
+    /// In the container.
+    package let path: String
     package let isWritable: Bool
     /// Whether only one slot of the service uses each name.
     package let hasOneSlot: Bool
@@ -42,7 +44,7 @@ package struct VolumeMount: Sendable, Equatable {
                 let parts = parts(of: mount.source ?? "", service, node)
             else { return nil }
             return VolumeMount(
-                parts: parts, isWritable: mount.readOnly != true,
+                parts: parts, path: mount.mountPoint, isWritable: mount.readOnly != true,
                 hasOneSlot: parts.count > 1 ? !service.spec.isGlobal : service.spec.settingForSeveralTasks == nil,
                 labels: mount.volumeOptions?.labels ?? [:])
         }

@@ -14,8 +14,21 @@ extension StoreDraft {
     }
 
     package mutating func put(_ operation: VolumeOperation) {
-        require(.volumes)
+        let isNew: Bool = operation.action == .verify || operation.batch != nil
+        require(isNew || operation.backup?.usesStaging == false ? .verification : .volumes)
         put(operation, id: operation.id, name: operation.id)
+    }
+
+    /// Stores a new operation. A backup gets the retention of each of its volumes here.
+    package mutating func begin(_ new: VolumeOperation) {
+        var operation: VolumeOperation = new
+        for (index, name) in new.names.enumerated() {
+            guard let series = new.backup?.series, var record = store.volumes[name] else { continue }
+            let asked: BackupRetention? = series.retention(in: store.services.named(series.service)?.spec)
+            operation.volumes[index].keep = record[series].beginBackup(asking: asked)
+            put(record)
+        }
+        put(operation)
     }
 
     /// An empty survey is removed.

@@ -46,7 +46,8 @@ extension AgentMachine {
             request.resolvConf = (spec.dnsConfig ?? DNSConfig()).resolverFile(
                 isOnOverlay: !overlayAttachments(task).isEmpty)
         }
-        request.files = try secretFiles(spec, template) + configFiles(spec, template)
+        request.files = try TaskFiles(secrets: assignment?.secrets ?? [], configs: assignment?.configs ?? [])
+            .files(of: spec, template)
         let logDriver = task.spec.logDriver ?? task.defaultLogDriver
         request.logDriver = logDriver?.name ?? ""
         request.logOptions = logDriver?.options ?? [:]
@@ -75,68 +76,6 @@ extension AgentMachine {
             attachment.addresses?.first.flatMap { attachment.network.ipv6Mapping?.address(for: $0.address) }
         }
         return (spec.hosts ?? []) + own + (ipv6.map { ["\($0) \(name)"] } ?? [])
-    }
-
-    private func secretFiles(_ spec: ContainerSpec, _ template: TaskTemplate) throws(SwarmError) -> [ContainerFile] {
-        var files: [ContainerFile] = []
-        for reference in spec.secrets ?? [] {
-            guard let secret = assignment?.secrets.first(where: { $0.id == reference.secretID }) else { continue }
-            let file = reference.file ?? ReferencedFile(name: reference.secretName)
-            let path = file.name.hasPrefix("/") ? file.name : "/run/secrets/" + file.name
-            let data = try expanded(
-                secret.spec.data, secret.spec.templating, "secret \(secret.spec.name)", spec, template)
-            files.append(
-                ContainerFile(
-                    path: path, data: data, uid: UInt32(file.uid) ?? 0, gid: UInt32(file.gid) ?? 0, mode: file.mode,
-                    isSecret: true))
-        }
-        return files
-    }
-
-    private func configFiles(_ spec: ContainerSpec, _ template: TaskTemplate) throws(SwarmError) -> [ContainerFile] {
-        var files: [ContainerFile] = []
-        for reference in spec.configs ?? [] {
-            guard let file = reference.file,
-                let config = assignment?.configs.first(where: { $0.id == reference.configID })
-            else { continue }
-            let path = file.name.hasPrefix("/") ? file.name : "/" + file.name
-            let data = try expanded(
-                config.spec.data, config.spec.templating, "config \(config.spec.name)", spec, template)
-            files.append(
-                ContainerFile(
-                    path: path, data: data, uid: UInt32(file.uid) ?? 0, gid: UInt32(file.gid) ?? 0, mode: file.mode,
-                    isSecret: false))
-        }
-        return files
-    }
-
-    /// The content as the container sees it: what was made with a template driver is expanded for each task.
-    private func expanded(
-        _ data: String?, _ driver: Driver?, _ what: String, _ spec: ContainerSpec, _ template: TaskTemplate
-    ) throws(SwarmError) -> [UInt8] {
-        let bytes = Base64.decode(data ?? "", allowing: .anyAlphabet) ?? []
-        guard let name = driver?.name, !name.isEmpty else { return bytes }
-        guard name == "golang" else {
-            throw SwarmError(.invalidArgument, "failed to expand \(what): unrecognized template type: \(name)")
-        }
-        var attachments = TemplateAttachments()
-        for entry in spec.env ?? [] {
-            guard let sign = entry.firstIndex(of: "=") else { continue }
-            attachments.environment[String(entry[..<sign])] = String(entry[entry.index(after: sign)...])
-        }
-        for reference in spec.secrets ?? [] {
-            guard let secret = assignment?.secrets.first(where: { $0.id == reference.secretID }) else { continue }
-            attachments.secrets[reference.file?.name ?? reference.secretName] = Self.text(secret.spec.data)
-        }
-        for reference in spec.configs ?? [] {
-            guard let config = assignment?.configs.first(where: { $0.id == reference.configID }) else { continue }
-            attachments.configs[reference.file?.name ?? reference.configName] = Self.text(config.spec.data)
-        }
-        return Array(try template.expand(file: String(decoding: bytes, as: UTF8.self), what, attachments).utf8)
-    }
-
-    private static func text(_ data: String?) -> String {
-        String(decoding: Base64.decode(data ?? "", allowing: .anyAlphabet) ?? [], as: UTF8.self)
     }
 }
 

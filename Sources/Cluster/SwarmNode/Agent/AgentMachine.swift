@@ -285,6 +285,7 @@ package struct AgentMachine: Sendable {
         var machine = TaskMachine(
             task: task, containerID: containerID, hasHealthCheck: facts.hasHealthCheck(task) || hasFoundCheck)
         machine.hostModePorts = numbered(machine.hostModePorts)
+        if let info, info.state == .running { _ = machine.receive(.imageVolumesFound(info.imageVolumes), at: time) }
         taskIDsByContainer[containerID] = task.id
         let event: TaskEvent
         switch info?.state {

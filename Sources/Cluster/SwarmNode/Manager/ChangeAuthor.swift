@@ -61,9 +61,10 @@ struct ChangeAuthorPacker: Sendable {
 
     private static func volume(_ command: VolumeCommand) -> String? {
         switch command {
-        case .move(let name, _), .backup(let name, _, _, _), .restore(let name, _, _, _), .startEmpty(let name, _),
-            .adopt(let name, _, _):
+        case .move(let name, _), .backup(let name, _, _, _, _), .restore(let name, _, _, _), .startEmpty(let name, _),
+            .adopt(let name, _, _), .confirmRetention(let name):
             name
+        case .verify(let source, _, _, _): source.volume
         default: nil
         }
     }

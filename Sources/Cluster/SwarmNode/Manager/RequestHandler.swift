@@ -82,7 +82,7 @@ package struct RequestHandler {
             guard returning != nil else { throw error }
             outcome.warn([error.message])
         }
-        outcome.warn(try VolumeSpecCheck(store: store).check(outcome.actions))
+        try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
         try SlotRetention(store: store).apply(to: &outcome)
         outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         // Last, so that a request that is refused anyway causes no call to a registry or a scanner.

@@ -22,15 +22,11 @@ package struct VolumeDispatch {
             orders.outdated.append(
                 .init(name: name, copy: held.copy, wasMoved: record.movedCopies.contains(held.copy.id)))
         }
-        orders.deletable = report.expired.filter { name in
-            guard let record = store.volumes[name] else { return store.volumes.users(of: name).isEmpty }
-            // Once the data has been given up, a moved copy may be the last one with it.
-            return !record.movedCopies.isEmpty && record.origin == nil && !record.isMissing
-                && store.nodes[record.node ?? ""]?.status.state == "ready"
-        }
+        orders.deletable = report.expired.filter(hasSoundSuccessor)
+        orders.expendable = report.moved?.filter(hasSoundSuccessor)
         orders.forgotten = report.removed.filter { store.volumes[$0.key]?.copy.id != $0.value }.keys.sorted()
         if orders.forgotten.count < report.removed.count { orders.isSettled = false }
-        for operation in store.volumes.activeOperations {
+        for operation in active {
             if operation.node == node { orders.jobs.append(job(for: operation)) }
             guard operation.action == .move, operation.volumes.contains(where: { $0.source == node }) else { continue }
             orders.outgoing.append(operation)
@@ -38,8 +34,36 @@ package struct VolumeDispatch {
         return orders
     }
 
+    private var active: [VolumeOperation] { store.volumes.activeOperations + store.volumes.activeVerifications }
+
+    /// Once the data has been given up, a moved copy may be the last one with it.
+    private func hasSoundSuccessor(_ name: String) -> Bool {
+        guard let record = store.volumes[name] else { return store.volumes.users(of: name).isEmpty }
+        return !record.movedCopies.isEmpty && record.origin == nil && !record.isMissing
+            && store.nodes[record.node ?? ""]?.status.state == "ready"
+    }
+
+    /// No retention removes a snapshot that is being read, or the last verified one while verifications fail.
+    package func sparedSnapshots(of names: [String]) -> [String] {
+        let doubted: [TrackedVolume] = names.compactMap { store.volumes[$0] }.filter { $0.failedVerification != nil }
+        return active.compactMap(\.restore?.snapshot) + doubted.compactMap(\.lastVerification?.snapshot)
+    }
+
+    private func subject(of operation: VolumeOperation) -> VerificationSubject? {
+        guard let settings = operation.verification, let service = store.services[settings.service] else { return nil }
+        var task = SwarmTask(
+            id: operation.id, spec: service.spec.taskTemplate, serviceID: service.id, slot: settings.slot,
+            nodeID: operation.node)
+        (task.serviceName, task.serviceLabels) = (service.spec.name, service.spec.labels)
+        (task.registryAuth, task.imageRule) = (service.registryAuth, service.imageRule)
+        task.isRestricted = service.isRestricted
+        return VerificationSubject(
+            task: task, secrets: (task.spec.containerSpec?.secrets ?? []).compactMap { store.secrets[$0.secretID] },
+            configs: (task.spec.containerSpec?.configs ?? []).compactMap { store.configs[$0.configID] })
+    }
+
     private func job(for operation: VolumeOperation) -> VolumeJob {
-        var job = VolumeJob(operation, swarmID: store.cluster?.id ?? "")
+        var job = VolumeJob(operation, swarmID: store.cluster?.snapshotHost ?? "")
         if let name = operation.backup?.target ?? operation.restore?.target {
             job.target = try? store.resource(ofKind: BackupTarget.kind, named: name)?.spec.payload(
                 as: BackupTarget.self)
@@ -47,6 +71,8 @@ package struct VolumeDispatch {
         for name in operation.names where operation.action == .backup {
             job.histories[name] = store.volumes[name]?.history
         }
+        if operation.action == .backup { job.spared = sparedSnapshots(of: operation.names) }
+        job.subject = subject(of: operation)
         if operation.action == .restore, let name = operation.names.first {
             job.labels = store.volumes.users(of: name).first?.mount.labels ?? [:]
             job.labels[StackLabel.namespace] = operation.stack
@@ -59,7 +85,7 @@ package struct VolumeDispatch {
 
     /// The ready nodes that owe the swarm a report.
     package var awaitedNodes: Set<ObjectID> {
-        let working: [ObjectID] = store.volumes.activeOperations.filter { $0.result == nil }.map(\.node)
+        let working: [ObjectID] = active.filter { $0.result == nil }.map(\.node)
         let owners: [ObjectID] = store.volumes.all.filter(Self.awaitsConfirmation).compactMap(\.node)
         return Set(working + owners + (store.volumes.survey?.awaitedNodes ?? []))
             .filter { store.nodes[$0]?.status.state == "ready" }

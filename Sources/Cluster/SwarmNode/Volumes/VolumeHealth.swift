@@ -44,10 +44,24 @@ package struct VolumeHealth {
         return mustMove ? failure : nil
     }
 
-    /// The last attempt, if it failed.
-    package var failedBackup: BackupResult? { volume.backups.last.flatMap { $0.error == nil ? nil : $0 } }
+    package var failedBackup: BackupResult? { BackupCoverage(store).failedBackup(of: volume) }
 
-    /// When the next good backup should be complete; nil unless one of the services has a schedule.
+    /// The first scheduled time after the last verification that passed, or else since the volume is tracked. Nil
+    /// unless `backup.verify` covers the volume.
+    package var verificationDue: Timestamp? {
+        guard volume.hasData, let resource = store.resources[TrackedVolume.resourceID(of: volume.name)] else {
+            return nil
+        }
+        return followers.compactMap { user -> Timestamp? in
+            guard let service = store.services[user.service], let text = service.spec.options.backupVerify,
+                service.spec.options.effectiveBackupMode != .command
+                    || BackupCoverage(store).firstVolume(of: service, slot: user.slot ?? 1) == volume.name
+            else { return nil }
+            return (try? Schedule(text))?.next(after: volume.lastVerification?.time ?? resource.createdAt)
+        }.min()
+    }
+
+    /// When the next good backup should be complete; nil unless a schedule covers the volume.
     ///
     /// That is the first scheduled time after the last good backup, plus as long as that took. Without one, it is the
     /// first scheduled time since the volume is tracked. So failed and skipped attempts do not postpone it.
@@ -56,7 +70,8 @@ package struct VolumeHealth {
             return nil
         }
         let last: BackupResult? = volume.lastGoodBackup
-        let schedules: [Schedule] = services.compactMap(\.spec.options.backupSchedule).compactMap { try? Schedule($0) }
+        let schedules: [Schedule] = BackupCoverage(store).schedules(saving: volume.name)
+            .compactMap(\.spec.options.backupSchedule).compactMap { try? Schedule($0) }
         let next: Timestamp? = schedules.compactMap { $0.next(after: last?.startedAt ?? resource.createdAt) }.min()
         return next.map { $0 + (last.map { $0.endedAt - $0.startedAt } ?? .zero) }
     }

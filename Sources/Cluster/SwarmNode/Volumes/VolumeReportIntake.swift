@@ -30,6 +30,9 @@ package struct VolumeReportIntake {
             else { continue }
             var result: VolumeStepResult = step.result
             result.error = result.error.map { String($0.prefix(VolumeOperation.maximumTextLength)) }
+            result.errorWithoutOutput = result.errorWithoutOutput.map {
+                String($0.prefix(VolumeOperation.maximumTextLength))
+            }
             result.warning = result.warning.map { String($0.prefix(VolumeOperation.maximumTextLength)) }
             operation.result = result
             draft.put(operation)
@@ -98,7 +101,7 @@ package struct VolumeReportIntake {
             return
         }
         if report.external.contains(record.name) {
-            record.isExternal = true
+            (record.isExternal, record.isShared) = (true, report.shared?.contains(record.name))
         } else if record.origin == nil || record.origin == .staged {
             record.isMissing = record.origin == nil || !report.staged.contains(record.copy.id)
         }

@@ -21,7 +21,7 @@ struct VolumeRequests {
     }
 
     consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> RequestHandler.Outcome {
-        try store.require(Feature("tracking volumes", level: .volumes))
+        try store.require(command.feature)
         guard principal.role >= .operator else {
             throw SwarmError(.permissionDenied, "\(principal) cannot change volumes: that needs an operator")
         }
@@ -29,7 +29,7 @@ struct VolumeRequests {
         do throws(SwarmError) { operation = try perform(command) } catch {
             throw command.subject.map { SwarmError(error.code, "cannot \($0): \(error.message)") } ?? error
         }
-        if let operation { draft.put(operation) }
+        if let operation { draft.begin(operation) }
         return RequestHandler.Outcome(actions: draft.actions, response: operation.map { .created($0.id) } ?? .done)
     }
 
@@ -39,8 +39,21 @@ struct VolumeRequests {
             let group: VolumeGroup = try group(of: try record(name))
             try requireSuitable(node, for: group)
             return try new.move(group, to: node)
-        case .backup(let name, let target, let mode, let command):
-            return try backup(try record(name), target: target, mode: mode, command: command)
+        case .backup(let name, let target, let mode, let command, let usesStaging):
+            var backup: VolumeOperation = try backup(try record(name), target: target, mode: mode, command: command)
+            if let usesStaging { backup.backup?.usesStaging = usesStaging }
+            return backup
+        case .restoreAll(let parts, let stack): return try restore(parts, of: stack)
+        case .verify(let source, let node, let command, let timeout):
+            return try verification(of: source, on: node, command: command, timeout: timeout)
+        case .confirmRetention(let name):
+            for change in ShorterRetention.all(of: try record(name), in: store) { change.confirm(in: &draft) }
+        case .noteCandidates(let name, let nodes, let stack):
+            guard store.volumes[name] == nil, principal.identity == .daemon else { break }
+            try requireRoom(for: name)
+            var volume = TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: id), origin: .existing)
+            volume.candidateNodes = Array(nodes.prefix(TrackedVolume.maximumListLength))
+            draft.put(volume)
         case .restore(let name, let source, let node, let stack): return try restore(name, source, node, stack)
         case .startEmpty(let name, let node): try replace(try record(name), with: .empty, on: node)
         case .adopt(let name, let node, _) where store.volumes[name] != nil:
@@ -66,10 +79,7 @@ struct VolumeRequests {
         _ volume: TrackedVolume, target: String?, mode: BackupMode?, command: String?
     ) throws(SwarmError) -> VolumeOperation {
         let group: VolumeGroup = try group(of: volume)
-        let writers: [Service] = store.followers(ofVolume: volume.name).filter(\.mount.isWritable)
-            .compactMap { store.services[$0.service] }
-        let service: Service? =
-            writers.first { $0.spec.options.backupTarget != nil } ?? writers.first { !$0.spec.isJob } ?? writers.first
+        let service: Service? = writer(of: volume.name, at: target)?.service
         let options: ServiceOptions = service?.spec.options ?? ServiceOptions(labels: nil)
         let all: [String] = store.resources(ofKind: BackupTarget.kind).map(\.spec.name)
         let usual: String? = all.count == 1 ? all.first : all.first { $0 == volume.lastGoodBackup?.target }
@@ -77,7 +87,7 @@ struct VolumeRequests {
             let remedy: String = all.isEmpty ? "Add one with `swarmctl volume target add`" : "Name one with --target"
             throw SwarmError(.invalidArgument, "it has no backup target. \(remedy)")
         }
-        var settings = VolumeBackupSettings(target: name, options: options, service: service?.id)
+        var settings = VolumeBackupSettings(target: name, service: service, isScheduled: false)
         settings.mode = mode ?? (command == nil ? settings.mode : .command)
         settings.command = settings.mode == .command ? command ?? settings.command : nil
         guard command == nil || settings.mode == .command else {
@@ -92,7 +102,54 @@ struct VolumeRequests {
         return try new.backup(volume, in: group, settings)
     }
 
-    private func restore(
+    /// The service whose settings apply to a request. One with a schedule comes first, because it thins no request.
+    private func writer(of name: String, at target: String?) -> (service: Service, slot: Int)? {
+        func rank(_ spec: ServiceSpec) -> (Int, Int, Int, String) {
+            let own: String? = spec.options.backupTarget?.lowercased()
+            let fit: Int = own == nil ? 2 : own == target?.lowercased() ? 0 : 1
+            return (fit, spec.options.backupSchedule == nil ? 1 : 0, spec.isJob ? 1 : 0, spec.name)
+        }
+        let writers: [(service: Service, slot: Int)] = store.followers(ofVolume: name).filter(\.mount.isWritable)
+            .compactMap { user in store.services[user.service].map { ($0, user.slot ?? 1) } }
+        return writers.min { rank($0.service.spec) < rank($1.service.spec) }
+    }
+
+    private func verification(
+        of source: VolumeOperation.Restore, on node: ObjectID?, command: String?, timeout: Int64?
+    ) throws(SwarmError) -> VolumeOperation {
+        _ = try group(of: try record(source.volume))
+        guard let (service, slot) = writer(of: source.volume, at: source.target) else {
+            throw SwarmError(.conflict, "no service writes to it, so there is no image to start. Deploy its service")
+        }
+        var settings = VolumeVerification(of: service, slot: slot)
+        settings.command = command ?? settings.command
+        settings.timeoutNanoseconds = timeout ?? settings.timeoutNanoseconds
+        guard (1...4096).contains(command?.utf8.count ?? 1),
+            VolumeVerification.timeouts.contains(.nanoseconds(settings.timeoutNanoseconds))
+        else { throw SwarmError(.invalidArgument, "--command has 1 to 4096 bytes, and --timeout is 1s to 24h") }
+        return try new.verification(of: source, settings, on: node)
+    }
+
+    /// Returns the first operation of the batch.
+    private mutating func restore(_ parts: [VolumeCommand.Part], of stack: String) throws(SwarmError)
+        -> VolumeOperation?
+    {
+        guard parts.count <= VolumeOperation.maximumBatchSize else {
+            throw SwarmError(
+                .invalidArgument,
+                "it has more than \(VolumeOperation.maximumBatchSize) volumes. Restore them one by one")
+        }
+        for (index, part) in parts.enumerated() {
+            do throws(SwarmError) {
+                var operation: VolumeOperation = try restore(part.source.volume, part.source, part.node, stack)
+                (operation.id, operation.batch) = (VolumeCommand.Part.id(at: index, in: id), id)
+                draft.put(operation)
+            } catch { throw SwarmError(error.code, "volume \(part.source.volume): \(error.message)") }
+        }
+        return store.volumes.operation(id: id)
+    }
+
+    private mutating func restore(
         _ name: String, _ source: VolumeOperation.Restore, _ asked: ObjectID?, _ savedStack: String?
     ) throws(SwarmError) -> VolumeOperation {
         try TrackedVolume.checkName(name)
@@ -108,6 +165,10 @@ struct VolumeRequests {
         }
         // In place, the tasks come back to where they were.
         if node != home || !isHomeReady { try requireSuitable(node, for: group) }
+        // It may be waiting for a dead node's lock, and would save the data that is to be replaced.
+        if let backup = store.volumes.activeOperation(on: name), backup.action == .backup, !backup.isRequested {
+            draft.finish(backup, error: "it gave way to a restore", at: time)
+        }
         return try new.restore(name, from: source, on: node, stack: stack)
     }
 
@@ -150,7 +211,7 @@ struct VolumeRequests {
         guard var operation = store.volumes.operation(id: id), principal.covers(stack: operation.stack) else {
             throw SwarmError(.notFound, "operation \(id) not found")
         }
-        guard operation.isActive else { throw SwarmError(.conflict, "the \(operation.action.rawValue) has ended") }
+        guard operation.isActive else { throw SwarmError(.conflict, "the \(operation.action.noun) has ended") }
         operation.result = VolumeStepResult(error: "cancelled by \(principal)")
         draft.put(operation)
     }
@@ -217,11 +278,14 @@ extension VolumeCommand {
     fileprivate var subject: String? {
         switch self {
         case .move(let name, _): "move volume \(name)"
-        case .backup(let name, _, _, _): "back up volume \(name)"
+        case .backup(let name, _, _, _, _): "back up volume \(name)"
+        case .restoreAll(_, let stack): "restore stack \(stack)"
+        case .verify(let source, _, _, _): "verify volume \(source.volume)"
+        case .confirmRetention(let name): "confirm the retention of volume \(name)"
         case .restore(let name, _, _, _): "restore volume \(name)"
         case .startEmpty(let name, _): "give up volume \(name)"
         case .adopt(let name, _, _), .track(let name, _, _): "use volume \(name)"
-        case .cancel, .setLossPolicy, .report: nil
+        case .cancel, .noteCandidates, .setLossPolicy, .report: nil
         }
     }
 }

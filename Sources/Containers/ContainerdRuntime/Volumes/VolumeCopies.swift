@@ -38,8 +38,18 @@ package struct VolumeCopies: Sendable {
     // MARK: Reading
 
     /// Whether the name stands for data elsewhere: a mount, or a link that an admin has put in its place.
+    ///
+    /// A tracked copy that an admin has taken to another disk is still that copy. If it is empty, that disk may be
+    /// absent.
     package func isExternal(_ name: String) -> Bool {
-        volumes.isMount(name) || MountTable.contains(dataPath(of: name))
+        if volumes.isMount(name) { return true }
+        guard leadsElsewhere(name) else { return false }
+        let marker: VolumeMarker? = read(directory(of: name) + "/copy.json")
+        return marker?.hasStarted != true || list(dataPath(of: name)).allSatisfy { $0 == "lost+found" }
+    }
+
+    private func leadsElsewhere(_ name: String) -> Bool {
+        MountTable.contains(dataPath(of: name))
             || [directory(of: name), dataPath(of: name)].contains {
                 (try? FileManager.default.destinationOfSymbolicLink(atPath: $0)) != nil
             }
@@ -68,7 +78,9 @@ package struct VolumeCopies: Sendable {
         }
         report.staged = list(root + "/incoming")
         for name in list(root + "/removed") { report.removed[name] = state(of: name).removed ?? "" }
-        report.expired = Set(oldCopies().filter { $0.expiresAt.map { $0 <= now } == true }.map(\.name)).sorted()
+        let moved: [VolumeInventory.OldCopy] = oldCopies().filter { $0.expiresAt != nil }
+        report.expired = Set(moved.filter { $0.expiresAt ?? now <= now }.map(\.name)).sorted()
+        report.moved = moved.isEmpty ? nil : Set(moved.map(\.name)).sorted()
         return report
     }
 
@@ -132,7 +144,9 @@ package struct VolumeCopies: Sendable {
     package func setAside(_ name: String, wasMoved: Bool, at now: Timestamp) throws(SwarmError) {
         guard FileManager.default.fileExists(atPath: directory(of: name)) else { return }
         guard !isEmpty(name) else { return try discard(directory(of: name)) }
-        let record = OldRecord(name: name, setAsideAt: now, expiresAt: wasMoved ? now + Self.movedCopyLifetime : nil)
+        // What lies on an admin's own disk may be shared with the new copy.
+        let expires: Bool = wasMoved && !leadsElsewhere(name)
+        let record = OldRecord(name: name, setAsideAt: now, expiresAt: expires ? now + Self.movedCopyLifetime : nil)
         try write(record, to: directory(of: name) + "/old.json")
         try move(directory(of: name), to: "\(root)/old/\(Self.randomName())")
     }

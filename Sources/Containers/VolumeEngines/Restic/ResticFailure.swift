@@ -13,6 +13,9 @@ struct ResticFailure: Error, Sendable {
     }
 
     private static let maximumCauseLength: Int = 400
+    private static let newerVariables: [String] = [
+        "RESTIC_REST_USERNAME", "RESTIC_REST_PASSWORD", "AZURE_ENDPOINT_SUFFIX",
+    ]
     /// In lower case. The first kind that matches counts.
     private static let phrases: [(kind: Kind, phrases: [String])] = [
         (.wrongPassword, ["wrong password or no key found"]),
@@ -63,7 +66,9 @@ struct ResticFailure: Error, Sendable {
         let text: String = lines.joined(separator: "\n").lowercased()
         if let match = phrases.first(where: { $0.phrases.contains { text.contains($0) } }) { return match.kind }
         // restic asks whether there is a repository after any failure to read its configuration.
-        let isAbsent: Bool = ["no such file", "does not exist", "not found"].contains { text.contains($0) }
+        let isAbsent: Bool = ["no such file", "does not exist", "doesn't exist", "not found", ": 404:"].contains {
+            text.contains($0)
+        }
         if isAbsent, text.contains("config file") || text.contains("<config/") { return .missing }
         return text.contains("ignoring error for") || isAbsent && text.contains("load(<") ? .damaged : .unknown
     }
@@ -77,7 +82,11 @@ struct ResticFailure: Error, Sendable {
         let subject: String = "backup target \(name)"
         let replace: String = "'swarmctl volume target add --replace' changes a target's secrets"
         func error(_ code: SwarmError.Code, _ message: String) -> SwarmError {
-            SwarmError(code, message + cause(hiding: target.secrets), reason: kind == .full ? .diskFull : nil)
+            let ignored: String? = Self.newerVariables.first { target.environment[$0] != nil }
+            let mayMatter: Bool = [.credentials, .unreachable, .unknown].contains(kind)
+            let hint: String = ignored.flatMap { mayMatter ? ". restic before 0.16.1 ignores \($0)" : nil } ?? ""
+            return SwarmError(
+                code, message + hint + cause(hiding: target.secrets), reason: kind == .full ? .diskFull : nil)
         }
         func text(_ limit: Duration) -> String { GoDuration.format(limit.wholeNanoseconds) }
         switch kind {

@@ -7,9 +7,6 @@ import Synchronization
 package struct ResticRepository: Sendable {
     package typealias Progress = @Sendable (VolumeProgress) -> Void
 
-    /// For one start of restic, which keeps its arguments short. Later backups remove the rest.
-    private static let maximumForgotten: Int = 2000
-
     let name: String
     let target: BackupTarget
     let program: String
@@ -52,18 +49,25 @@ package struct ResticRepository: Sendable {
 
     /// The complete ones that have all tags of any of the lists, oldest first.
     package func snapshots(tagged lists: [[String]]) async throws(SwarmError) -> [ResticSnapshot] {
-        ResticSnapshot.complete(try await listing(lists))
+        ResticSnapshot.complete(try await listing(lists + [[ResticSnapshot.pinTag]]))
     }
 
     // MARK: Backing up
 
     /// Saves the directory `name` of `parent`. Named from its parent, it keeps its owner and mode.
+    ///
+    /// With `live`, restic sees that directory there instead. A preliminary snapshot may lack files.
     package func backUp(
-        _ name: String, in parent: String, host: String, tags: [String], progress: @escaping Progress
+        _ name: String, in parent: String, live: String? = nil, host: String, tags: [String],
+        progress: @escaping Progress
     ) async throws(SwarmError) -> VolumeStepResult.Snapshot {
         // A write need not change a file's size or times, so every file is read.
         var command: ResticRun = backup(["--force", "--", name], host: host, tags: tags, progress)
-        command.directory = parent
+        (command.directory, command.allowsGaps) = (parent, tags.contains(ResticSnapshot.preliminaryTag))
+        if let live {
+            let place: String = try await Rsync.prepare(parent + "/" + name)
+            command.confinements = [.reading(try Rsync.resolve(live), at: place)]
+        }
         do { return try Self.snapshot(in: await command.run(waitingForLock: limits.lock)) } catch {
             if error.kind == .incomplete { await Task { await reject(tags, host: host) }.value }
             throw described(error)
@@ -94,18 +98,10 @@ package struct ResticRepository: Sendable {
         do { return try Self.snapshot(in: summary.withLock { $0 }) } catch { throw described(error) }
     }
 
-    /// Removes this swarm's snapshots that the retention does not keep, and their data. Each list of tags is a series.
-    package func forget(
-        _ series: [[String]], of host: String, keeping retention: BackupRetention, sparing spared: [String]
-    ) async throws(SwarmError) {
-        let own: [ResticSnapshot] = try await listing(series).filter { $0.host == host }
-        let expired: [ResticSnapshot] = series.flatMap { tags in
-            ResticSnapshot.expired(
-                own.filter { tags.allSatisfy($0.tags.contains) }, keeping: retention, sparing: spared)
-        }
-        guard !expired.isEmpty else { return }
-        let ids: [String] = expired.prefix(Self.maximumForgotten).map(\.id)
-        _ = try await run(ResticRun(self, ["forget", "--prune"] + ids), waitingForLock: limits.retentionLock)
+    /// Where a volume's dump lies in its snapshot. restic 0.18.0 fails on a name with a directory.
+    package func dumpPath(of volume: String) async -> String {
+        let isFlat: Bool = await output(of: ["version"]).hasPrefix("restic 0.18.0")
+        return (isFlat ? "" : volume + "/") + ResticSnapshot.dumpName
     }
 
     // MARK: Parts
@@ -116,10 +112,18 @@ package struct ResticRepository: Sendable {
 
     func described(_ failure: ResticFailure) -> SwarmError { failure.error(name, target, node: EngineProcess.hostname) }
 
+    /// For a command that needs no repository, and so no key.
+    func output(of arguments: [String]) async -> String {
+        await onOwnThread {
+            let child = try? Program(program, arguments, environment: []).start()
+            return child?.wait(timeout: .seconds(30), output: .keepFirst(64 << 10)).text ?? ""
+        }
+    }
+
     private var probe: ResticRun { ResticRun(self, ["cat", "config", "--no-lock"]) }
 
     /// It takes no lock, so it works during a prune and on a full target.
-    private func listing(_ lists: [[String]]) async throws(SwarmError) -> [ResticSnapshot] {
+    func listing(_ lists: [[String]]) async throws(SwarmError) -> [ResticSnapshot] {
         let filters: [String] = lists.map { "--tag=" + $0.joined(separator: ",") }
         guard let list = try await run(ResticRun(self, ["snapshots", "--json", "--no-lock"] + filters)) else {
             throw SwarmError(.internal, "restic gave no readable list of the snapshots at backup target \(name)")
@@ -137,7 +141,7 @@ package struct ResticRepository: Sendable {
     /// restic saves a snapshot even if it could not read some files, unless it was stopped in time.
     ///
     /// Removing it needs the repository alone. While others back up, a marker hides it instead.
-    private func reject(_ tags: [String], host: String) async {
+    package func reject(_ tags: [String], host: String) async {
         for snapshot in (try? await listing([tags])) ?? [] where snapshot.host == host {
             do { _ = try await ResticRun(self, ["forget", snapshot.id]).run() } catch {
                 let marker: [String] =

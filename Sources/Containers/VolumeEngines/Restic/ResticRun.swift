@@ -1,3 +1,4 @@
+import Glibc
 import HostSystem
 import SwarmCore
 import SwarmModel
@@ -18,8 +19,18 @@ struct ResticRun: Sendable {
         init(_ watch: ResticWatch) { state = Mutex(State(watch: watch)) }
     }
 
-    /// Enters the working directory, and tells restic's process ID in the first line.
-    private static let script: String = #"cd "$1" && shift && echo $$ && exec "$@""#
+    /// Sets the host name, enters the working directory, and tells restic's process ID in the first line.
+    private static let script: String = #"hostname "$1" && cd "$2" && shift 2 && echo $$ && exec "$@""#
+    /// restic takes a lock for stale if it has this host name and an unknown process ID. So no other machine, not even
+    /// a clone, and no other PID namespace may have the name.
+    private static let lockHost: String = {
+        var namespace = stat()
+        unsafe stat("/proc/self/ns/pid", &namespace)
+        let boot: String = SystemFile.text("/proc/sys/kernel/random/boot_id").filter(\.isHexDigit)
+        let name: String = EngineProcess.hostname.filter { $0.isASCII && ($0.isLetter || $0.isNumber) }
+        let unique: String = boot.isEmpty ? Identifier.hexadecimal(.random(in: 0 ... .max)) : boot
+        return "swarmd-\(name.prefix(24))-\(unique.prefix(16))-\(namespace.st_ino)"
+    }()
     /// The time in which a cancelled restic removes its lock.
     private static let gracePeriod: Duration = .seconds(3)
     private static let origin: ContinuousClock.Instant = .now
@@ -30,6 +41,8 @@ struct ResticRun: Sendable {
     var directory: String = "/"
     var confinements: [Confinement] = []
     var input: ResticInput?
+    /// Whether files may vanish while they are saved.
+    var allowsGaps: Bool = false
     var activity: String = ""
     var progress: ResticRepository.Progress = { _ in }
 
@@ -38,22 +51,31 @@ struct ResticRun: Sendable {
     }
 
     /// Waits for a lock for at most `limit`, and removes stale ones. Returns restic's last JSON.
-    func run(waitingForLock limit: Duration) async throws(ResticFailure) -> JSONValue? {
+    ///
+    /// `renew` gives the command of each further attempt, or nil if nothing is left to do.
+    func run(
+        waitingForLock limit: Duration, renew: (@Sendable () async throws(SwarmError) -> ResticRun?)? = nil
+    ) async throws(ResticFailure) -> JSONValue? {
+        var command: ResticRun? = self
         let deadline: ContinuousClock.Instant = .now + limit
         var backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(30))
         var generator = SystemRandomNumberGenerator()
         while true {
-            do { return try await run() } catch { guard error.kind == .locked, .now < deadline else { throw error } }
+            do { return try await command?.run() } catch {
+                guard error.kind == .locked, .now < deadline else { throw error }
+            }
             progress(VolumeProgress("waiting for the repository's lock"))
             _ = try? await ResticRun(repository, ["unlock"]).run()
             try? await Task.sleep(for: backoff.next(using: &generator))
+            guard let renew else { continue }
+            do { command = try await renew() } catch { throw ResticFailure(kind: .other(error)) }
         }
     }
 
     func run() async throws(ResticFailure) -> JSONValue? {
         var generator = SystemRandomNumberGenerator()
         let keys: String = repository.runDirectory + "/" + Identifier.random(using: &generator)
-        let shared = Shared(ResticWatch(repository.limits, at: Self.now))
+        let shared = Shared(ResticWatch(repository.limits, allowsGaps: allowsGaps, at: Self.now))
         let work = Task<EngineProcess.Outcome, any Error> {
             let process: EngineProcess = try await onOwnThread { Result { try self.process(keys: keys) } }.get()
             return try await process.run { line in
@@ -121,7 +143,9 @@ struct ResticRun: Sendable {
             options += ["--option", "sftp.command=" + command]
         }
         var process = EngineProcess(
-            "/bin/sh", ["-c", Self.script, "restic", directory, repository.program] + options + arguments)
+            try EngineProcess.find("unshare", package: "util-linux"),
+            ["--uts", "/bin/sh", "-c", Self.script, "restic", Self.lockHost, directory, repository.program] + options
+                + arguments)
         process.environment =
             target.environment.map { "\($0)=\($1)" } + [
                 "RESTIC_REPOSITORY=" + target.address, "RESTIC_PASSWORD=" + target.password, "RESTIC_PROGRESS_FPS=1",

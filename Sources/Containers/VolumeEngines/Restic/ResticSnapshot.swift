@@ -4,6 +4,10 @@ package import SwarmModel
 /// A snapshot as restic lists it. Its host is the ID of the swarm that made it, and its tags say the rest.
 package struct ResticSnapshot: Sendable, Equatable, Codable {
     package static let ownTag: String = "swarmd"
+    /// Marks an empty snapshot that pins another one. A tag on that one would change its ID.
+    static let pinTag: String = "swarmd-pin"
+    /// Marks a first pass over files in use, which only shortens the final one.
+    static let preliminaryTag: String = "swarmd-preliminary"
     /// The file that holds a command's output.
     package static let dumpName: String = "dump"
 
@@ -11,6 +15,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package var time: Timestamp
     package var host: String
     package var tags: [String]
+    package var isPinned: Bool?
 
     package init(id: String, time: Timestamp, host: String, tags: [String]) {
         (self.id, self.time, self.host, self.tags) = (id, time, host, tags)
@@ -33,7 +38,14 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package var bytes: Int64? { value("bytes").flatMap { Int64($0) } }
     /// See `TrackedVolume.history`.
     var history: String? { value("history") }
-    var operation: String? { value("operation") }
+    /// The same for the snapshots that one backup has made at one moment.
+    package var operation: String? { value("operation") }
+    /// Nil for release 0.3's snapshots, which no retention removes.
+    package var series: BackupSeries? {
+        guard let service = value("schedule") ?? value("request"), let target = value("target") else { return nil }
+        return BackupSeries(service: service, isScheduled: value("schedule") != nil, target: target)
+    }
+    var pins: String? { value("pins") }
     /// Set on an empty snapshot that stands for the removal of an incomplete one, which a lock has prevented.
     var rejects: String? { value("rejects") }
 
@@ -49,6 +61,17 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
             + [stack.map { tag("stack", $0) }, bytes.map { tag("bytes", String($0)) }].compactMap(\.self)
             + (history.map { [tag("history", $0)] } ?? [])
     }
+
+    package static func tags(of series: BackupSeries) -> [String] {
+        [tag(series.isScheduled ? "schedule" : "request", series.service), tag("target", series.target)]
+    }
+
+    package static func tags(volume: String, operation: ObjectID) -> [String] {
+        tags(volume: volume) + [tag("operation", operation)]
+    }
+
+    /// Without the volume's own tags, so that nothing ever restores it.
+    package static func preliminaryTags(volume: String) -> [String] { [preliminaryTag, tag("of", volume)] }
 
     /// restic splits tags at commas, and a stack's name can be any text. So other bytes are written as `%2C`.
     static func tag(_ key: String, _ value: String) -> String {
@@ -68,77 +91,13 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         return String(decoding: Array(parts[0].utf8) + escaped, as: UTF8.self)
     }
 
-    // MARK: Choosing
-
-    /// Those that can be restored, oldest first.
+    /// Those that can be restored, oldest first, with their pins.
     static func complete(_ all: [ResticSnapshot]) -> [ResticSnapshot] {
-        let rejected: Set<String> = Set(all.compactMap(\.rejects))
-        return all.filter { $0.rejects == nil && !rejected.contains($0.id) }.sorted {
-            ($0.time, $0.id) < ($1.time, $1.id)
-        }
-    }
-
-    /// The snapshot whose ID begins with `asked`, or else the latest. That is this swarm's if it has any, because
-    /// another swarm may use the same name for other data.
-    package static func choose(
-        _ asked: String?, from snapshots: [ResticSnapshot], swarm: ObjectID?, subject: String
-    ) throws(SwarmError) -> ResticSnapshot {
-        guard let asked, asked != "latest" else {
-            let own: [ResticSnapshot] = snapshots.filter { $0.host == swarm }
-            if let latest = (own.isEmpty ? snapshots : own).max(by: { $0.time < $1.time }) { return latest }
-            throw SwarmError(.notFound, "there is no snapshot of \(subject)")
-        }
-        let matches: [ResticSnapshot] = snapshots.filter { !asked.isEmpty && $0.id.hasPrefix(asked.lowercased()) }
-        guard matches.count < 2 else {
-            throw SwarmError(.invalidArgument, "several snapshots of \(subject) begin with \(asked). Give more digits")
-        }
-        guard let match = matches.first else {
-            throw SwarmError(
-                .notFound,
-                "there is no snapshot \(String(asked.prefix(64)).debugDescription) of \(subject). "
-                    + "'swarmctl volume backups' lists them")
-        }
-        return match
-    }
-
-    /// Those of one series that the retention does not keep. restic's own policy would count incomplete snapshots, and
-    /// both snapshots of a phase that was repeated.
-    ///
-    /// `spared` has prefixes of IDs that stay in any case: another node's clock may be ahead.
-    static func expired(
-        _ all: [ResticSnapshot], keeping retention: BackupRetention, sparing spared: [String]
-    ) -> [ResticSnapshot] {
-        var operations: Set<String> = []
-        let counted: [ResticSnapshot] = complete(all).reversed().filter {
-            operations.insert($0.operation ?? $0.id).inserted
-        }
-        // After an empty start or a restore, the last snapshot of the former data may be all that is left of it.
-        var histories: Set<String> = []
-        var kept: Set<String> = Set(
-            counted.filter { $0.history.map { histories.insert($0).inserted } == true }.map(\.id))
-        for (period, count) in retention.counts {
-            var periods: Set<Int64> = []
-            kept.formUnion(counted.filter { periods.insert($0.number(of: period)).inserted }.prefix(count).map(\.id))
-        }
-        // A marker goes only after the snapshot that it rejects, because a removal can be interrupted.
-        let ids: Set<String> = Set(all.map(\.id))
-        return all.filter { snapshot in
-            !kept.contains(snapshot.id) && !spared.contains(where: snapshot.id.hasPrefix)
-                && snapshot.rejects.map(ids.contains) != true
-        }
-    }
-
-    /// In UTC. A week begins on Monday, and 1970 began on a Thursday.
-    private func number(of period: BackupRetention.Period) -> Int64 {
-        let day: Int64 = time.seconds.floorDivided(by: 86_400)
-        let date = CivilDate.date(days: Int(day))
-        switch period {
-        case .last: return time.nanoseconds
-        case .hourly: return time.seconds.floorDivided(by: 3600)
-        case .daily: return day
-        case .weekly: return (day + 3).floorDivided(by: 7)
-        case .monthly: return Int64(date.year * 12 + date.month)
-        case .yearly: return Int64(date.year)
-        }
+        let (rejected, pinned): (Set<String>, Set<String>) = (
+            Set(all.compactMap(\.rejects)), Set(all.compactMap(\.pins))
+        )
+        var kept: [ResticSnapshot] = all.filter { $0.rejects == nil && $0.pins == nil && !rejected.contains($0.id) }
+        for index in kept.indices where pinned.contains(kept[index].id) { kept[index].isPinned = true }
+        return kept.sorted { ($0.time, $0.id) < ($1.time, $1.id) }
     }
 }

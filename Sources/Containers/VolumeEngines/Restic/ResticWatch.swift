@@ -25,6 +25,7 @@ struct ResticWatch: Sendable {
     private static let maximumLines: Int = 40
 
     private let limits: ResticLimits
+    private let allowsGaps: Bool
     private let startedAt: Instant
     private var workedAt: Instant
     private var starvedSince: (time: Instant, count: Int64)?
@@ -39,7 +40,9 @@ struct ResticWatch: Sendable {
     /// The last JSON that is no progress.
     private(set) var result: JSONValue?
 
-    init(_ limits: ResticLimits, at now: Instant) { (self.limits, startedAt, workedAt) = (limits, now, now) }
+    init(_ limits: ResticLimits, allowsGaps: Bool = false, at now: Instant) {
+        (self.limits, self.allowsGaps, startedAt, workedAt) = (limits, allowsGaps, now, now)
+    }
 
     /// Returns the bytes that are done and their total, if the line has them.
     mutating func read(output line: String, at now: Instant) -> (bytes: Int64, total: Int64?)? {
@@ -65,7 +68,9 @@ struct ResticWatch: Sendable {
         errors.append(text)
         let (kind, isRetry) = (ResticFailure.kind(of: [text]), text.contains("returned error, retrying"))
         if isRetry, text.contains("<config/") { retriesOpening = true }
-        if kind == .incomplete || isRetry && [.full, .credentials, .certificate, .missing].contains(kind) {
+        if kind == .incomplete && !allowsGaps
+            || isRetry && [.full, .credentials, .certificate, .missing].contains(kind)
+        {
             verdict = verdict ?? kind
         }
     }
@@ -91,6 +96,7 @@ struct ResticWatch: Sendable {
 
     /// Nil for a success.
     func ending(status: Int32) -> ResticFailure.Kind? {
+        if status == 3, allowsGaps { return nil }
         if status == 0, verdict != .incomplete, !errors.contains(where: { $0.hasPrefix("ignoring error") }) {
             return nil
         }

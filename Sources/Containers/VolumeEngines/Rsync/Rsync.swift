@@ -1,5 +1,5 @@
 import Glibc
-import HostSystem
+package import HostSystem
 package import SwarmCore
 package import SwarmModel
 import Synchronization
@@ -26,35 +26,37 @@ package struct Rsync: Sendable {
     }
 
     private static let stallLimit: EngineProcess.StallLimit = EngineProcess.StallLimit(.seconds(120))
-    private static let measuringTimeout: Duration = .seconds(60)
     /// Stands in for ssh. It ignores the command that rsync appends, and ends when the sender does.
     private static let remoteShell: String = "/bin/sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh"
 
     private let path: String
+    /// Overwrites a changed file, so that it needs no room for a second version. The destination must have no hard
+    /// links: this would write through one that the source no longer has.
+    package var writesInPlace: Bool = false
 
     /// Throws if rsync is not installed.
     package init() throws(SwarmError) { path = try EngineProcess.find("rsync") }
 
     /// Makes `destination`, which is created if it is missing, equal to `source`. Cancelling the task ends rsync.
     package func copy(
-        _ source: String, to destination: String, _ pass: Pass, progress: @escaping @Sendable (VolumeProgress) -> Void
+        _ source: String, to destination: String, _ pass: Pass, bytes: Int64? = nil,
+        progress: @escaping @Sendable (VolumeProgress) -> Void
     ) async throws(SwarmError) {
-        let bytes: Int64? = try await measure(source, for: pass)
-        let (from, to): (String, String) = (try Self.resolve(source), try await Self.prepare(destination, for: bytes))
+        let (from, to): (String, String) = (try Self.resolve(source), try await Self.prepare(destination))
         guard !from.hasPrefix(to), !to.hasPrefix(from) else {
             throw SwarmError(.invalidArgument, "cannot copy \(source) to \(destination): one contains the other")
         }
-        var process: EngineProcess = EngineProcess(path, Self.clientArguments(pass) + [from, to])
+        var process: EngineProcess = EngineProcess(path, clientArguments(pass) + [from, to])
         (process.confinements, process.stallLimit) = ([.reading(from), .writing(to)], Self.stallLimit)
         try await run(process, RsyncReport(pass, directory: destination, isRemote: false, totalBytes: bytes), progress)
     }
 
     /// Throws if `source` is no directory. Returns the room that a first pass needs, if that is known within a minute.
     /// A final pass is downtime, and is not measured.
-    package func measure(_ source: String, for pass: Pass) async throws(SwarmError) -> Int64? {
+    package func measure(_ source: String, for pass: Pass) async throws(SwarmError) -> TreeSize? {
         let directory: String = try Self.resolve(source)
         guard pass == .first else { return nil }
-        return await onOwnThread { DiskSpace.used(by: directory, timeout: Self.measuringTimeout) }
+        return await onOwnThread { TreeSize.of(directory) }
     }
 
     /// The source's end of a remote copy.
@@ -69,7 +71,7 @@ package struct Rsync: Sendable {
         try await run(process, RsyncReport(pass, directory: source, isRemote: true, totalBytes: nil)) { _ in }
     }
 
-    /// The destination's end of a remote copy. `bytes` is from the source's ``measure(_:for:)``.
+    /// The destination's end of a remote copy. `bytes` is the total that the progress shows.
     ///
     /// The copy is complete only if ``send(_:_:over:)`` succeeds too.
     package func receive(
@@ -77,19 +79,19 @@ package struct Rsync: Sendable {
         progress: @escaping @Sendable (VolumeProgress) -> Void
     ) async throws(SwarmError) {
         defer { shutdown(link.descriptor, Int32(SHUT_WR)) }
-        let to: String = try await Self.prepare(destination, for: bytes)
+        let to: String = try await Self.prepare(destination)
         var process: EngineProcess = EngineProcess(
-            path, Self.clientArguments(pass) + ["--blocking-io", "--rsh", Self.remoteShell, "source:./", to])
+            path, clientArguments(pass) + ["--blocking-io", "--rsh", Self.remoteShell, "source:./", to])
         process.input = .descriptor(link.descriptor)
         (process.confinements, process.stallLimit) = ([.writing(to)], link.stallLimit)
         try await run(process, RsyncReport(pass, directory: destination, isRemote: true, totalBytes: bytes), progress)
     }
 
-    /// Without `--inplace`, which would write through a hard link that the source no longer has. Without
-    /// `--one-file-system`, which would skip btrfs subvolumes: the confinement already hides mounts.
-    private static func clientArguments(_ pass: Pass) -> [String] {
+    /// Without `--one-file-system`, which would skip btrfs subvolumes: the confinement already hides mounts. Without
+    /// `--whole-file`, rsync 3.2 can leave old bytes in place of a file's last hole.
+    private func clientArguments(_ pass: Pass) -> [String] {
         ["-aHAXS", "--numeric-ids", "--delete", "--modify-window=-1", "--info=progress2", "--no-human-readable"]
-            + (pass == .final ? ["--checksum"] : [])
+            + (pass == .final ? ["--checksum"] : []) + (writesInPlace ? ["--inplace", "--whole-file"] : [])
     }
 
     private func run(
@@ -107,28 +109,18 @@ package struct Rsync: Sendable {
         progress(last.progress)
     }
 
-    /// Creates the destination, and checks the room for what an earlier attempt has not copied.
-    private static func prepare(_ destination: String, for bytes: Int64?) async throws(SwarmError) -> String {
+    /// Creates the destination.
+    static func prepare(_ destination: String) async throws(SwarmError) -> String {
         try await onOwnThread {
             Result { () throws(SwarmError) -> String in
-                var parent: String = destination.hasPrefix("/") ? "" : "."
-                for name in destination.split(separator: "/") {
-                    parent += "/" + name
-                    guard unsafe mkdir(parent, 0o700) == 0 || errno == EEXIST else {
-                        throw SwarmError(errno: errno, "cannot create \(parent)")
-                    }
-                }
-                let directory: String = try resolve(destination)
-                if let bytes, bytes > 0, let copied: Int64 = DiskSpace.used(by: directory, timeout: measuringTimeout) {
-                    try DiskSpace.require(bytes - copied, in: destination)
-                }
-                return directory
+                try ResticFiles.makeDirectory(destination)
+                return try resolve(destination)
             }
         }.get()
     }
 
     /// An absolute path, which rsync cannot take for an option or a host, with the slash that means its contents.
-    private static func resolve(_ directory: String) throws(SwarmError) -> String {
+    static func resolve(_ directory: String) throws(SwarmError) -> String {
         guard let path = unsafe realpath(directory.isEmpty ? "" : directory + "/", nil) else {
             throw SwarmError(errno: errno, "cannot open the directory \(directory)")
         }

@@ -53,7 +53,8 @@ struct RsyncReport: Sendable {
         if pass == .first, Self.partialStatuses.contains(outcome.status) { return }
         let cause: String = outcome.errors.isEmpty ? "status \(outcome.status)" : outcome.errors.joined(separator: "; ")
         guard isRemote, Self.connectionStatuses.contains(outcome.status) else {
-            throw SwarmError(.internal, failure, cause: cause)
+            let isLasting: Bool = Self.partialStatuses.contains(outcome.status)
+            throw SwarmError(isLasting ? .failedPrecondition : .internal, failure, cause: cause)
         }
         throw SwarmError(.unavailable, "rsync on node \(node) lost the connection to the other node", cause: cause)
     }

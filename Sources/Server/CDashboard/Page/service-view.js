@@ -8,6 +8,7 @@ import { followExplanation } from "./explanation.js";
 import { count, image } from "./format.js";
 import { missingPage, whenFound } from "./missing.js";
 import * as model from "./model.js";
+import { mountsCard } from "./mounts.js";
 import { Pager } from "./paging.js";
 import { followRevisions } from "./revisions.js";
 import { followRuns } from "./runs.js";
@@ -58,6 +59,7 @@ function show(view, { ID: id, Name: name }) {
     measured = report?.Canary;
     later();
   });
+  const mounts = mountsCard(view, later, id);
   view.setTitle(name);
   const refresh = view.live(() => {
     const service = store.services.get(id);
@@ -76,6 +78,7 @@ function show(view, { ID: id, Name: name }) {
       tasks(store.tasksOfService(id)),
       volumes.length > 0 && card({ title: "Volumes", name: "volumes", flush: true },
         volumeTable(volumePager.shown(volumes)), volumePager.footer(volumes)),
+      mounts(),
       h("div.columns.even", settings(service), revisions(service)),
     ];
   });

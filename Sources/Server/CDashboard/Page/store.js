@@ -84,6 +84,8 @@ import { setServerTime } from "./format.js";
  * @property {{Time: string, Target: string}} [LastBackup] The last good one.
  * @property {boolean} [BackupFailed] The last attempt failed.
  * @property {string} [BackupDue] When its schedule expects the next good backup.
+ * @property {string} [VerifiedAt] When a backup last passed its verification.
+ * @property {boolean} [VerificationFailed] The last attempt failed.
  */
 
 /** The server sends a heartbeat every 5 s. */

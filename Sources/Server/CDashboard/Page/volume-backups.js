@@ -5,12 +5,10 @@ import { inform } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { bytes, dateTime } from "./format.js";
 import { Pager } from "./paging.js";
-import { can } from "./session.js";
 
 /** @param {any} backup @returns {import("./dom.js").Child} */
-function result({ ID, Error: error, Warning, OtherSwarm }) {
-  // An error may quote the output of a backup command.
-  const notes = [can("logs") && error, Warning, OtherSwarm && "Made by another swarm"];
+function result({ ID, Error: error, Warning, OtherSwarm, Series, Pinned }) {
+  const notes = [error, Warning, Series, Pinned && "Pinned", OtherSwarm && "Made by another swarm"];
   return [ID ? status(Warning ? "warn" : "ok", "Saved") : status("bad", "Failed"),
     notes.map((text) => text && h("div.muted", text))];
 }

@@ -1,13 +1,15 @@
-// All volumes that the swarm tracks.
+// All volumes that the swarm tracks, and the verdicts of all mounts.
 import { card, emptyState, notice, pageHeader, searchField } from "./components.js";
 import { h } from "./dom.js";
 import { count } from "./format.js";
+import { mountsCard } from "./mounts.js";
 import { Pager } from "./paging.js";
 import { needsAttention, sortedVolumes, volumeTable } from "./volumes.js";
 
 /** @param {HTMLElement} _root @param {import("./router.js").ViewContext} view */
 export function mount(_root, view) {
   const pager = new Pager(100, () => refresh());
+  const mounts = mountsCard(view, () => refresh());
   const search = (/** @type {string} */ q) => {
     view.setQuery({ q });
     refresh();
@@ -31,5 +33,5 @@ export function mount(_root, view) {
     ];
   };
   const refresh = view.live(() =>
-    [pageHeader({ title: "Volumes", subtitle: "Where the data is, and when it was backed up" }), content()]);
+    [pageHeader({ title: "Volumes", subtitle: "Where the data is, and when it was backed up" }), content(), mounts()]);
 }

@@ -18,6 +18,7 @@ export function volumeState(volume) {
   if (volume.Lost) return { tone: volume.Awaited ? "bad" : "idle", label: losses[volume.Lost] };
   if (volume.MoveFailures) return { tone: "warn", label: "Move failed" };
   if (volume.BackupDue && volume.BackupFailed) return { tone: "warn", label: "Backup failed" };
+  if (volume.VerificationFailed) return { tone: "warn", label: "Verification failed" };
   if (now() - Date.parse(volume.BackupDue ?? "") > backupGraceMilliseconds) {
     return { tone: "warn", label: "Backup overdue" };
   }
@@ -49,10 +50,11 @@ function users({ Services = [] }) {
 }
 
 /** @param {Volume} volume @returns {import("./dom.js").Child} */
-function lastBackup({ LastBackup, BackupFailed }) {
+function lastBackup({ LastBackup, BackupFailed, VerifiedAt }) {
   return [
     LastBackup ? [timeAgo(LastBackup.Time), ` to ${LastBackup.Target}`] : h("span.muted", "Never"),
     BackupFailed && h("div.muted", "The last attempt failed"),
+    VerifiedAt && h("div.muted", "Verified ", timeAgo(VerifiedAt)),
   ];
 }
 

@@ -122,6 +122,8 @@ enum Summaries {
         object.add("LastBackup", volume.lastGoodBackup.map(backup))
         object.add("BackupFailed", ifTrue: health.failedBackup != nil)
         object.add("BackupDue", health.backupDue)
+        object.add("VerifiedAt", volume.lastVerification?.time)
+        object.add("VerificationFailed", ifTrue: volume.failedVerification != nil)
         return RawJSON(json: object.json)
     }
 

@@ -32,6 +32,7 @@ struct ServiceExplanation {
         // A service that is scaled to 0 still has its data.
         let slots: Set<Int> = Set(survey.slots.compactMap(\.tasks.last?.slot) + [1])
         findings += VolumeFindings(context: context).findings(of: service, slots: slots.sorted())
+        findings += VolumeFindings(context: context).mounts(of: service)
         return Explanation(
             kind: .service, id: service.id, name: service.spec.name, summary: runs?.summary ?? summary,
             findings: findings)

@@ -17,6 +17,25 @@ struct VolumeFindings {
         return activity(of: volumes) + [overview, separate(service, slots: slots)].compactMap(\.self)
     }
 
+    /// The verdicts of the service's mounts. Only a schedule that saves nothing is a problem.
+    func mounts(of service: Service) -> [ExplainFinding] {
+        let verdicts: [MountVerdict] = MountJudge(service, in: context.store).verdicts().filter { verdict in
+            context.store.volumes[verdict.source].map { context.audience.seesStack($0.stack) } ?? true
+        }
+        guard !verdicts.isEmpty else { return [] }
+        var all: ExplainFinding = context.finding(
+            .info, .volumes, "mounts", "the service has \(Wording.count(verdicts.count, "mount"))")
+        all.details = context.lines(verdicts) { "\($0.subject): \($0.text)" }
+        let shorter: [ShorterRetention] = ShorterRetention.all(of: service.spec, in: context.store)
+            .filter { context.audience.seesStack(context.store.volumes[$0.volume]?.stack) }
+        var risks: ExplainFinding =
+            verdicts.hasIdleSchedule
+            ? context.finding(.problem, .volumes, "backup-idle", "backup.schedule saves nothing")
+            : context.finding(.info, .volumes, "data-at-risk", "some of its data is at risk")
+        risks.details = context.lines(verdicts.flatMap(\.warnings) + shorter.map(\.text)) { $0 }
+        return risks.details.isEmpty ? [all] : [risks, all]
+    }
+
     func findings(of node: Node) -> [ExplainFinding] {
         let held: [VolumeText] = context.volumes(named: context.store.volumes.owned(by: node.id).map(\.name))
         let incoming: [String] = context.store.volumes.activeOperations.filter { $0.node == node.id }.flatMap(\.names)
@@ -52,7 +71,8 @@ struct VolumeFindings {
             }
             return finding
         }
-        return (operations + [failedMoves(of: volumes), failedBackups(of: volumes)]).compactMap(\.self)
+        return (operations + [failedMoves(of: volumes), failedBackups(of: volumes), failedVerifications(of: volumes)])
+            .compactMap(\.self)
     }
 
     private func failedMoves(of volumes: [VolumeText]) -> ExplainFinding? {
@@ -89,10 +109,23 @@ struct VolumeFindings {
         return finding
     }
 
+    private func failedVerifications(of volumes: [VolumeText]) -> ExplainFinding? {
+        let failed: [VolumeText] = volumes.filter { $0.volume.failedVerification != nil }
+        var finding: ExplainFinding? = finding(
+            failed.contains { $0.health.verificationDue != nil } ? .problem : .info, "volume-verification-failed",
+            "the last verification of \(Wording.count(failed.count, "volume")) failed", failed
+        ) { text in
+            text.volume.failedVerification.map { text.description(of: $0, showsOutput: context.audience.seesOutput) }
+                ?? ""
+        }
+        finding?.remedies = context.first(failed).map(\.verificationRemedy)
+        return finding
+    }
+
     private func separate(_ service: Service, slots: [Int]) -> ExplainFinding? {
         let names: [String] = context.store.volumes.mounts(of: service.id).flatMap { slots.map($0.name(inSlot:)) }
         let volumes: [VolumeText] = context.volumes(named: names).filter {
-            $0.volume.separateServices.contains(service.spec.name)
+            context.store.isSeparate(service, from: $0.volume)
         }
         var finding: ExplainFinding? = finding(
             .info, "volume-separate", "the service uses a separate copy of \(Wording.count(volumes.count, "volume"))",

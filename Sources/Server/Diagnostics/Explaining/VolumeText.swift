@@ -33,7 +33,8 @@ struct VolumeText {
     }
 
     var lastBackup: String {
-        volume.lastGoodBackup.map { "backed up to \($0.target) \(ago($0.startedAt))" } ?? "never backed up"
+        (volume.lastGoodBackup.map { "backed up to \($0.target) \(ago($0.startedAt))" } ?? "never backed up")
+            + (volume.lastVerification.map { ", verified \(ago($0.time))" } ?? "")
     }
 
     /// For lost data: wait, restore, or start empty.
@@ -64,6 +65,7 @@ struct VolumeText {
             case .move: "is moving from \(node) to \(worker)"
             case .backup: "is being backed up to \(operation.backup?.target ?? "its target")"
             case .restore: "is being restored on \(worker)"
+            case .verify: "is being verified on \(worker)"
             }
         let step: String =
             switch operation.phase {
@@ -84,6 +86,9 @@ struct VolumeText {
     var nextAttempt: String? {
         guard let failure = health.failingMove, !isSticky else { return nil }
         if operation?.action == .move { return "The next attempt has begun." }
+        if failure.rulesOut(failure.target) {
+            return "It has stopped the tasks for nothing, so it is not tried there again."
+        }
         guard failure.retryTime > now else { return "The next attempt begins once a node suits its services." }
         return "The next attempt is in \(Wording.duration(failure.retryTime - now))."
     }
@@ -94,6 +99,15 @@ struct VolumeText {
     func description(of failure: BackupResult, showsError: Bool) -> String {
         "the backup of volume \(volume.name) to \(failure.target) failed \(ago(failure.endedAt))"
             + (showsError ? ": \(failure.error ?? "")" : "")
+    }
+
+    func description(of failure: VerificationResult, showsOutput: Bool) -> String {
+        "the verification of snapshot \(failure.snapshot) of volume \(volume.name) failed \(ago(failure.time)): "
+            + (failure.error(withOutput: showsOutput) ?? "")
+    }
+
+    var verificationRemedy: String {
+        "Fix the cause, and run \(command("verify")). If the data is damaged, pin an older snapshot."
     }
 
     func remedy(for failure: BackupResult) -> String {

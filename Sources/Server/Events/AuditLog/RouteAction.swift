@@ -32,6 +32,7 @@ package struct RouteAction: Sendable, Equatable {
         "POST /swarmd/backup/upload": ("swarm", "backup"),
         "POST /swarmd/build": ("image", "build"),
         "POST /swarmd/edge": ("edge", "update"),
+        "POST /swarmd/volume-stacks/{name}/restore": ("volume", "restore"),
         "POST /swarmd/restore": ("swarm", "restore"),
     ]
 
@@ -42,6 +43,7 @@ package struct RouteAction: Sendable, Equatable {
     private static let harmless: Set<String> = [
         "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
         "POST /swarmd/admission/review", "POST /swarmd/image-review", "POST /swarmd/image-availability",
+        "POST /swarmd/mounts/review",
         // A sign-in that succeeds is recorded as the creation of its token.
         "POST /swarmd/sign-in/{name}/start", "POST /swarmd/sign-in/{name}/finish",
     ]
@@ -74,11 +76,12 @@ package struct RouteAction: Sendable, Equatable {
         if kind == "volume-setting", !isRead { (kind, verb) = ("swarm", "update") }
     }
 
-    /// Two routes do one of two things, depending on a parameter.
+    /// Some routes do one of two things, depending on a parameter.
     package mutating func refine(query: [(name: String, value: String)]) {
         func has(_ name: String) -> Bool { query.contains { $0.name == name && !$0.value.isEmpty } }
         if name == "image.pull", has("fromSrc") { verb = "import" }
         if name == "service.update", has("rollback") { verb = "rollback" }
+        if kind == "volume", verb == "confirm-retention" || verb == "restore", has("dry-run") { verb += "-preview" }
     }
 
     /// The object as the client named it. Only parameters that are listed here can reach a record.

@@ -6,7 +6,7 @@ package import SwarmNode
 /// Something that happened to a tracked volume. It becomes an event of the API and a line of the daemon's log.
 package struct VolumeEvent: Sendable, Equatable {
     static let actions: [String] = [
-        "move", "backup", "restore", "lost", "found", "failover", "start-empty", "separate",
+        "move", "backup", "restore", "verify", "lost", "found", "failover", "start-empty", "separate",
     ]
 
     private let action: String
@@ -100,11 +100,11 @@ package struct VolumeEvent: Sendable, Equatable {
             attributes[new.action == .move ? "to" : "node"] = nodeName(new.node)
             if new.action == .move { attributes["from"] = item.source.map(nodeName) }
             attributes["target"] = new.backup?.target ?? new.restore?.target
-            attributes["snapshot"] = new.restore?.snapshot ?? new.result?.snapshots[item.name]?.id
-            attributes["error"] = new.error
+            attributes["snapshot"] = new.result?.snapshots[item.name]?.id ?? new.restore?.snapshot
+            attributes["error"] = new.error(withOutput: false)
             return VolumeEvent(
                 action: new.action.rawValue, name: item.name, stack: new.stack ?? store.volumes[item.name]?.stack,
-                level: new.phase == .failed ? .warning : .info, message: "volume \(new.action.rawValue) \(state)",
+                level: new.phase == .failed ? .warning : .info, message: "volume \(new.action.noun) \(state)",
                 attributes: attributes)
         }
     }

@@ -26,7 +26,8 @@ struct NodeAPI: ControlPlane {
 
     // MARK: The swarm
 
-    @NodeLoop func snapshot() -> ObjectStore { node.driver.store }
+    /// A demoted manager still has the state of that time in memory.
+    @NodeLoop func snapshot() -> ObjectStore { node.driver.isManager ? node.driver.store : ObjectStore() }
     func read() async throws(SwarmError) -> ObjectStore { try await node.driver.read() }
     func join(_ joining: SwarmJoining) async throws(SwarmError) { try await node.lifecycle.join(joining) }
     func unlock(_ key: String) async throws(SwarmError) { try await node.lifecycle.unlock(key) }
@@ -57,7 +58,7 @@ struct NodeAPI: ControlPlane {
             }
             let response = try await write(request, as: principal)
             if let spec = request.deployedSpec {
-                for feature in node.features { warnings += await feature.warnings(about: spec) }
+                for feature in node.features { warnings += await feature.warnings(about: spec, self) }
             }
             if case .created(let id, let others) = response { return .created(id, warnings: others + warnings) }
             guard !warnings.isEmpty, case .updateService(let id, _, _, _) = request else { return response }

@@ -43,10 +43,14 @@ final class TaskRunner {
             let request = HostGateway.resolve(asked, to: context.facts.defaultAddress)
                 .inheriting(context.ports.network.hostResolver())
             let (claims, checkVolumes) = (claims(of: task), checkVolumes)
-            run(task, .createContainer, in: .create) { () throws(SwarmError) in
+            run(task, .createContainer, in: .create) { [driver, generation = driver.generation] () throws(SwarmError) in
                 if !claims.isEmpty { try await checkVolumes?(claims, false) }
                 try await runtime.create(request)
-                if let info = try? await runtime.inspect(request.id) { events.publish("create", info) }
+                guard let info = try? await runtime.inspect(request.id) else { return .created }
+                events.publish("create", info)
+                if !info.imageVolumes.isEmpty {
+                    await driver.step(.agent(.task(task, .imageVolumesFound(info.imageVolumes))), of: generation)
+                }
                 return .created
             }
         case .startContainer(let task, let id):

@@ -1,6 +1,7 @@
 import ContainerdRuntime
 import DockerAPI
 import EngineHTTP
+import HostSystem
 import LinuxNetwork
 import Logging
 import NameService
@@ -43,7 +44,7 @@ protocol DaemonFeature: Sendable {
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
         -> ControlResponse?
     /// What the client should know about a spec that has just been stored.
-    nonisolated func warnings(about spec: ServiceSpec) async -> [String]
+    nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String]
     /// Refuses or changes a standalone container, or the base image of a build.
     func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest
     /// Its part of `swarmctl doctor`.
@@ -76,7 +77,7 @@ extension DaemonFeature {
     func stop() async {}
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal { principal }
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async -> ControlResponse? { nil }
-    nonisolated func warnings(about spec: ServiceSpec) async -> [String] { [] }
+    nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] { [] }
     func admit(_ request: ContainerRequest, images: any ImageStore) async -> ContainerRequest { request }
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] { [] }
     func addMetrics(to page: inout MetricsPage) {}
@@ -106,6 +107,7 @@ struct DaemonHost: Sendable {
     let api: NodeAPI
     let kernel: KernelNetwork
     let runtime: ContainerdRuntimeService
+    let disk = DiskBudget()
     /// The names that DNS answered while no daemon ran.
     let inheritedNames: ServiceDirectory
     /// The dashboard's texts, by name.

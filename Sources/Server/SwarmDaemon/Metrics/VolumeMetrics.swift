@@ -32,6 +32,32 @@ enum VolumeMetrics {
                     "swarmd_volume_backup_due_timestamp_seconds", "When the schedule expects the next good backup.",
                     time.seconds, labels)
             }
+            addVerification(health, labels, to: &page)
+        }
+        for service in store.services.sorted where service.spec.options.backupSchedule != nil {
+            page.gauge(
+                "swarmd_service_backup_idle", "1 if the service's backup schedule saves none of its data.",
+                MountJudge(service, in: store).verdicts().hasIdleSchedule ? 1 : 0, ["service": service.spec.name])
+        }
+    }
+
+    private static func addVerification(_ health: VolumeHealth, _ labels: LabelSet, to page: inout MetricsPage) {
+        let volume: TrackedVolume = health.volume
+        if volume.lastVerification != nil || volume.failedVerification != nil {
+            page.gauge(
+                "swarmd_volume_verification_failing", "1 if the last verification of a backup failed.",
+                volume.failedVerification == nil ? 0 : 1, labels)
+        }
+        if let time = volume.lastVerification?.time {
+            page.gauge(
+                "swarmd_volume_verification_last_success_timestamp_seconds",
+                "When a backup last passed its verification.",
+                time.seconds, labels)
+        }
+        if let time = health.verificationDue {
+            page.gauge(
+                "swarmd_volume_verification_due_timestamp_seconds", "When the schedule expects the next verification.",
+                time.seconds, labels)
         }
     }
 }

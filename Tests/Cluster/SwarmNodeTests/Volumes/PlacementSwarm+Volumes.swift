@@ -20,6 +20,20 @@ extension PlacementSwarm {
     mutating func lose(_ node: ObjectID) throws { try changeNode(node) { $0.status.state = "down" } }
     mutating func revive(_ node: ObjectID) throws { try changeNode(node) { $0.status.state = "ready" } }
 
+    mutating func addTarget(_ name: String = "vault") throws {
+        try submit(
+            .resource(.create(try CustomResourceSpec(name: name, BackupTarget(address: "/b", password: "secret")))))
+    }
+
+    mutating func finishPhase(of operation: VolumeOperation, _ result: VolumeStepResult = VolumeStepResult()) throws {
+        var report = VolumeReport()
+        for volume in store.volumes.owned(by: operation.node) {
+            report.held[volume.name] = .init(volume.copy, stack: nil)
+        }
+        report.steps = [.init(operation: operation.id, phase: operation.phase, result: result)]
+        try submit(.report(node: operation.node, report))
+    }
+
     /// The node reports its copy of `data`, or that it has none.
     mutating func report(_ copy: VolumeCopy?, on node: ObjectID, _ change: (inout VolumeReport) -> Void = { _ in })
         throws

@@ -37,12 +37,56 @@ import Testing
         let (before, history) = (swarm.wanted("shipper"), try swarm.volume().history)
         try swarm.submit(.move(volume: "data", to: "n2"))
         let kept = swarm.wanted("shipper").filter { task in before.contains { $0.id == task.id } }
-        #expect(kept.map(\.nodeID) == ["n3"] && swarm.counts("shipper") == [1, 1, 1])
+        #expect(kept.map(\.nodeID) == ["n3"] && swarm.counts("shipper") == [0, 2, 1])
         #expect(try swarm.nodes("db") == ["n2"] && swarm.volume().history == history)
         try swarm.lose("n2")
         #expect(try swarm.task("db").volumeWait == .dataLost)
         try swarm.submit(.startEmpty(volume: "data", node: nil))
         #expect(try swarm.volume().history != history)
+    }
+
+    @Test(arguments: [(VolumeStepResult.Fault.lasting, 1), (.noRoom, 2), (.interrupted, 3)])
+    mutating func `a failure stops the task only as often as another attempt could help`(
+        fault: VolumeStepResult.Fault, stops: Int
+    ) throws {
+        var (failure, count) = (VolumeStepResult(error: "failed"), 0)
+        (failure.fault, swarm.stepResult) = (fault, nil)
+        try swarm.drain("n1")
+        while let move = swarm.store.volumes.activeOperations.first, count < 9 {
+            try swarm.finishPhase(of: move, move.phase == .finishing ? failure : VolumeStepResult())
+            if move.phase == .finishing { count += 1 }
+            swarm.advance(7200)
+        }
+        #expect(count == stops && swarm.counts("db") == [1, 0, 0])
+        finishWork()
+        try swarm.submit(.move(volume: "data", to: "n2"))
+        #expect(swarm.counts("db") == [0, 1, 0])
+    }
+
+    @Test mutating func `a task that stops for a move waits only briefly for its connections`() throws {
+        let task = try swarm.task("db")
+        swarm.ignoresStops = true
+        try swarm.drain("n1")
+        #expect(DrainSettings(task).timeout == .seconds(10))
+        #expect(swarm.store.tasks[task.id].map { DrainSettings($0).timeout } == .seconds(2))
+    }
+
+    @Test mutating func `replicas that share the data wait for it, and follow it`() throws {
+        try swarm.create("web", 2) { spec in
+            spec.mount("data")
+            spec.require("node.hostname==n1")
+        }
+        try swarm.update("web") { $0.taskTemplate.placement = nil }
+        swarm.advance(60)
+        swarm.stepResult = nil
+        try swarm.drain("n1")
+        swarm.advance(30)
+        #expect(swarm.counts("web").suffix(2) == [0, 0])
+        finishWork()
+        swarm.advance(30)
+        #expect(swarm.counts("db") == [0, 1, 0] && swarm.counts("web") == [0, 2, 0])
+        try swarm.lose("n2")
+        #expect(swarm.wanted("web").map(\.volumeWait) == [.dataLost, .dataLost])
     }
 
     @Test mutating func `scaling up and down does not give lost data up`() throws {
@@ -126,6 +170,10 @@ import Testing
         VolumeCommand.move(volume: "data", to: "n2"), .backup(volume: "data", target: nil, mode: nil, command: nil),
         .restore(volume: "data", from: .init(volume: "data", oldCopy: "1"), node: nil, stack: "shop"),
         .startEmpty(volume: "data", node: nil), .adopt(volume: "data", node: "n2", stack: "shop"),
+        .confirmRetention(volume: "data"),
+        .restoreAll([.init(.init(volume: "data", oldCopy: "1"), node: nil)], stack: "shop"),
+        .verify(
+            .init(volume: "data", target: "vault", snapshot: "1"), node: nil, command: nil, timeoutNanoseconds: nil),
         .track(volume: "more", node: "n2", stack: "shop"),
     ])
     mutating func `a command needs an operator of the volume's stack`(command: VolumeCommand) throws {

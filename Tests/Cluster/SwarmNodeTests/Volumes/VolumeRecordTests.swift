@@ -69,6 +69,19 @@ import Testing
         }
         #expect(response.contains("the swarm does not track") && swarm.counts("other") == [0, 1, 0])
         #expect(try swarm.volume().separateServices == ["other"] && swarm.volume().node == "n1")
+        for name in ["db", "other"] { try swarm.submit(.removeService(id: try swarm.service(name).id)) }
+        let again: String = try swarm.create("other", 1) { $0.mount("data") }
+        try swarm.update("other") { $0.require("node.hostname==n3") }
+        #expect(try !again.contains("volume") && swarm.volume().node == "n3" && swarm.counts("other") == [0, 0, 1])
+    }
+
+    @Test func `a task waits for the choice among several copies`() throws {
+        var swarm = PlacementSwarm(nodes: 3, onLoss: .wait)
+        try swarm.submit(.noteCandidates(volume: "data", nodes: ["n2", "n3"], stack: nil))
+        #expect(try swarm.create("db", 1) { $0.mount("data") }.contains("has data on n2, n3"))
+        #expect(swarm.nodes("db") == ["-"])
+        try swarm.submit(.adopt(volume: "data", node: "n3", stack: nil))
+        #expect(swarm.counts("db") == [0, 0, 1])
     }
 
     @Test func `a service that is scaled up and down keeps the task with the data`() throws {

@@ -176,6 +176,7 @@ import Testing
         write { $0.put(VolumeSurvey(awaitedNodes: ["id-node2"])) }
         try wait(.temporary)
         #expect(try swarm.finding("awaits-volume").details.first?.hasSuffix("yet: node2.") == true)
+        try wait(.arriving)
         try changeVolume { $0.separateServices = ["web"] }
         let reasons: [String] = try swarm.explain().reasons
         #expect(reasons.contains("volume-separate") && !reasons.contains("volumes"))

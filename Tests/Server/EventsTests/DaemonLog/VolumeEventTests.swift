@@ -103,7 +103,7 @@ import Testing
         var author: ChangeAuthor = ChangeAuthor(.daemon, nodeID: "n1", hostname: "node1", epoch: 1)
         (author.action, author.volume) = ("volume.backup", "Data")
         var backup: VolumeOperation = operation(.backup, of: ["other", "Data"])
-        backup.backup = VolumeBackupSettings(target: "s3", options: ServiceSpec(name: "db").options, service: nil)
+        backup.backup = VolumeBackupSettings(target: "s3", service: nil, isScheduled: false)
         backup.backup?.command = "dump -phunter2"
         write(by: try PackedValue(author)) { $0.put(backup) }
         var (tracker, describer): (CommitTracker, ChangeDescriber) = (CommitTracker(), ChangeDescriber())

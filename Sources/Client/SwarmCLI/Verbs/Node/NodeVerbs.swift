@@ -98,6 +98,9 @@ enum NodeVerbs {
         let node = try await invocation.client.node(invocation.arguments[0])
         let spec = try NodeChange.apply(invocation.flags, to: node.spec)
         let timeout = try NodeDrainWait.timeout(invocation.flags, for: spec)
+        if spec.availability == "drain", node.spec.availability != "drain" {
+            VolumeDataVerbs.warn(await invocation.client.dataRisks(ofNode: node.id, isRemoval: false), invocation)
+        }
         try await invocation.client.editNode(node) { spec throws(SwarmError) in
             spec = try NodeChange.apply(invocation.flags, to: spec)
         }
@@ -111,7 +114,9 @@ enum NodeVerbs {
         flags: [Flag("force", short: "f", .bool, "Force remove a node from the swarm")]
     ) { invocation in
         try await forEachArgument(invocation) { argument in
+            let risks = await invocation.client.dataRisks(ofNode: argument, isRemoval: true)
             try await invocation.client.removeNode(argument, force: invocation.isOn("force"))
+            VolumeDataVerbs.warn(risks, invocation)
             return argument
         }
     }.aliased("remove")

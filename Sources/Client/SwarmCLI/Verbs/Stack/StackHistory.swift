@@ -90,7 +90,7 @@ extension StackVerbs {
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         try await StackPreflight.run(intent, invocation)
         try await RollbackImages.check(intent, revision: wanted, invocation)
-        guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
+        guard !invocation.isOn("dry-run") else { return try await intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
         try await deployment.run()
     }

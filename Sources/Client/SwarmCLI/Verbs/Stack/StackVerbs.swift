@@ -44,7 +44,7 @@ enum StackVerbs {
         ]
     ) { invocation in
         let intent = try await StackIntent.deploying(invocation)
-        guard !invocation.isOn("dry-run") else { return try intent.show(invocation) }
+        guard !invocation.isOn("dry-run") else { return try await intent.show(invocation) }
         var deployment = try StackDeployment(intent, invocation)
         try await deployment.run()
     }.aliased("up")

@@ -7,7 +7,7 @@ import SwarmModel
 enum BackupTargetVerbs {
     private static let path: String = "/swarmd/backup-targets"
 
-    static let command = Command("target", "Manage the targets of backups", children: [add, list, remove])
+    static let command = Command("target", "Manage the targets of backups", children: [add, list, remove, show])
 
     private static let add = Command(
         "add", "Add a target, and create its restic repository if there is none", usage: "[OPTIONS] NAME ADDRESS",
@@ -56,6 +56,31 @@ enum BackupTargetVerbs {
         let listing = Listing(columns: columns, shown: columns.map(\.key), quietKey: "Name", rows: rows)
         invocation.console.write(try listing.render(format: invocation.flag("format"), quiet: invocation.isOn("quiet")))
     }.aliased("list")
+
+    private static let show = Command(
+        "show", "List what a target holds, of this swarm and of others", usage: "[OPTIONS] NAME",
+        arguments: .exactly(1),
+        flags: [ListFlags.format]
+    ) { invocation in
+        let columns: [Column] = [
+            Column("Swarm", "SWARM"), Column("Stack", "STACK"), Column("Volume", "VOLUME"),
+            Column("Snapshots", "SNAPSHOTS"),
+            Column("Oldest", "OLDEST"), Column("Latest", "LATEST"), Column("Mode", "MODE"), Column("Size", "SIZE"),
+        ]
+        let contents: [BackupTargetContent] = try await invocation.client.backupTargetContents(invocation.arguments[0])
+        let rows: [[String: JSONValue]] = contents.map { content in
+            let cells: [String: String] = [
+                "Swarm": content.swarm + (content.isThisSwarm ? " *" : ""), "Stack": content.stack ?? "",
+                "Volume": content.volume ?? "(swarm state)", "Snapshots": String(content.count),
+                "Oldest": content.oldest.inWholeSeconds.description,
+                "Latest": content.latest.time.inWholeSeconds.description,
+                "Mode": content.latest.mode, "Size": content.latest.bytes.map(Size.human) ?? "",
+            ]
+            return cells.mapValues { .string($0.printable) }
+        }
+        let listing = Listing(columns: columns, shown: columns.map(\.key), quietKey: "Volume", rows: rows)
+        invocation.console.write(try listing.render(format: invocation.flag("format"), quiet: false))
+    }
 
     private static let remove = Command(
         "rm", "Remove one or more targets; their repositories stay", usage: "[OPTIONS] NAME [NAME...]",

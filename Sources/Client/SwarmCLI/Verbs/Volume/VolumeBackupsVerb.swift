@@ -1,6 +1,7 @@
 import APITypes
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// `swarmctl volume backups`.
 enum VolumeBackupsVerb {
@@ -25,15 +26,20 @@ enum VolumeBackupsVerb {
     static func listing(_ list: VolumeBackupList, withFailures: Bool) -> Listing {
         let columns: [Column] = [
             Column("ID", "SNAPSHOT"), Column("Time", "TIME"), Column("Target", "TARGET"), Column("Mode", "MODE"),
-            Column("Size", "SIZE"), Column("Status", "STATUS"),
+            Column("Size", "SIZE"), Column("Status", "STATUS"), Column("Series", "SERIES"),
         ]
         let rows: [[String: JSONValue]] = list.backups.filter { withFailures || $0.id != nil }.map { entry in
             let notes: [String?] = [
                 entry.error.map { "failed: " + $0 } ?? "ok", entry.otherSwarm.map { "from swarm " + $0 }, entry.warning,
             ]
+            let series: [String?] = [
+                entry.id == nil ? nil : entry.series ?? "earlier release", entry.isPinned == true ? "pinned" : nil,
+                entry.removedBy.map { "backup.keep=\($0) would remove it" },
+            ]
             let cells: [String: String] = [
                 "ID": String(entry.id?.prefix(8) ?? ""), "Target": list.target, "Mode": entry.mode,
-                "Time": (entry.time + .nanoseconds(-entry.time.fraction)).description,
+                "Time": entry.time.inWholeSeconds.description,
+                "Series": series.compactMap(\.self).joined(separator: "; "),
                 "Size": entry.bytes.map(Size.human) ?? "", "Status": notes.compactMap(\.self).joined(separator: "; "),
             ]
             return cells.mapValues { .string($0.printable) }

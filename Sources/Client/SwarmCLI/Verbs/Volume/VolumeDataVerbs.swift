@@ -5,19 +5,19 @@ import SwarmModel
 
 /// The verbs of `swarmctl volume` that concern a volume's data in the whole swarm.
 enum VolumeDataVerbs {
-    static let commands: [Command] = [adopt, backup, cancel, discard, move, restore, startEmpty, status].map {
-        $0.offering(.swarmVolume)
-    }
+    static let commands: [Command] =
+        ([adopt, backup, cancel, discard, move, VolumeRestoreVerb.command, startEmpty, status] + SnapshotVerbs.commands)
+        .map { $0.offering(.swarmVolume) }
 
     /// For `swarm init` and `swarm update`.
     static let lossFlag: Flag = Flag(
         "volume-on-loss", choice(among: VolumeLossPolicy.allCases.map(\.rawValue)),
         "What a task does if the node with its volume is lost (\"wait\", \"start-empty\")")
 
-    private static let usage: String = "[OPTIONS] VOLUME"
-    private static let forceFlag: Flag = Flag("force", short: "f", .bool, "Do not prompt for confirmation")
-    private static let targetFlag: Flag = Flag("target", .string, "Backup target (default: that of its service)")
-    private static let waitFlags: [Flag] = [
+    static let usage: String = "[OPTIONS] VOLUME"
+    static let forceFlag: Flag = Flag("force", short: "f", .bool, "Do not prompt for confirmation")
+    static let targetFlag: Flag = Flag("target", .string, "Backup target (default: that of its service)")
+    static let waitFlags: [Flag] = [
         Flag("detach", short: "d", .bool, "Print the operation's ID instead of waiting for its result"),
         Flag("quiet", short: "q", .bool, "Suppress progress output"),
     ]
@@ -35,7 +35,9 @@ enum VolumeDataVerbs {
             for volume in list.volumes { invocation.console.write(text.details(of: volume)) }
         }
         let silent: [String] = list.silentNodes.map { "node \($0) did not respond: its sizes and copies are not shown" }
-        warn(list.warnings + silent, invocation)
+        let mounts: [MountVerdict] = list.volumes.flatMap { $0.mounts ?? [] }
+        let risks: [String] = mounts.flatMap(\.warnings) + list.volumes.flatMap { $0.notes ?? [] }
+        warn(list.warnings + silent + (format == nil && !isQuiet ? risks : []), invocation)
     }
 
     private static let move: Command = Command(
@@ -53,32 +55,14 @@ enum VolumeDataVerbs {
                 "mode", choice(among: BackupMode.allCases.map(\.rawValue)),
                 "How the backup becomes consistent (\"pause\", \"stop\", \"command\")"),
             Flag("command", .string, "Command to run in the task, whose output is the backup"),
+            Flag("no-staging", .bool, "Need no room for a copy, but pause or stop the tasks while restic reads"),
         ] + waitFlags
     ) { invocation in
         var body = VolumeRequest()
         (body.target, body.mode) = (invocation.flag("target"), invocation.flag("mode"))
         body.command = invocation.flag("command")
+        if invocation.isOn("no-staging") { body.staging = "false" }
         try await start("backup", body, invocation)
-    }
-
-    private static let restore: Command = Command(
-        "restore", "Restore a volume from a backup or an old copy", usage: usage, arguments: .exactly(1),
-        flags: [
-            targetFlag, Flag("snapshot", .string, "ID of the snapshot (default: the latest)"),
-            Flag("copy", .string, "ID of an old copy to restore instead of a snapshot"),
-            nodeFlag("Node to restore it on (default: its own, or one that suits its services)"),
-            Flag("as", .string, "Restore to a new volume of this name"), forceFlag,
-        ] + waitFlags
-    ) { invocation in
-        var body = VolumeRequest(node: invocation.flag("node"))
-        (body.target, body.snapshot) = (invocation.flag("target"), invocation.flag("snapshot"))
-        (body.copy, body.newName) = (invocation.flag("copy"), invocation.flag("as"))
-        if body.newName == nil {
-            try confirm(invocation) {
-                "stop the tasks of volume \($0) and replace its data. The present data is kept as an old copy"
-            }
-        }
-        try await start("restore", body, invocation)
     }
 
     private static let startEmpty: Command = Command(
@@ -100,7 +84,7 @@ enum VolumeDataVerbs {
     }
 
     private static let cancel: Command = Command(
-        "cancel", "End a volume's move, backup or restore", usage: "VOLUME", arguments: .exactly(1)
+        "cancel", "End a volume's move, backup, restore or verification", usage: "VOLUME", arguments: .exactly(1)
     ) { invocation in
         try await change("cancel", VolumeRequest(), invocation)
     }
@@ -123,12 +107,12 @@ enum VolumeDataVerbs {
         return true
     }
 
-    private static func change(_ action: String, _ body: VolumeRequest, _ invocation: Invocation) async throws {
+    static func change(_ action: String, _ body: VolumeRequest, _ invocation: Invocation) async throws {
         warn(try await invocation.client.changeVolume(invocation.arguments[0], action, body).warnings, invocation)
         invocation.console.print(invocation.arguments[0])
     }
 
-    private static func start(_ action: String, _ body: VolumeRequest, _ invocation: Invocation) async throws {
+    static func start(_ action: String, _ body: VolumeRequest, _ invocation: Invocation) async throws {
         let response: VolumeResponse = try await invocation.client.changeVolume(invocation.arguments[0], action, body)
         warn(response.warnings, invocation)
         // The leader starts nothing if the volume is where it should be.
@@ -138,24 +122,29 @@ enum VolumeDataVerbs {
             let time: String = response.snapshotTime.map { " from \($0)" } ?? ""
             invocation.console.print("Using snapshot \(snapshot.printable)\(time)")
         }
-        try await VolumeOperationWait.run(id, volume: body.newName ?? invocation.arguments[0], invocation)
+        try await VolumeOperationWait.run([id], volume: body.newName ?? invocation.arguments[0], invocation)
     }
 
-    private static func warn(_ warnings: [String], _ invocation: Invocation) {
+    static func warn(_ warnings: [String], _ invocation: Invocation) {
         for warning in warnings { invocation.console.complain("Warning: \(warning.printable)") }
     }
 
-    /// Scripts are not asked. `effect` gets the volume's name.
-    private static func confirm(_ invocation: Invocation, _ effect: (String) -> String) throws(CommandFailure) {
+    /// Scripts are not asked.
+    static func asks(_ invocation: Invocation) -> Bool {
+        invocation.console.isInputTerminal && invocation.console.isTerminal && !invocation.isOn("force")
+    }
+
+    /// `effect` gets the volume's name.
+    static func confirm(_ invocation: Invocation, _ effect: (String) -> String) throws(CommandFailure) {
+        guard asks(invocation) else { return }
         let console: Console = invocation.console
-        guard console.isInputTerminal, console.isTerminal, !invocation.isOn("force") else { return }
-        let warning: String = "WARNING! This will \(effect(invocation.arguments[0]).printable)."
+        let warning: String = "WARNING! This will \(effect(invocation.arguments.first ?? "").printable)."
         guard Confirmation.ask(warning + "\nAre you sure you want to continue?", console) else {
             throw CommandFailure("cancelled: nothing was changed")
         }
     }
 
-    private static func required(_ flag: String, _ invocation: Invocation) throws(CommandFailure) -> String {
+    static func required(_ flag: String, _ invocation: Invocation) throws(CommandFailure) -> String {
         guard let value = invocation.flag(flag), !value.isEmpty else {
             throw CommandFailure(
                 "\(invocation.path) needs --\(flag)\n\nRun '\(invocation.path) --help' for more information",
@@ -164,7 +153,7 @@ enum VolumeDataVerbs {
         return value
     }
 
-    private static func nodeFlag(_ usage: String) -> Flag { Flag("node", .string, usage).offering(.names(.node)) }
+    static func nodeFlag(_ usage: String) -> Flag { Flag("node", .string, usage).offering(.names(.node)) }
 
     private static func choice(among words: [String]) -> FlagKind {
         FlagKind("string") { text throws(SwarmError) in

@@ -7,6 +7,8 @@ import SwarmModel
 struct VolumeOperationProgress: Sendable {
     /// How long the interrupted services may take to run again.
     static let restartLimit: Duration = .seconds(300)
+    /// A program that cannot use its restored data runs for a moment, and so has to be seen running for this long.
+    private static let steadyTime: Duration = .seconds(3)
 
     enum Outcome: Equatable {
         case waiting, done
@@ -17,6 +19,7 @@ struct VolumeOperationProgress: Sendable {
 
     private var outage: Outage = Outage()
     private var completedAt: Instant?
+    private var running: (since: Instant, failures: Int)?
 
     mutating func observe(_ operation: VolumeOperationStatus, at now: Instant) -> Outcome {
         outage = Outage()
@@ -30,7 +33,16 @@ struct VolumeOperationProgress: Sendable {
         let needsUser: Bool = stopped.contains {
             $0.reason ?? $0.error.flatMap(StatusText.reason(ofError:)) == .volumeLost
         }
-        let limit: Duration = needsUser ? .seconds(3) : Self.restartLimit
+        var limit: Duration = needsUser ? .seconds(3) : Self.restartLimit
+        if operation.action == .restore, !operation.interrupted.isEmpty {
+            let failures: Int = operation.interrupted.reduce(0) { $0 + ($1.failures ?? 0) }
+            if !stopped.isEmpty || running?.failures != failures { running = stopped.isEmpty ? (now, failures) : nil }
+            if let running, now - running.since < Self.steadyTime, now - since < limit { return .waiting }
+            let worst: Int = stopped.compactMap(\.failures).max() ?? 0
+            // A service may fail until another one has started.
+            let areAllFailing: Bool = stopped.allSatisfy { $0.failures ?? 0 > 0 }
+            if areAllFailing { limit = min(limit, worst >= WaitJudge.minimumFailures ? .zero : WaitJudge.timeout) }
+        }
         return stopped.isEmpty ? .done : now - since >= limit ? .notRunning(stopped) : .waiting
     }
 
@@ -40,11 +52,11 @@ struct VolumeOperationProgress: Sendable {
     }
 }
 
-/// Follows a move, a backup or a restore until it has ended and its services run again.
+/// Follows an operation, or a batch of restores, until it has ended and its services run again.
 enum VolumeOperationWait {
     private static let pollInterval: Duration = .milliseconds(200)
 
-    static func run(_ id: ObjectID, volume: String, _ invocation: Invocation) async throws {
+    static func run(_ ids: [ObjectID], volume: String, _ invocation: Invocation) async throws {
         let (client, console): (EngineClient, Console) = (invocation.client, invocation.console)
         let hint: String = "Check with `swarmctl volume status \(volume)`."
         var progress = VolumeOperationProgress()
@@ -53,17 +65,26 @@ enum VolumeOperationWait {
         defer { Interrupt.ignore() }
         while !Interrupt.happened {
             do {
-                let operation: VolumeOperationStatus = try await client.volumeOperation(id)
+                var all: [VolumeOperationStatus] = []
+                for id in ids { all.append(try await client.volumeOperation(id)) }
+                guard
+                    var operation = all.first(where: { $0.phase == .failed }) ?? all.first(where: \.isActive)
+                        ?? all.first
+                else { return }
+                var seen: Set<String> = []
+                operation.interrupted = all.flatMap(\.interrupted).filter { seen.insert($0.name).inserted }
                 if !invocation.isOn("quiet"), operation.phase != .failed {
-                    console.write(display.show([operation.progressLine(showsBytes: console.isTerminal)]))
+                    console.write(display.show(all.map { $0.progressLine(showsBytes: console.isTerminal) }))
                     console.flush()
                 }
                 switch progress.observe(operation, at: StackClock.now) {
                 case .waiting: break
                 case .failed(let message): throw CommandFailure(message)
-                case .done: return printResult(of: operation, invocation)
+                case .done:
+                    for each in all { printResult(of: each, invocation) }
+                    return
                 case .notRunning(let users):
-                    printResult(of: operation, invocation)
+                    for each in all { printResult(of: each, invocation) }
                     let lines: [String] = users.map { user in
                         "\(user.name) does not run yet" + (user.error.map { ": \($0.printable)" } ?? "")
                     }
@@ -89,6 +110,8 @@ enum VolumeOperationWait {
             for line in operation.resultLines { invocation.console.print(line.printable) }
             return
         }
-        if let snapshot = operation.snapshots[invocation.arguments[0]] { invocation.console.print(snapshot.printable) }
+        if let snapshot = operation.snapshots[invocation.arguments.first ?? ""] {
+            invocation.console.print(snapshot.printable)
+        }
     }
 }

@@ -87,7 +87,7 @@ final class SwarmBackupUploads {
                 error = nil
                 context.logger.info(
                     "scheduled backup sent", metadata: ["target": "\(name)", "snapshot": "\(upload.snapshot)"])
-                await forget(Self.tags + ownTags, at: name, of: cluster.id, sparing: upload.snapshot)
+                await forget(ownTags, at: name, of: cluster.id, sparing: upload.snapshot)
             } catch {
                 guard !Task.isCancelled else { return }
                 current?.schedule.failed(at: context.clock.timestamp())
@@ -102,7 +102,8 @@ final class SwarmBackupUploads {
     private func forget(_ tags: [String], at name: String, of swarm: ObjectID, sparing snapshot: String) async {
         guard let keep = BackupRetention(String(settings.keep)) else { return }
         do throws(SwarmError) {
-            try await repository(name).forget([tags], of: swarm, keeping: keep, sparing: [snapshot])
+            let rule = RetentionRule(subject: Self.tags, series: tags, host: swarm, keep: keep)
+            try await SnapshotKeeper(repository(name)).apply([rule], sparing: [snapshot])
         } catch { context.logger.warning("cannot remove old scheduled backups", metadata: ["error": "\(error)"]) }
     }
 

@@ -65,7 +65,7 @@ struct EdgeFeature: DaemonFeature {
         throw SwarmError(.permissionDenied, "\(principal) cannot change the edge's service: that needs an admin")
     }
 
-    @concurrent nonisolated func warnings(about spec: ServiceSpec) async -> [String] {
+    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
         let labels: [[String: String]?] = [spec.labels, spec.taskTemplate.containerSpec?.labels]
         guard labels.contains(where: { $0?.keys.contains(where: RouteLabels.isTraefik) == true }) else { return [] }
         var review: RouteReview = RouteReview(await driver.store)

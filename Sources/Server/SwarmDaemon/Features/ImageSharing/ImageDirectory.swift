@@ -99,6 +99,10 @@ final class ImageDirectory {
             guard task.desiredState < .shutdown, task.status.state <= .running else { return }
             if let image = task.spec.containerSpec?.image { images.insert(image) }
         }
+        for operation in store.volumes.activeVerifications where operation.node == node {
+            let service: Service? = store.services[operation.verification?.service ?? ""]
+            if let image = service?.spec.taskTemplate.containerSpec?.image { images.insert(image) }
+        }
         return store.nodes.contains(node) && images.contains { ImageKey($0) == key }
     }
 

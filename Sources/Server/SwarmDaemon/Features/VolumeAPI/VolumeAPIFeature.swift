@@ -10,7 +10,14 @@ struct VolumeAPIFeature: DaemonFeature {
 
     init(_ node: NodeParts) { self.node = node }
 
-    func addRoutes(to router: inout Router, _ api: NodeAPI) { VolumeAPIRoutes.add(to: &router, api) }
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
+        VolumeAPIRoutes.add(to: &router, api)
+        MountRoutes(api: api).add(to: &router)
+    }
+
+    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
+        await MountRoutes(api: api).warnings(about: spec)
+    }
 
     /// Records where a volume's data is before the first task could start without it. It never fails the request.
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal {

@@ -24,13 +24,31 @@ enum VolumeAPIRoutes {
         }
         func on(_ verb: String, fields: [String], _ action: @escaping Action) {
             router.on(.POST, "/swarmd/volumes/{name}/\(verb)", access: .operator, stacks: .filtered) { request in
+                guard !isDryRun(request) else { throw SwarmError(.invalidArgument, "\(verb) has no dry run") }
                 let body: VolumeRequest = try await body(of: request, fields: fields)
                 return try .report(await action(actions(request, api), body))
             }
         }
         on("move", fields: ["Node"]) { try await $0.move($1) }
-        on("backup", fields: ["Target", "Mode", "Command"]) { try await $0.backup($1) }
-        on("restore", fields: ["Target", "Snapshot", "Copy", "Node", "As"]) { try await $0.restore($1) }
+        on("backup", fields: ["Target", "Mode", "Command", "Staging"]) { try await $0.backup($1) }
+        on("restore", fields: ["Target", "Snapshot", "Copy", "Node", "As", "Swarm"]) { try await $0.restore($1) }
+        on("verify", fields: ["Target", "Snapshot", "Swarm", "Node", "Command", "Timeout"]) {
+            try await SnapshotActions($0).verify($1)
+        }
+        on("pin", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).pin($1) }
+        on("unpin", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).unpin($1) }
+        on("forget", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).forget($1) }
+        router.on(.POST, "/swarmd/volumes/{name}/confirm-retention", access: .operator, stacks: .filtered) { request in
+            _ = try await body(of: request, fields: []) as VolumeRequest
+            return try .report(
+                await SnapshotActions(actions(request, api)).confirmRetention(isDryRun: isDryRun(request)))
+        }
+        router.on(.POST, "/swarmd/volume-stacks/{name}/restore", access: .operator, stacks: .filtered) { request in
+            let body: VolumeRequest = try await body(of: request, fields: ["Target", "Swarm", "Node", "At"])
+            let restore = StackRestore(
+                api: api, scope: VolumeScope(request.principal, try await api.read()), stack: request.capture("name"))
+            return try .report(await restore.run(body, isDryRun: isDryRun(request)))
+        }
         on("start-empty", fields: ["Node"]) { try await $0.startEmpty($1) }
         on("adopt", fields: ["Node"]) { try await $0.adopt($1) }
         on("cancel", fields: []) { try await $0.cancel($1) }
@@ -58,6 +76,8 @@ enum VolumeAPIRoutes {
         }
     }
 
+    private static func isDryRun(_ request: Request) -> Bool { request.value("dry-run") != nil }
+
     /// Nodes make paths from it.
     static func check(name: String) throws(SwarmError) {
         guard !TrackedVolume.isValidName(name) else { return }
@@ -67,19 +87,20 @@ enum VolumeAPIRoutes {
                 + "_, . and -, and begin with a letter or a digit")
     }
 
-    /// With `quick`, only the nodes that work on an operation are asked, and nothing is measured.
+    /// With `quick`, only the nodes that work on an operation are asked, and nothing is measured or judged.
     private static func list(_ request: Request, _ api: NodeAPI) async throws(SwarmError) -> VolumeStatusList {
         let name: String? = request.value("name")
         if let name { try check(name: name) }
         let scope = VolumeScope(request.principal, try await api.read())
         var answers = NodeInventories()
-        if ["1", "true"].contains(request.value("quick")) {
+        let isQuick: Bool = ["1", "true"].contains(request.value("quick"))
+        if isQuick {
             answers = await progress(of: scope.store.volumes.activeOperations, scope, api)
         } else if scope.store.tracksVolumes {
             answers = await NodeInventories.ask(
                 scope.liveNodes, for: name.map { [$0] }, measures: true, api.node.nodeCalls)
         }
-        let list: VolumeStatusList = VolumeStatusJoin(scope, answers).list(name: name)
+        let list: VolumeStatusList = VolumeStatusJoin(scope, answers).list(name: name, withMounts: !isQuick)
         guard let name, list.volumes.isEmpty else { return list }
         var error: SwarmError = VolumeScope.notFound(name)
         if !answers.silent.isEmpty { error.message += ", but \(scope.describe(answers.silent)) did not respond" }

@@ -3,6 +3,7 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import VolumeEngines
 
 /// Carries out one user's request about one volume: asks the nodes what the decision needs, then the leader.
 struct VolumeActions: Sendable {
@@ -24,26 +25,32 @@ struct VolumeActions: Sendable {
         if let text = body.mode, mode == nil {
             throw SwarmError(.invalidArgument, "invalid mode \(text.debugDescription): use pause, stop or command")
         }
+        let usesStaging: Bool? = body.staging.flatMap { Bool($0) }
+        guard body.staging == nil || usesStaging != nil else {
+            throw SwarmError(.invalidArgument, "Staging is true or false")
+        }
         try await trackIfNeeded()
-        return try await submit(.backup(volume: name, target: body.target, mode: mode, command: body.command))
+        return try await submit(
+            .backup(volume: name, target: body.target, mode: mode, command: body.command, usesStaging: usesStaging))
     }
 
     func restore(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
-        guard body.copy == nil || body.snapshot == nil && body.target == nil else {
-            throw SwarmError(.invalidArgument, "an old copy is on a node: use --copy without --snapshot and --target")
+        guard body.copy == nil || body.snapshot == nil && body.target == nil && body.swarm == nil else {
+            throw SwarmError(
+                .invalidArgument, "an old copy is on a node: use --copy without --snapshot, --swarm and --target")
         }
         if let newName = body.newName { try VolumeAPIRoutes.check(name: newName) }
         let node: ObjectID? = try body.node.map(scope.node)
         _ = try scope.record(name)
-        var time: Timestamp?
+        var (time, warnings): (Timestamp?, [String]) = (nil, [])
         let saved: VolumeScope.SavedData
         if let id = body.copy {
             saved = try scope.oldCopy(id, of: name, given: await ask(scope.liveNodes))
         } else {
-            let found: SnapshotFinder.Found = try await SnapshotFinder(api).find(
-                volume: name, target: body.target, snapshot: body.snapshot, in: scope.store)
-            let source = VolumeOperation.Restore(volume: name, target: found.target, snapshot: found.id)
-            (saved, time) = (.init(source: source, stack: found.stack, isDump: found.isDump), found.time)
+            let found: SnapshotFinder.Found = try await SnapshotFinder(api).find(name, body, scope)
+            let source = VolumeOperation.Restore(volume: name, target: found.target, snapshot: found.snapshot.id)
+            saved = .init(source: source, stack: found.snapshot.stack, isDump: found.snapshot.isDump)
+            (time, warnings) = (found.snapshot.time, found.warnings)
         }
         // Reading the repository takes a while, in which the destination may have got a record.
         let current = VolumeScope(scope.principal, try await api.read())
@@ -52,6 +59,7 @@ struct VolumeActions: Sendable {
         var response: VolumeResponse = try await submit(
             current.restore(saved, as: body.newName, on: node, given: answers))
         (response.snapshot, response.snapshotTime) = (saved.source.snapshot, time)
+        response.warnings += warnings
         if saved.isDump {
             response.warnings.append("the snapshot holds a command's output: load it with the database's own client")
         }
@@ -76,10 +84,14 @@ struct VolumeActions: Sendable {
     }
 
     func cancel(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
-        guard let operation = scope.store.volumes.activeOperation(on: name), scope.names(in: operation).contains(name)
+        let open: [VolumeOperation] = [
+            scope.store.volumes.activeOperation(on: name), scope.store.volumes.activeVerification(of: name),
+        ]
+        .compactMap(\.self)
+        guard let operation = open.first(where: \.isRequested) ?? open.first, scope.names(in: operation).contains(name)
         else {
             guard try scope.record(name) != nil else { throw VolumeScope.notFound(name) }
-            throw SwarmError(.conflict, "volume \(name) has no move, backup or restore in progress")
+            throw SwarmError(.conflict, "volume \(name) has no move, backup, restore or verification in progress")
         }
         var response: VolumeResponse = try await submit(.cancel(operation: operation.id))
         response.operationID = operation.id
@@ -127,7 +139,7 @@ struct VolumeActions: Sendable {
         await NodeInventories.ask(nodes, for: [name], api.node.nodeCalls)
     }
 
-    private func submit(_ command: VolumeCommand) async throws(SwarmError) -> VolumeResponse {
+    func submit(_ command: VolumeCommand) async throws(SwarmError) -> VolumeResponse {
         var response = VolumeResponse()
         if case .created(let id, let warnings) = try await api.submit(command.request(), as: scope.principal) {
             (response.operationID, response.warnings) = (id.isEmpty ? nil : id, warnings)

@@ -49,17 +49,22 @@ struct VolumeDiscovery: Sendable {
         (spec, self.principal, self.store) = (service.spec, principal, store)
     }
 
-    /// One for each volume whose data is on exactly one node that the service may use.
+    /// Tracks each volume whose data is on exactly one node that the service may use. Other finds are noted, unless the
+    /// name is in use already: a service that runs must not begin to wait.
     func commands(given answers: NodeInventories) -> [VolumeCommand] {
         let (volumes, ownStack) = (answers.volumes, spec.labels?[StackLabel.namespace])
         return names.compactMap { name in
             let filled = (volumes[name] ?? []).filter { !$0.item.isEmpty }
             let usable = filled.filter { store.nodes[$0.node]?.satisfies(spec.taskTemplate.placement) == true }
-            guard let found = usable.first, usable.count == 1 else { return nil }
+            guard let found = usable.first ?? filled.first else { return nil }
             let stack: String? = found.item.stack ?? ownStack.flatMap { name.hasPrefix($0 + "_") ? $0 : nil }
             // The leader may yet refuse the service, so its constraints must not choose among another stack's copies.
             guard filled.count == 1 || principal.covers(stack: stack) else { return nil }
-            return .track(volume: name, node: found.node, stack: stack)
+            if usable.count == 1 { return .track(volume: name, node: found.node, stack: stack) }
+            guard store.volumes.users(of: name).isEmpty, store.featureLevel >= .verification,
+                principal.covers(stack: stack)
+            else { return nil }
+            return .noteCandidates(volume: name, nodes: filled.map(\.node), stack: stack)
         }
     }
 

@@ -1,4 +1,5 @@
 import DockerAPI
+import EngineHTTP
 import Store
 import SwarmCore
 import SwarmModel
@@ -11,6 +12,9 @@ struct VolumeScope: Sendable {
     let store: ObjectStore
 
     init(_ principal: Principal, _ store: ObjectStore) { (self.principal, self.store) = (principal, store) }
+
+    /// Whether errors may quote what a command or a container has printed.
+    var seesOutput: Bool { principal.has(.logs) }
 
     /// The nodes that may answer.
     var liveNodes: [ObjectID] { store.nodes.sorted.map(\.id).filter { !store.isNodeDown($0) } }

@@ -1,7 +1,9 @@
 import APITypes
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
 /// Joins the swarm's records with the nodes' answers, as one caller may see them.
 struct VolumeStatusJoin {
@@ -18,14 +20,39 @@ struct VolumeStatusJoin {
     }
 
     /// Without a name: each volume that has a record, an old copy or an operation, or that a service names.
-    func list(name: String? = nil) -> VolumeStatusList {
+    func list(name: String? = nil, withMounts: Bool = true) -> VolumeStatusList {
         var list = VolumeStatusList()
-        list.volumes = (name.map { [$0] } ?? allNames).compactMap(status(of:))
+        let others: [String: [(verdict: MountVerdict, service: Service)]] = withMounts ? untrackableMounts : [:]
+        list.volumes = (name.map { [$0] } ?? Set(allNames).union(others.keys).sorted()).compactMap { name in
+            let known: VolumeStatus? = self.status(of: name)
+            guard withMounts, known != nil || others[name] != nil else { return known }
+            var status: VolumeStatus = known ?? VolumeStatus(name: name, state: .external)
+            let verdicts: [MountVerdict] = status.users.flatMap { user in
+                store.services[user.serviceID].map { MountJudge($0, in: store).verdicts(slot: user.slot) } ?? []
+            }
+            status.mounts = verdicts.filter { $0.source == name } + (others[name] ?? []).map(\.verdict)
+            if known == nil { status.stack = others[name]?.first?.service.spec.labels?[StackLabel.namespace] }
+            return status
+        }
         list.silentNodes = answers.silent.map(scope.hostname).sorted()
         if !store.tracksVolumes {
             list.warnings = ["volumes are not tracked until all nodes run this release: see `swarmctl swarm features`"]
         }
         return list
+    }
+
+    /// The mounts of volumes that have driver options or a plugin, by name.
+    private var untrackableMounts: [String: [(verdict: MountVerdict, service: Service)]] {
+        var found: [String: [(verdict: MountVerdict, service: Service)]] = [:]
+        for service in store.services.sorted where scope.includes(service: service.id) {
+            let plain: [String] = store.volumes.mounts(of: service.id).map(\.path)
+            guard service.spec.taskTemplate.containerSpec?.mounts?.count ?? 0 > plain.count else { continue }
+            for verdict in MountJudge(service, in: store).verdicts() where verdict.kind == .volume {
+                guard !plain.contains(verdict.path), TrackedVolume.isValidName(verdict.source) else { continue }
+                found[verdict.source, default: []].append((verdict, service))
+            }
+        }
+        return found
     }
 
     private var allNames: [String] {
@@ -52,6 +79,7 @@ struct VolumeStatusJoin {
             record != nil || active != nil || !copies.isEmpty || !old.isEmpty || !status.users.isEmpty
         else { return nil }
         status.operation = active.flatMap(status(of:))
+        status.verification = store.volumes.activeVerification(of: name).flatMap(status(of:))
         status.oldCopies = old.map { VolumeStatus.OldCopy($0.item, node: scope.hostname($0.node)) }
             .sorted { ($0.setAsideAt, $0.id) > ($1.setAsideAt, $1.id) }
         // What the owner of missing data has under the name is not the current copy.
@@ -72,14 +100,25 @@ struct VolumeStatusJoin {
         func shown(_ text: String) -> String { isShared ? Self.hiddenText : text }
         func backup(_ result: BackupResult) -> VolumeStatus.Backup {
             var backup = VolumeStatus.Backup(result)
-            (backup.error, backup.warning) = (backup.error.map(shown), backup.warning.map(shown))
+            backup.error = result.error(withOutput: scope.seesOutput).map(shown)
+            backup.warning = result.warning.map(shown)
             return backup
         }
         status.failedMove = record.moveFailure.map {
             .init(count: $0.count, time: $0.time, node: scope.hostname($0.target), error: shown($0.reason))
         }
         status.lastBackup = record.lastGoodBackup.map(backup)
-        status.failedBackup = record.backups.last.flatMap { $0.error == nil ? nil : backup($0) }
+        status.failedBackup = BackupCoverage(store).failedBackup(of: record).map(backup)
+        status.lastVerification = record.lastVerification.map { .init($0, error: nil) }
+        status.failedVerification = record.failedVerification.map {
+            .init($0, error: $0.error(withOutput: scope.seesOutput).map(shown))
+        }
+        status.notes = ShorterRetention.all(of: record, in: store).map(\.text)
+        if let failure = record.moveFailure, failure.rulesOut(failure.target) {
+            status.notes?.append(
+                "the move to \(scope.hostname(failure.target)) has stopped the tasks for nothing, and is not tried "
+                    + "again. Fix the cause, and run `swarmctl volume move`")
+        }
     }
 
     private func state(of name: String, _ record: TrackedVolume?, _ active: VolumeOperation?) -> VolumeStatus.State {
@@ -87,7 +126,7 @@ struct VolumeStatusJoin {
         case .move: return .moving
         case .backup: return .backingUp
         case .restore: return .restoring
-        case nil: break
+        case .verify, nil: break
         }
         if record?.isExternal == true { return .external }
         if store.volumes.isPerNode(name) { return .perNode }
@@ -101,7 +140,7 @@ struct VolumeStatusJoin {
         let names: [String] = scope.names(in: operation)
         guard !names.isEmpty else { return nil }
         var status = VolumeOperationStatus(operation, node: scope.hostname(operation.node))
-        status.volumes = names
+        (status.volumes, status.error) = (names, operation.error(withOutput: scope.seesOutput))
         if operation.isActive {
             status.progress = answers.byNode[operation.node]?.progress[operation.id].map { .init($0) }
         } else if operation.action == .backup {
@@ -114,6 +153,9 @@ struct VolumeStatusJoin {
         status.snapshots = status.snapshots.filter { names.contains($0.key) }
         if operation.action != .backup || operation.backup?.mode == .stop {
             for user in names.flatMap(users(of:)) where operation.runningServices.contains(user.serviceID) {
+                if operation.action == .restore, !user.isWanted, store.services[user.serviceID]?.spec.isJob == false {
+                    status.warning = "\(user.name) is scaled to 0, so nothing has started on the restored data"
+                }
                 guard user.follows, user.isWanted, !status.interrupted.contains(where: { $0.name == user.name }) else {
                     continue
                 }
@@ -148,7 +190,14 @@ struct VolumeStatusJoin {
             user.isRunning = tasks.contains { task in
                 task.status.state == .running && task.desiredState != .shutdown && !store.isNodeDown(task.nodeID ?? "")
             }
-            let newest: SwarmTask? = tasks.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+            tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+            let failed: [SwarmTask] = tasks.filter { task in
+                task.hasFailed
+                    && task.volumeClaims?.contains { $0.name == name && $0.copy == store.volumes[name]?.copy } == true
+            }
+            user.failures = failed.count
+            // A task that waits for its restart delay has no error of its own.
+            let newest: SwarmTask? = tasks.last?.status.err == nil && user.isWanted ? failed.last : tasks.last
             if !user.isRunning, let error = newest?.status.err, !error.isEmpty {
                 (user.error, user.reason) = (error, newest?.status.reason)
             }

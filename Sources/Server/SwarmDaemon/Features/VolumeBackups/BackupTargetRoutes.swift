@@ -25,6 +25,12 @@ struct BackupTargetRoutes: Sendable {
             }
             return try .report(targets.sorted { $0.name < $1.name })
         }
+        router.on(.GET, Self.path + "/{name}", access: .viewer, stacks: .filtered) { request in
+            let scope = VolumeScope(request.principal, try await api.read())
+            let name: String = try scope.store.backupTargetResource(named: request.capture("name")).spec.name
+            let all: [ResticSnapshot] = try await SnapshotFinder(api).everything(at: name, scope)
+            return try .report(Self.contents(all, swarm: scope.store.cluster?.snapshotHost))
+        }
         router.on(.POST, Self.path, access: .admin) { request in
             let data = Data(try await request.body.collect(upTo: Self.maximumBodyBytes).readableBytesView)
             // The decoder's own errors may quote the body.
@@ -41,6 +47,21 @@ struct BackupTargetRoutes: Sendable {
             _ = try await api.submit(
                 .resource(.remove(kind: BackupTarget.kind, id: resource.id)), as: request.principal)
             return Response(.noContent)
+        }
+    }
+
+    private static func contents(_ snapshots: [ResticSnapshot], swarm: String?) -> [BackupTargetContent] {
+        let groups: [[String]: [ResticSnapshot]] = Dictionary(grouping: snapshots) {
+            [$0.host, $0.stack ?? "", $0.volume ?? ""]
+        }
+        return groups.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { _, own in
+            guard let first = own.first, let last = own.last else { return nil }
+            var content = BackupTargetContent(
+                swarm: last.host, oldest: first.time, latest: .init(id: last.id, time: last.time, mode: last.mode ?? "")
+            )
+            (content.volume, content.stack, content.count) = (last.volume, last.stack, own.count)
+            (content.isThisSwarm, content.latest.bytes) = (last.host == swarm, last.bytes)
+            return content
         }
     }
 

@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -6,23 +7,19 @@ import VolumeEngines
 
 /// Makes one backup's snapshots, and then applies its retention.
 struct BackupUpload: Sendable {
-    private static let maximumErrorLength: Int = 600
-
     let job: VolumeJob
     let settings: VolumeBackupSettings
     let repository: ResticRepository
     let progress: VolumeBackupRunner.Progress
 
-    func send(
-        _ sources: [VolumeBackupRunner.Source], from staging: BackupStaging
-    ) async throws(SwarmError) -> VolumeStepResult {
+    func send(from staging: BackupStaging) async throws(SwarmError) -> VolumeStepResult {
         guard await staging.isComplete else {
             throw SwarmError(.failedPrecondition, "the staged copy is gone, or the node has restarted. Try again")
         }
         var result = VolumeStepResult()
-        for source in sources {
+        for source in staging.sources {
             let path: String = staging.path(of: source)
-            let bytes: Int64? = try await BlockingWork.run { BackupStaging.size(of: path) }
+            let bytes: Int64? = try await BlockingWork.run { TreeSize.of(path)?.bytes }
             result.snapshots[source.name] = try await repository.backUp(
                 source.name, in: staging.directory, host: job.swarmID, tags: tags(source, bytes: bytes),
                 progress: progress)
@@ -43,7 +40,7 @@ struct BackupUpload: Sendable {
             let containers: [ContainerInfo] = try await runtime.containers()
             guard let task = Self.task(of: settings.service, with: source.name, among: containers) else { continue }
             result.snapshots[source.name] = try await repository.backUp(
-                file: source.name + "/" + ResticSnapshot.dumpName, host: job.swarmID, tags: tags(source, bytes: nil),
+                file: repository.dumpPath(of: source.name), host: job.swarmID, tags: tags(source, bytes: nil),
                 progress: progress
             ) { input throws(SwarmError) in
                 let ending: CommandResult = try await runtime.streamCommand(["/bin/sh", "-c", command], in: task.id) {
@@ -74,29 +71,32 @@ struct BackupUpload: Sendable {
 
     static func failure(_ ending: CommandResult, in task: String, hasOutput: Bool) -> SwarmError? {
         guard ending.exitCode != 0 || !hasOutput else { return nil }
-        let errors: Substring = ending.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            .suffix(maximumErrorLength)
         let fault: String =
             ending.exitCode == 0 ? "wrote nothing to its standard output" : "exited with status \(ending.exitCode)"
         return SwarmError(
             .failedPrecondition, "the backup command in \(task) \(fault), so nothing was saved",
-            cause: errors.isEmpty ? nil : String(errors))
+            underlying: QuotedOutput(ending.output))
     }
 
-    private func tags(_ source: VolumeBackupRunner.Source, bytes: Int64?) -> [String] {
+    func tags(_ source: VolumeBackupRunner.Source, bytes: Int64?) -> [String] {
         ResticSnapshot.tags(
             volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes,
-            history: job.histories[source.name])
+            history: job.histories[source.name]) + (settings.series.map(ResticSnapshot.tags(of:)) ?? [])
     }
 
     /// Returns a warning if it fails: the new snapshots are good all the same.
-    private func applyRetention(after result: VolumeStepResult) async -> String? {
-        guard let keep = settings.keep else { return nil }
+    func applyRetention(after result: VolumeStepResult, and others: [RetentionRule] = []) async -> String? {
+        let rules: [RetentionRule] = job.operation.volumes.compactMap { item in
+            guard let series = settings.series, let keep = item.keep, result.snapshots[item.name] != nil else {
+                return nil
+            }
+            return RetentionRule(volume: item.name, series, host: job.swarmID, keep: keep)
+        }
         progress(VolumeProgress("removing old snapshots"))
         do throws(SwarmError) {
-            try await repository.forget(
-                result.snapshots.keys.map(ResticSnapshot.tags(volume:)), of: job.swarmID, keeping: keep,
-                sparing: result.snapshots.values.map(\.id))
+            // The new ones stay even if another node's clock was ahead.
+            try await SnapshotKeeper(repository)
+                .apply(rules + others, sparing: result.snapshots.values.map(\.id) + (job.spared ?? []))
             return nil
         } catch { return "old snapshots were not removed, and the next backup tries again: \(error)" }
     }

@@ -1,10 +1,11 @@
 import ContainerdRuntime
 import SwarmCore
 import SwarmModel
-import VolumeEngines
 
-/// Brings the staged copies to one moment, at which no container writes.
+/// Lets a backup read its volumes at one moment, at which no container writes.
 struct FinalPass: Sendable {
+    typealias Work = @Sendable () async throws(SwarmError) -> Void
+
     /// A pass is repeated if a writer had to start or stop during it.
     private static let maximumAttempts: Int = 3
 
@@ -12,19 +13,26 @@ struct FinalPass: Sendable {
     let readiness: ReadinessMonitor
 
     /// Freezes the writers for at most `pause` at a time. Without a `pause`, it fails if one runs.
+    ///
+    /// `prepare` gives the work of each attempt, and `undo` follows each one that has not completed.
     func run(
-        _ operation: ObjectID, _ sources: [VolumeBackupRunner.Source], to staging: BackupStaging, pause: Duration?,
-        _ progress: @escaping VolumeBackupRunner.Progress
+        _ operation: ObjectID, _ sources: [VolumeBackupRunner.Source], pause: Duration?,
+        prepare: () async throws(SwarmError) -> Work, undo: () async -> Void
     ) async throws(SwarmError) {
         var writer: String = ""
+        let volumes = Dictionary(sources.map { ($0.name, $0.directory) }) { first, _ in first }
         for _ in 0..<Self.maximumAttempts {
             let result: Result<WriterHold.Outcome, SwarmError>
             do throws(SwarmError) {
-                result = .success(try await attempt(operation, sources, staging, pause, progress))
+                result = .success(
+                    try await runtime.holdWriters(
+                        of: volumes, pause: pause, willFreeze: { await readiness.setFrozen($0, by: operation) },
+                        prepare()))
             } catch { result = .failure(error) }
             await readiness.setFrozen([], by: operation)
+            if (try? result.get()) != .completed { await undo() }
             switch try result.get() {
-            case .completed: return try await staging.markComplete()
+            case .completed: return
             case .interrupted(let name): writer = name
             case .cancelled: throw SwarmError(.unavailable, "the backup was cancelled")
             case .timedOut:
@@ -39,24 +47,5 @@ struct FinalPass: Sendable {
             .unavailable,
             "the volume's containers started or stopped during each of \(Self.maximumAttempts) final passes, last "
                 + "\(writer). Try again when they are steady")
-    }
-
-    private func attempt(
-        _ operation: ObjectID, _ sources: [VolumeBackupRunner.Source], _ staging: BackupStaging, _ pause: Duration?,
-        _ progress: @escaping VolumeBackupRunner.Progress
-    ) async throws(SwarmError) -> WriterHold.Outcome {
-        let rsync = try Rsync()
-        let volumes = Dictionary(sources.map { ($0.name, $0.directory) }) { first, _ in first }
-        let activity: String = pause == nil ? "copying" : "paused"
-        return try await runtime.holdWriters(
-            of: volumes, pause: pause, willFreeze: { await readiness.setFrozen($0, by: operation) },
-            { () throws(SwarmError) in
-                progress(VolumeProgress(activity))
-                for source in sources {
-                    try await rsync.copy(source.directory, to: staging.path(of: source), .final) {
-                        progress(VolumeProgress(activity, bytes: $0.bytes, totalBytes: $0.totalBytes))
-                    }
-                }
-            })
     }
 }

@@ -1,3 +1,4 @@
+import APITypes
 import ContainerdRuntime
 import Store
 import SwarmCore
@@ -9,10 +10,8 @@ import VolumeEngines
 struct SnapshotFinder: Sendable {
     struct Found: Sendable, Equatable {
         var target: String
-        var id: String
-        var time: Timestamp
-        var stack: String?
-        var isDump: Bool
+        var snapshot: ResticSnapshot
+        var warnings: [String] = []
     }
 
     struct Query: Codable, Sendable {
@@ -32,14 +31,33 @@ struct SnapshotFinder: Sendable {
 
     init(_ api: NodeAPI) { self.api = api }
 
-    func find(
-        volume: String, target: String?, snapshot: String?, in store: ObjectStore
-    ) async throws(SwarmError) -> Found {
-        let name: String = try Self.targetName(target, for: volume, in: store)
-        let all: [ResticSnapshot] = try await snapshots(of: volume, at: name, in: store)
-        let chosen: ResticSnapshot = try ResticSnapshot.choose(
-            snapshot, from: all, swarm: store.cluster?.id, subject: "volume \(volume) at backup target \(name)")
-        return Found(target: name, id: chosen.id, time: chosen.time, stack: chosen.stack, isDump: chosen.isDump)
+    /// The snapshot that the request names, or else the latest. Other stacks' snapshots do not exist for the caller.
+    func find(_ volume: String, _ request: VolumeRequest, _ scope: VolumeScope) async throws(SwarmError) -> Found {
+        let name: String = try Self.targetName(request.target, for: volume, in: scope.store)
+        let all: [ResticSnapshot] = try await snapshots(of: volume, at: name, in: scope.store)
+        let choice = SnapshotChoice(
+            all.filter { scope.principal.covers(stack: $0.stack) }, of: "volume \(volume) at backup target \(name)")
+        if let id = request.snapshot, id != "latest" {
+            guard request.swarm == nil else {
+                throw SwarmError(.invalidArgument, "a snapshot's ID says which swarm made it: leave out --swarm")
+            }
+            return Found(target: name, snapshot: try choice.snapshot(beginningWith: id))
+        }
+        let (own, warnings) = try choice.snapshots(ofSwarm: request.swarm, in: scope.store.cluster)
+        return Found(target: name, snapshot: own[own.count - 1], warnings: warnings)
+    }
+
+    /// All that the caller may see at a target, oldest first.
+    func everything(at name: String, _ scope: VolumeScope) async throws(SwarmError) -> [ResticSnapshot] {
+        let repository: ResticRepository = try repository(name, in: scope.store)
+        return try await Self.listings.pass(name) { () throws(SwarmError) in
+            try await repository.snapshots(tagged: [[ResticSnapshot.ownTag]])
+        }.filter { scope.principal.covers(stack: $0.stack) }
+    }
+
+    func repository(_ name: String, in store: ObjectStore) throws(SwarmError) -> ResticRepository {
+        try api.node.context.repository(
+            name, store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self))
     }
 
     /// The target that was asked for, or else the services', the last one used, or the only one.
@@ -53,7 +71,7 @@ struct SnapshotFinder: Sendable {
             .invalidArgument,
             all.isEmpty
                 ? "the swarm has no backup target. Add one with 'swarmctl volume target add'"
-                : "choose the backup target of volume \(volume) with --target: \(all.joined(separator: ", "))")
+                : "choose the backup target with --target: \(all.joined(separator: ", "))")
     }
 
     /// The complete snapshots, oldest first.

@@ -21,7 +21,19 @@ enum SnapshotListRoute {
                 snapshots = try await SnapshotFinder(api).snapshots(of: volume, at: target, in: store)
             } catch { failure = error }
             snapshots.removeAll { !principal.covers(stack: $0.stack) }
-            var list = merged(snapshots, record?.backups ?? [], target: target, swarm: store.cluster?.id)
+            let scope = VolumeScope(principal, store)
+            var results: [BackupResult] = record?.backups ?? []
+            for (index, result) in results.enumerated() {
+                results[index].error = result.error(withOutput: scope.seesOutput && !scope.isShared(volume))
+            }
+            var list = merged(snapshots, results, target: target, swarm: store.cluster?.snapshotHost)
+            for change in record.map({ ShorterRetention.all(of: $0, in: store) }) ?? [] {
+                let going: Set<String?> = Set(
+                    RetentionPreview(scope: scope).removed(by: change, among: snapshots, at: api.now()).map(\.id))
+                for index in list.backups.indices where going.contains(list.backups[index].id) {
+                    list.backups[index].removedBy = change.keep.description
+                }
+            }
             if let failure, list.backups.isEmpty { throw failure }
             if principal.stacks != nil, record == nil, snapshots.isEmpty { throw unknown }
             list.error = failure?.description
@@ -38,6 +50,7 @@ enum SnapshotListRoute {
             var entry = VolumeBackupList.Entry(id: snapshot.id, time: snapshot.time, mode: snapshot.mode ?? "")
             (entry.bytes, entry.warning) = (result?.bytes ?? snapshot.bytes, result?.warning)
             entry.otherSwarm = snapshot.host == swarm ? nil : snapshot.host
+            (entry.series, entry.isPinned) = (snapshot.series?.description, snapshot.isPinned)
             return entry
         }
         for result in results where result.error != nil {

@@ -1,13 +1,15 @@
 import ContainerdRuntime
 import FoundationEssentials
+import HostSystem
 import Logging
 import Ports
 import SwarmCore
 import SwarmModel
+import SwarmNode
 import Synchronization
 import VolumeEngines
 
-/// Does the work of backups and restores on the node that has the data. A phase can be run again after a crash.
+/// Does the work of backups, restores and verifications on this node. A phase can be run again after a crash.
 final class VolumeBackupRunner: Sendable {
     struct Source: Sendable {
         var name: String
@@ -25,20 +27,27 @@ final class VolumeBackupRunner: Sendable {
     private let runtime: ContainerdRuntimeService
     private let finalPass: FinalPass
     private let stagingDirectory: String
-    private let backups = Turnstile(limit: 2)
+    private let room: VolumeRoom
+    private let trial: ImageTrial
+    private let turns = Turnstile(limit: 2)
+    private let verifications = Turnstile(limit: 1)
     /// By operation: a cancelled phase may still be ending when its directory is wanted again.
     private let directories = Turnstile(limit: 1)
     private let working = Mutex<Set<ObjectID>>([])
 
     /// `stagingDirectory` is the runner's alone, on the volumes' file system.
-    @NodeLoop init(_ node: NodeParts, _ host: DaemonHost, stagingDirectory: String) {
+    @NodeLoop init(_ node: NodeParts, _ host: DaemonHost, _ room: VolumeRoom, stagingDirectory: String) {
         (context, runtime, self.stagingDirectory) = (node.context, host.runtime, stagingDirectory)
         finalPass = FinalPass(runtime: host.runtime, readiness: node.readiness)
+        self.room = room
+        trial = ImageTrial(
+            runtime: host.runtime, prober: node.context.ports.prober, hostname: node.context.facts.hostname)
     }
 
-    /// At the daemon's start: thaws what an earlier daemon left paused, and deletes its key files.
+    /// At the daemon's start: thaws what an earlier daemon left paused, and deletes its key files and trials.
     func recover() async {
         await runtime.thawLeftovers()
+        await trial.removeLeftovers()
         _ = try? await BlockingWork.run { [path = context.resticRunDirectory] in ResticFiles.remove(path) }
     }
 
@@ -50,28 +59,52 @@ final class VolumeBackupRunner: Sendable {
     ) async throws(SwarmError) -> VolumeStepResult {
         guard let settings = job.operation.backup else { throw SwarmError(.internal, "the operation is no backup") }
         let repository: ResticRepository = try repository(settings.target, job)
-        return try await withStaging(of: job.operation.id) { staging throws(SwarmError) in
+        let upload = BackupUpload(job: job, settings: settings, repository: repository, progress: progress)
+        return try await withStaging(of: job.operation.id) { directory throws(SwarmError) in
+            let staging = BackupStaging(
+                directory: directory, sources: sources, operation: job.operation, room: room, progress: progress)
+            let direct: DirectUpload? =
+                settings.usesStaging == false ? DirectUpload(upload: upload, staging: staging) : nil
             // The tasks are stopped for this phase, so it waits for no other backup.
             if job.operation.phase == .finishing {
                 // A repetition could spoil a copy whose completion the leader has heard of.
-                if await staging.isComplete { return VolumeStepResult() }
-                try await finalPass.run(job.operation.id, sources, to: staging, pause: nil, progress)
+                if await !staging.isComplete { try await finish(staging, direct, pause: nil) }
                 return VolumeStepResult()
             }
             progress(VolumeProgress("waiting"))
-            return try await backups.pass("") { () throws(SwarmError) in
-                let upload = BackupUpload(job: job, settings: settings, repository: repository, progress: progress)
+            // An upload has a line of its own, because a backup in its first phase may be waiting for its room.
+            return try await turns.pass(job.operation.phase.rawValue) { () throws(SwarmError) in
                 if settings.mode == .command { return try await upload.dump(sources, runtime) }
                 if job.operation.phase == .preparing {
-                    try await firstPass(sources, to: staging, settings.mode, repository, progress)
+                    if let direct { try await direct.firstPass() } else { try await firstPass(staging, upload) }
                     if settings.mode == .stop { return VolumeStepResult() }
-                    let pause: Duration = .nanoseconds(settings.maximumPauseNanoseconds)
-                    try await finalPass.run(job.operation.id, sources, to: staging, pause: pause, progress)
+                    try await finish(staging, direct, pause: .nanoseconds(settings.maximumPauseNanoseconds))
                 }
-                return try await upload.send(sources, from: staging)
+                if let direct { return try await direct.finish() }
+                return try await upload.send(from: staging)
             }
         }
     }
+
+    /// One runs at a time. Its scratch volumes are gone when it returns.
+    func verify(_ job: VolumeJob, progress: @escaping Progress) async throws(SwarmError) -> VolumeStepResult {
+        let repository: ResticRepository = try repository(job.operation.restore?.target ?? "", job)
+        progress(VolumeProgress("waiting"))
+        return try await verifications.pass("") { () throws(SwarmError) in
+            try await withStaging(of: job.operation.id) { directory throws(SwarmError) in
+                // An earlier daemon may have left a part.
+                await remove(directory)
+                let verification = BackupVerification(
+                    job: job, repository: repository, room: room, trial: trial, progress: progress)
+                let result: VolumeStepResult = try await verification.run(in: directory)
+                await remove(directory)
+                return result
+            }
+        }
+    }
+
+    /// Whether there is staged data, for which the node has to ask a manager whether it is still needed.
+    var hasStaging: Bool { (try? FileManager.default.contentsOfDirectory(atPath: stagingDirectory))?.isEmpty == false }
 
     /// Deletes the staged data of all other operations, except where a phase is still ending.
     func removeStaging(except operations: Set<ObjectID>) async {
@@ -90,10 +123,18 @@ final class VolumeBackupRunner: Sendable {
         }
         let repository: ResticRepository = try repository(target, job)
         progress(VolumeProgress("opening"))
-        let snapshot: ResticSnapshot = try ResticSnapshot.choose(
-            restore.snapshot, from: try await repository.snapshots(ofVolume: restore.volume), swarm: job.swarmID,
-            subject: "volume \(restore.volume) at backup target \(target)")
-        try await repository.restore(snapshot, into: directory, progress: progress)
+        // restic writes beside the directory.
+        let parent: String = String(directory[..<(directory.lastIndex(of: "/") ?? directory.endIndex)])
+        try await turns.pass("restore") { () throws(SwarmError) in
+            let choice = SnapshotChoice(
+                try await repository.snapshots(ofVolume: restore.volume),
+                of: "volume \(restore.volume) at backup target \(target)")
+            try await repository.restore(
+                choice.snapshot(beginningWith: restore.snapshot ?? ""), into: directory,
+                reserve: { bytes throws(SwarmError) in
+                    try await room.reserve(TreeSize(bytes: bytes), in: parent, for: job.operation, progress)
+                }, progress: progress)
+        }
     }
 
     private func repository(_ name: String, _ job: VolumeJob) throws(SwarmError) -> ResticRepository {
@@ -101,30 +142,36 @@ final class VolumeBackupRunner: Sendable {
         return try context.repository(name, target)
     }
 
-    private func firstPass(
-        _ sources: [Source], to staging: BackupStaging, _ mode: BackupMode, _ repository: ResticRepository,
-        _ progress: @escaping Progress
-    ) async throws(SwarmError) {
-        let rsync = try Rsync()
-        let bytes: Int64 = try await staging.prepare(for: sources)
+    private func firstPass(_ staging: BackupStaging, _ upload: BackupUpload) async throws(SwarmError) {
+        let sizes: [TreeSize] = try await staging.measure()
+        let isLarge: Bool = sizes.reduce(TreeSize(), +).bytes > Self.earlyCheckBytes
         try await Concurrently.run { () throws(SwarmError) in
             // No task is stopped for a target that cannot take the backup.
-            if mode == .stop || bytes > Self.earlyCheckBytes { try await repository.open() }
+            if upload.settings.mode == .stop || isLarge { try await upload.repository.open() }
         } and: { () throws(SwarmError) in
-            for source in sources {
-                try await rsync.copy(source.directory, to: staging.path(of: source), .first, progress: progress)
-            }
+            try await staging.firstPass(sizes)
         }
+    }
+
+    private func finish(_ staging: BackupStaging, _ direct: DirectUpload?, pause: Duration?) async throws(SwarmError) {
+        let activity: String = pause == nil ? "copying" : "paused"
+        try await finalPass.run(staging.operation.id, staging.sources, pause: pause) { () throws(SwarmError) in
+            if let direct { return try await direct.prepareFinalPass(showing: activity) }
+            return try await staging.prepareFinalPass(showing: activity)
+        } undo: {
+            await direct?.rejectFinalPass()
+        }
+        try await staging.markComplete()
     }
 
     /// A failure frees the room at once. A cancellation does not, because the next daemon may continue.
     private func withStaging<Value: Sendable>(
-        of operation: ObjectID, _ body: (BackupStaging) async throws(SwarmError) -> Value
+        of operation: ObjectID, _ body: (String) async throws(SwarmError) -> Value
     ) async throws(SwarmError) -> Value {
         try await directories.pass(operation) { () throws(SwarmError) in
             working.withLock { _ = $0.insert(operation) }
             defer { working.withLock { _ = $0.remove(operation) } }
-            let staging = BackupStaging(directory: stagingDirectory + "/" + operation)
+            let staging: String = stagingDirectory + "/" + operation
             do throws(SwarmError) { return try await body(staging) } catch {
                 if !Task.isCancelled { await remove(staging) }
                 throw error
@@ -132,8 +179,8 @@ final class VolumeBackupRunner: Sendable {
         }
     }
 
-    private func remove(_ staging: BackupStaging) async {
-        guard (try? await BlockingWork.run { ResticFiles.remove(staging.directory) }) != true else { return }
-        context.logger.warning("cannot delete a backup's staged data", metadata: ["path": "\(staging.directory)"])
+    private func remove(_ directory: String) async {
+        guard (try? await BlockingWork.run { ResticFiles.remove(directory) }) != true else { return }
+        context.logger.warning("cannot delete a backup's staged data", metadata: ["path": "\(directory)"])
     }
 }

@@ -14,7 +14,10 @@ actor LocalVolumeKeeper {
     private let context: NodeContext
     private let thread = BlockingThread()
     /// Names that tasks have claimed, and that turned out not to be plain local volumes.
-    private var external: Set<String> = []
+    /// The value says whether a plugin or a file server has the data.
+    private var external: [String: Bool] = [:]
+    /// The manager's last answer.
+    private var orders = VolumeOrders()
     private var isEmptyingTrash: Bool = false
     /// At first, an earlier daemon may have left some.
     private var hasTrash: Bool = true
@@ -35,10 +38,13 @@ actor LocalVolumeKeeper {
                     claim.origin == .existing || claim.origin == .failover
                         || copies.state(of: claim.name).removed != nil
                 else { throw Self.externalError(claim.name) }
-                isNews = external.insert(claim.name).inserted || isNews
+                let info: VolumeInfo? = try? await runtime.volume(claim.name)
+                let isShared: Bool =
+                    info?.driver ?? "local" != "local" || Mount.networkFileSystems.contains(info?.options["type"] ?? "")
+                isNews = external.updateValue(isShared, forKey: claim.name) == nil || isNews
                 continue
             }
-            external.remove(claim.name)
+            external[claim.name] = nil
             let before: VolumeMarker? = copies.state(of: claim.name).marker
             try copies.satisfy(claim, isStarting: isStarting, at: context.clock.timestamp())
             if isStarting, before != VolumeMarker(copy: claim.copy, hasStarted: true) { isNews = true }
@@ -48,7 +54,8 @@ actor LocalVolumeKeeper {
 
     func report() throws(SwarmError) -> VolumeReport {
         var report: VolumeReport = try copies.report(at: context.clock.timestamp())
-        report.external = external.sorted()
+        report.external = external.keys.sorted()
+        if external.values.contains(true) { report.shared = external.filter(\.value).keys.sorted() }
         return report
     }
 
@@ -57,6 +64,7 @@ actor LocalVolumeKeeper {
     /// Returns whether the next report differs.
     func follow(_ orders: VolumeOrders, after report: VolumeReport, busy: Set<ObjectID>) async -> Bool {
         let now: Timestamp = context.clock.timestamp()
+        self.orders = orders
         for claim in orders.unconfirmed {
             let isAdoptable: Bool = claim.origin == .existing && copies.state(of: claim.name).exists
             let isExternal: Bool = await isExternal(claim.name)
@@ -100,6 +108,32 @@ actor LocalVolumeKeeper {
         hasTrash = true
         emptyTrash()
         return true
+    }
+
+    /// The old copies, oldest first. Those of a move give way while the data that it has carried on is well.
+    ///
+    /// Those who see a stack's operation may not see the names of other stacks' volumes.
+    func occupants(for stack: String?) async -> [DiskBudget.Occupant] {
+        try? await BlockingWork.run { [copies] in copies.emptyTrash() }
+        return copies.oldCopies().sorted { $0.setAsideAt < $1.setAsideAt }.map { copy in
+            let volume: String = stack == nil || stack == copy.stack ? copy.name : "VOLUME"
+            let remove: @Sendable () async -> Void = { await self.giveUp(copy) }
+            return DiskBudget.Occupant(
+                "an old copy (`swarmctl volume discard --copy \(copy.id) \(volume)`)", at: copy.path,
+                remove: isExpendable(copy) ? remove : nil)
+        }
+    }
+
+    private func isExpendable(_ copy: VolumeInventory.OldCopy) -> Bool {
+        copy.expiresAt != nil && orders.expendable?.contains(copy.name) == true
+            && !orders.jobs.contains { $0.reads(copy) }
+    }
+
+    private func giveUp(_ copy: VolumeInventory.OldCopy) async {
+        guard isExpendable(copy) else { return }
+        context.logger.notice("deleting a moved volume's old copy to make room", metadata: ["volume": "\(copy.name)"])
+        attempt(copy.name) { () throws(SwarmError) in try copies.discardOldCopy(copy) }
+        try? await BlockingWork.run { [copies] in copies.emptyTrash() }
     }
 
     /// The directory of a volume that an operation reads, if it is the copy that the operation expects.
@@ -152,7 +186,8 @@ actor LocalVolumeKeeper {
     private static func externalError(_ name: String) -> SwarmError {
         SwarmError(
             .failedPrecondition,
-            "volume \(name) is a mount or a plugin's volume on this node, and not the swarm's copy. Remove it here")
+            "volume \(name) is a mount, a link or a plugin's volume on this node, without the swarm's copy. Mount the "
+                + "disk with its data, or remove the volume here")
     }
 
     private func attempt(_ subject: String, _ change: () throws(SwarmError) -> Void) {

@@ -23,7 +23,7 @@ final class VolumeAgent {
     private let exchange: Exchange
     private let wakes = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     private var table = VolumeJobTable()
-    private var workers: [ObjectID: Task<Void, Never>] = [:]
+    private var workers: [ObjectID: (operation: VolumeOperation, task: Task<Void, Never>)] = [:]
     private var orders = VolumeOrders()
     private var isReportWanted: Bool = false
     /// Counts sessions, so that the orders of one that has closed are dropped.
@@ -63,7 +63,7 @@ final class VolumeAgent {
             cancelTimer = context.clock.schedule(after: delay) { self.reportSoon(evenIfEmpty: false) }
         }
         cancelTimer?()
-        let running: [Task<Void, Never>] = Array(workers.values)
+        let running: [Task<Void, Never>] = workers.values.map(\.task)
         sessionClosed()
         for worker in running { await worker.value }
     }
@@ -75,11 +75,13 @@ final class VolumeAgent {
         do throws(SwarmError) {
             var report: VolumeReport = try await keeper.report()
             report.steps = table.steps
-            guard isWanted || report != VolumeReport() else { return true }
+            guard isWanted || report != VolumeReport() || runner.backups.hasStaging else { return true }
             let answer: VolumeOrders = try await exchange(report)
             guard session == self.session else { return false }
             let hasChanged: Bool = await keeper.follow(answer, after: report, busy: table.busy)
-            await runner.backups.removeStaging(except: table.busy.union(answer.jobs.map(\.operation.id)))
+            let open: [VolumeOperation] = workers.values.map(\.operation) + answer.jobs.map(\.operation)
+            await runner.backups.removeStaging(except: Set(open.map(\.id)))
+            runner.room.release(except: open)
             guard session == self.session else { return false }
             orders = answer
             perform(table.follow(answer.jobs))
@@ -95,10 +97,10 @@ final class VolumeAgent {
     private func perform(_ effects: [VolumeJobTable.Effect]) {
         for effect in effects {
             switch effect {
-            case .cancel(let id): workers[id]?.cancel()
+            case .cancel(let id): workers[id]?.task.cancel()
             case .start(let job):
                 let id: ObjectID = job.operation.id
-                workers[id] = Task { [runner] in
+                let task: Task<Void, Never> = Task { [runner] in
                     let result: VolumeStepResult = await runner.run(job) { progress in
                         self.progressByOperation.withLock { $0[id] = progress }
                     }
@@ -107,6 +109,7 @@ final class VolumeAgent {
                     table.finish(id, result)
                     reportSoon()
                 }
+                workers[id] = (job.operation, task)
             }
         }
     }

@@ -28,9 +28,10 @@ final class VolumeFeature: DaemonFeature {
 
     func start(on host: DaemonHost) async {
         let keeper = LocalVolumeKeeper(host.runtime, node.context)
-        let backups = VolumeBackupRunner(node, host, stagingDirectory: keeper.copies.backupDirectory)
+        let room = VolumeRoom(host.disk, keeper)
+        let backups = VolumeBackupRunner(node, host, room, stagingDirectory: keeper.copies.backupDirectory)
         await backups.recover()
-        let runner = VolumeJobRunner(keeper: keeper, transfer: transfer, backups: backups)
+        let runner = VolumeJobRunner(keeper: keeper, transfer: transfer, backups: backups, room: room)
         let agent = VolumeAgent(node.context, runner) { report throws(SwarmError) in try await self.send(report) }
         local = (keeper, agent)
         transfer.offer = { request, caller throws(SwarmError) in try await agent.offer(request, to: caller) }
@@ -129,11 +130,12 @@ final class VolumeFeature: DaemonFeature {
             var inventory = VolumeInventory()
             inventory.volumes = copies.inventory(of: query.names)
             inventory.oldCopies = copies.oldCopies().filter { query.names?.contains($0.name) ?? true }
+            inventory.external = query.names?.filter { TrackedVolume.isValidName($0) && copies.isExternal($0) }
             inventory.progress = agent.progress
             inventory.missingPrograms = ["rsync", "restic"].filter { Program.find($0) == nil }
             let deadline: ContinuousClock.Instant = .now + Self.measuringTime
             func size(of path: String) -> Int64? {
-                query.measures && deadline > .now ? DiskSpace.used(by: path, timeout: deadline - .now) : nil
+                query.measures && deadline > .now ? TreeSize.of(path, timeout: deadline - .now)?.bytes : nil
             }
             for (index, volume) in inventory.volumes.enumerated() {
                 inventory.volumes[index].bytes = size(of: copies.dataPath(of: volume.name))

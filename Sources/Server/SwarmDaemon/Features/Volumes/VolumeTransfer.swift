@@ -14,7 +14,12 @@ final class VolumeTransfer {
         var operation: ObjectID
         var volume: String
         var pass: Rsync.Pass
+        /// Asks only for the volume's present size.
+        var onlyMeasures: Bool?
     }
+
+    /// Gets the volume's size, if the source has measured it, and returns the rsync that receives it.
+    typealias Preparation = @Sendable (TreeSize?) async throws(SwarmError) -> Rsync
 
     /// What the source lets the caller read. `metadata` is small, and is passed on unread.
     struct Offer: Sendable {
@@ -26,6 +31,8 @@ final class VolumeTransfer {
         var metadata: [UInt8]
         /// The room that the copy needs, if it is known.
         var bytes: Int64?
+        /// The same in more detail, which release 0.3 lacks.
+        var size: TreeSize?
     }
 
     /// The first message on the connection, and its answer.
@@ -59,8 +66,10 @@ final class VolumeTransfer {
         }
         let offer: Offer = try await decide(request, from: connection.peer)
         let rsync: Rsync = try Rsync()
-        let bytes: Int64? = try await rsync.measure(offer.directory, for: request.pass)
-        connection.send(try Self.call.response.encode(Response(metadata: offer.metadata, bytes: bytes)))
+        let size: TreeSize? = try await rsync.measure(offer.directory, for: request.pass)
+        connection.send(
+            try Self.call.response.encode(Response(metadata: offer.metadata, bytes: size?.bytes, size: size)))
+        guard request.onlyMeasures != true else { return }
         try await rsync.send(offer.directory, request.pass, over: Self.link(connection))
     }
 
@@ -79,10 +88,9 @@ final class VolumeTransfer {
     /// It retries a source that is unreachable or restarting for up to 30 s without progress. `address` is a fallback
     /// if gossip does not know the node.
     nonisolated func pull(
-        _ request: Request, from node: ObjectID, address: String?, into directory: String,
+        _ request: Request, from node: ObjectID, address: String?, into directory: String, prepare: Preparation,
         progress: @escaping @Sendable (VolumeProgress) -> Void
     ) async throws(SwarmError) -> [UInt8] {
-        let rsync: Rsync = try Rsync()
         var backoff: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(2))
         var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         var (failingSince, interruptions): (Instant?, Int) = (nil, 0)
@@ -91,7 +99,7 @@ final class VolumeTransfer {
             do throws(SwarmError) {
                 let connection: BulkConnection = try await connect(to: node, address: address)
                 defer { connection.close() }
-                return try await Self.pull(request, with: rsync, over: connection, into: directory) { report in
+                return try await Self.pull(request, with: prepare, over: connection, into: directory) { report in
                     if report.bytes > 0 { hasCopied.store(true, ordering: .relaxed) }
                     progress(report)
                 }
@@ -123,11 +131,17 @@ final class VolumeTransfer {
     }
 
     private nonisolated static func pull(
-        _ request: Request, with rsync: Rsync, over connection: BulkConnection, into directory: String,
+        _ request: Request, with prepare: Preparation, over connection: BulkConnection, into directory: String,
         progress: @escaping @Sendable (VolumeProgress) -> Void
     ) async throws(SwarmError) -> [UInt8] {
         connection.send(try call.request.encode(request))
         let response: Response = try call.response.decode(await connection.receive() ?? [])
+        let size: TreeSize? = response.size ?? response.bytes.map { TreeSize(bytes: $0) }
+        guard [size?.bytes, size?.inodes, size?.largestFile].allSatisfy({ (0..<1 << 56).contains($0 ?? 0) }) else {
+            throw SwarmError(.internal, "the source reports an impossible size of volume \(request.volume)")
+        }
+        let rsync: Rsync = try await prepare(size)
+        guard request.onlyMeasures != true else { return response.metadata }
         let link: Rsync.Link = link(connection)
         try await both { () throws(SwarmError) in
             try await rsync.receive(

@@ -284,6 +284,33 @@ tests:
             exp_annotations:
               summary: "A good backup of volume hourly is more than an hour overdue."
               description: "See `swarmctl volume status hourly`, and run `swarmctl volume backup hourly`."
+  - name: verifications fail or stay away, and a schedule saves nothing
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_volume_verification_failing{instance="a",volume="db"}', values: 1x30}
+      - {series: 'swarmd_volume_verification_due_timestamp_seconds{instance="a",volume="db"}', values: -85800x30}
+      - {series: 'swarmd_volume_verification_failing{instance="a",volume="manual"}', values: 1x30}
+      - {series: 'swarmd_service_backup_idle{instance="a",service="bound"}', values: 1x30}
+      - {series: 'swarmd_service_backup_idle{instance="a",service="db"}', values: 0x30}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: VolumeVerificationFailing
+        exp_alerts:
+          - exp_labels: {severity: page, volume: db}
+            exp_annotations:
+              summary: "A backup of volume db has failed its verification. See `swarmctl volume status`."
+      - {eval_time: 5m, alertname: VolumeVerificationOverdue}
+      - eval_time: 15m
+        alertname: VolumeVerificationOverdue
+        exp_alerts:
+          - exp_labels: {severity: warn, volume: db}
+            exp_annotations: {summary: "A verification of volume db is more than a day overdue."}
+      - eval_time: 5m
+        alertname: BackupScheduleIdle
+        exp_alerts:
+          - exp_labels: {severity: warn, service: bound}
+            exp_annotations: {summary: "The backup schedule of bound saves nothing. See `swarmctl explain`."}
   - name: a certificate of the edge is not renewed
     interval: 1m
     input_series:

@@ -1,0 +1,52 @@
+package import SwarmModel
+
+/// Which volumes the services' schedules save. The planner and the verdicts both ask here.
+package struct BackupCoverage {
+    private let store: ObjectStore
+
+    package init(_ store: ObjectStore) { self.store = store }
+
+    /// The slots that the service's schedule runs for. A service that is scaled to 0 still has its data.
+    package func slots(of service: Service) -> [Int] {
+        var numbers: Set<Int> = []
+        store.forEachTask(ofService: service.id) { task in
+            if let slot = task.slot, task.desiredState != .remove { numbers.insert(slot) }
+        }
+        guard store.volumes.mounts(of: service.id).contains(where: \.isPerSlot) else { return [numbers.min() ?? 1] }
+        return numbers.isEmpty ? [1] : numbers.sorted()
+    }
+
+    /// The volume that keeps the times of a slot's schedules, and under whose name its dumps are saved.
+    package func firstVolume(of service: Service, slot: Int) -> String? {
+        let names: [String] = store.trackedVolumes(of: service, slot: slot)
+        return names.first { store.volumes[$0]?.hasData == true } ?? names.first
+    }
+
+    /// The services whose schedules save the volume: a copy takes all volumes that share tasks, and a dump one.
+    package func schedules(saving name: String) -> [Service] {
+        var (queue, seen, found): ([String], Set<String>, [Service]) = ([name], [name], [])
+        while let next = queue.popLast() {
+            for user in store.followers(ofVolume: next) {
+                guard let service = store.services[user.service] else { continue }
+                let (slot, options): (Int, ServiceOptions) = (user.slot ?? 1, service.spec.options)
+                let names: [String] = store.trackedVolumes(of: service, slot: slot)
+                guard names.contains(next) else { continue }
+                queue += names.filter { seen.insert($0).inserted }
+                guard options.backupSchedule != nil, !found.contains(where: { $0.id == service.id }),
+                    user.slot == nil || slots(of: service).contains(slot),
+                    options.effectiveBackupMode != .command || firstVolume(of: service, slot: slot) == name
+                else { continue }
+                found.append(service)
+            }
+        }
+        return found
+    }
+
+    /// The last attempt if it failed, or else a failed last attempt at the target of one of the schedules.
+    package func failedBackup(of volume: TrackedVolume) -> BackupResult? {
+        guard volume.backups.contains(where: { $0.error != nil }) else { return nil }
+        let targets: [String] = schedules(saving: volume.name).compactMap(\.spec.options.backupTarget)
+        let last: [BackupResult?] = [volume.backups.last] + targets.map { volume.backups(at: $0).last }
+        return last.compactMap(\.self).first { $0.error != nil }
+    }
+}

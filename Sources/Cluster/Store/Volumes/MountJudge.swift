@@ -1,0 +1,191 @@
+import SwarmCore
+package import SwarmModel
+
+/// Gives each mount of a service its ``MountVerdict``, from the present services and the volumes' records.
+package struct MountJudge {
+    private let service: Service
+    private let store: ObjectStore
+
+    /// The service must be in the store.
+    package init(_ service: Service, in store: ObjectStore) { (self.service, self.store) = (service, store) }
+
+    /// Without a slot, a name with `{{.Task.Slot}}` gets the verdict of its worst slot. `imageVolumes` are those of the
+    /// service's image, for a caller that knows them before a task has reported them.
+    package func verdicts(slot: Int? = nil, imageVolumes: [String] = []) -> [MountVerdict] {
+        let mounts: [Mount] = service.spec.taskTemplate.containerSpec?.mounts ?? []
+        let declared: [MountVerdict] = mounts.compactMap { mount in
+            guard let named = store.volumes.mounts(of: service.id).first(where: { $0.path == mount.mountPoint }) else {
+                return verdict(ofUntracked: mount)
+            }
+            let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? BackupCoverage(store).slots(of: service) : [1])
+            let all: [MountVerdict] = slots.map { verdict(of: named, slot: $0) }
+            var worst: MountVerdict? = MountVerdict.Backup.allCases.compactMap { state in
+                all.first { $0.backup == state }
+            }.first
+            if named.isPerSlot, slot == nil { worst?.source = mount.source ?? "" }
+            worst?.warnings = all.flatMap(\.warnings)
+            return worst
+        }
+        let implied: Set<String> = Set((reportedImageVolumes + imageVolumes).map(ContainerPath.normalized))
+        return declared + implied.subtracting(mounts.map(\.mountPoint)).sorted().map(verdict(ofImageVolume:))
+    }
+
+    /// Those of the newest task that has had a container.
+    private var reportedImageVolumes: [String] {
+        var newest: SwarmTask?
+        store.forEachTask(ofService: service.id) { task in
+            guard task.status.containerStatus != nil else { return }
+            if newest.map({ ($0.createdAt, $0.id) < (task.createdAt, task.id) }) ?? true { newest = task }
+        }
+        return newest?.status.imageVolumes ?? []
+    }
+
+    private func verdict(ofImageVolume path: String) -> MountVerdict {
+        var verdict = MountVerdict(service: service.spec.name, path: path, kind: .image, source: "")
+        (verdict.fate, verdict.fateReason) = (.lostWithTask, "the service mounts nothing at this VOLUME")
+        // A job often runs only the client of a database's image.
+        if !service.spec.isJob {
+            warn(&verdict, "is lost with its task: each new task starts empty. To keep it, mount a named volume there")
+        }
+        return withoutBackup(verdict)
+    }
+
+    private func verdict(ofUntracked mount: Mount) -> MountVerdict {
+        let (source, driver): (String, Driver?) = (mount.source ?? "", mount.volumeOptions?.driverConfig)
+        let isMemory: Bool = mount.type == "tmpfs" || driver?.options?["type"] == "tmpfs"
+        let kind: MountVerdict.Kind =
+            isMemory ? .tmpfs : mount.type == "bind" ? .bind : source.isEmpty ? .anonymous : .volume
+        var verdict = MountVerdict(service: service.spec.name, path: mount.mountPoint, kind: kind, source: source)
+        verdict.holdsData = mount.outlivesTask ? WritableStorage(mount) != nil : !isMemory && mount.readOnly != true
+        if !mount.outlivesTask {
+            (verdict.fate, verdict.fateReason) = (.lostWithTask, isMemory ? "it is memory" : "each task has its own")
+        } else if kind == .bind {
+            verdict.fateReason = "it is a bind mount"
+        } else if !mount.isLocalVolume {
+            let isPlugin: Bool = !["", "local"].contains(driver?.name ?? "")
+            verdict.fate = .shared
+            verdict.fateReason = isPlugin ? "the plugin \(driver?.name ?? "") keeps it" : "a file server keeps it"
+        } else {
+            let hasOptions: Bool = driver?.options?.isEmpty == false
+            verdict.fateReason = hasOptions ? "it has driver options" : "its name depends on the node"
+        }
+        return withoutBackup(verdict)
+    }
+
+    private func verdict(of mount: VolumeMount, slot: Int) -> MountVerdict {
+        let name: String = mount.name(inSlot: slot)
+        let record: TrackedVolume? = store.volumes[name]
+        var verdict = MountVerdict(service: service.spec.name, path: mount.path, kind: .volume, source: name)
+        verdict.holdsData = mount.isWritable
+        let followers: [VolumeIndex.User] = store.followers(ofVolume: name)
+        let isTracked: Bool = record != nil || followers.contains(where: \.mount.isWritable) && hasRoomForRecord
+        if let record, record.isExternal {
+            verdict.fate = record.isShared == true ? .shared : .eachNode
+            verdict.fateReason =
+                record.isShared == true
+                ? "a plugin or a file server keeps it" : "it is a mount or a link on \(record.hostname)"
+        } else if !mount.hasOneSlot || store.volumes.isPerNode(name) {
+            verdict.fateReason = "several tasks use the name"
+            if mayBeSplit(name, mount) {
+                warn(
+                    &verdict,
+                    "is not shared between nodes: tasks on different nodes see different files. Constrain its services "
+                        + "to one node, or use NFS or a plugin")
+            }
+        } else if let record, store.isSeparate(service, from: record) || store.isKeptApart(service, from: record) {
+            verdict.fateReason = "the tracked volume of that name is on \(record.hostname)"
+            warn(
+                &verdict,
+                "has its data on \(record.hostname), and this service gets its own node's volume of that name, which "
+                    + "the swarm does not track. Rename it, or change the constraints")
+        } else if !store.tracksVolumes {
+            verdict.fateReason = "not all nodes run a release that tracks volumes"
+        } else if !followers.contains(where: { $0.service == service.id }) {
+            verdict.fateReason = "the name is another stack's"
+        } else if !isTracked {
+            verdict.fateReason = hasRoomForRecord ? "no service writes to it" : "the swarm tracks no further volumes"
+        } else {
+            return following(verdict, record)
+        }
+        return withoutBackup(verdict)
+    }
+
+    private var hasRoomForRecord: Bool { store.volumes.count < TrackedVolume.maximumCount }
+
+    /// Services that run once on each node are meant to have each node's volume, and a sticky slot keeps its own.
+    private func mayBeSplit(_ name: String, _ mount: VolumeMount) -> Bool {
+        let users: [VolumeIndex.User] = store.volumes.users(of: name)
+        let specs: [ServiceSpec] = Set(users.map(\.service)).compactMap { store.services[$0]?.spec }
+        guard !mount.isPerSlot, users.contains(where: \.mount.isWritable), !specs.allSatisfy(\.isGlobal),
+            specs.count > 1 || service.spec.writableStorage.contains(where: { $0.access == .shared })
+        else { return false }
+        return store.nodes.count { node in
+            node.spec.availability != "drain" && specs.contains { node.satisfies($0.taskTemplate.placement) }
+        } > 1
+    }
+
+    private func following(_ plain: MountVerdict, _ record: TrackedVolume?) -> MountVerdict {
+        var verdict: MountVerdict = plain
+        let waits: Bool = store.lossPolicy(ofVolume: verdict.source) == .wait
+        verdict.fate = .followsTask
+        verdict.fateReason = waits ? "the swarm moves it" : "the swarm moves it, but starts empty if its node is lost"
+        if let record, let found = record.candidateNodes {
+            let usable: Int = store.candidates(for: record, suiting: service).count
+            let nodes: String = found.compactMap { store.nodes[$0]?.displayName }.sorted().joined(separator: ", ")
+            let effect: String =
+                usable == 0
+                ? "which the constraints rule out, so the task starts on an empty one"
+                : waits
+                    ? "so the task waits until you choose with `swarmctl volume adopt --node NODE \(record.name)`"
+                    : "and the task starts on any one of them"
+            if usable != 1 { warn(&verdict, "has data on \(nodes), \(effect)") }
+        }
+        let schedules: [Service] = BackupCoverage(store).schedules(saving: verdict.source)
+        guard let saver = schedules.first(where: { $0.id == service.id }) ?? schedules.first,
+            let target = saver.spec.options.backupTarget
+        else { return withoutSchedule(verdict, record) }
+        let last: BackupResult? = record?.backups(at: target).last
+        if store.resource(ofKind: BackupTarget.kind, named: target) == nil {
+            (verdict.backup, verdict.backupReason) = (.failing, "there is no backup target \(target)")
+        } else if last?.error != nil {
+            (verdict.backup, verdict.backupReason) = (.failing, "the last attempt at \(target) failed")
+        } else {
+            verdict.backup = last == nil ? .pending : .scheduled
+            verdict.backupReason =
+                "\(saver.id == service.id ? saver.spec.options.backupSchedule ?? "" : "by another service") to "
+                + "\(target)"
+        }
+        return verdict
+    }
+
+    private func withoutSchedule(_ plain: MountVerdict, _ record: TrackedVolume?) -> MountVerdict {
+        var verdict: MountVerdict = plain
+        if service.spec.options.backupSchedule != nil, verdict.holdsData {
+            let isDump: Bool = service.spec.options.effectiveBackupMode == .command
+            verdict.backup = .leftOut
+            verdict.backupReason = isDump ? "only the output of backup.command is saved" : "its slot has no task"
+            warn(&verdict, "is not backed up by backup.schedule: \(verdict.backupReason)")
+        } else if let last = record?.lastGoodBackup {
+            (verdict.backup, verdict.backupReason) = (.onRequest, "to \(last.target), only on request")
+        } else {
+            verdict.backupReason = "no backup.schedule"
+        }
+        return verdict
+    }
+
+    private func withoutBackup(_ plain: MountVerdict) -> MountVerdict {
+        var verdict: MountVerdict = plain
+        verdict.backupReason = verdict.holdsData ? "the swarm does not track it" : "the task keeps no data there"
+        guard verdict.holdsData, service.spec.options.backupSchedule != nil else { return verdict }
+        verdict.backup = .leftOut
+        warn(
+            &verdict,
+            "is not backed up by backup.schedule, because \(verdict.fateReason). Use a plain named volume with one "
+                + "writing slot, or back it up by other means")
+        return verdict
+    }
+
+    private func warn(_ verdict: inout MountVerdict, _ text: String) {
+        verdict.warnings.append("service \(verdict.service): \(verdict.subject) \(text)")
+    }
+}
