@@ -3,6 +3,7 @@
 rows.py write ENGINE HOST FILE   inserts rows until SIGTERM, and appends the number of each acknowledged one to FILE
 rows.py check ENGINE HOST FILE   prints the numbers in FILE that the database lacks. Fails if there are any, or if the
                                  table and its index disagree.
+rows.py idle ENGINE HOST FILE    creates FILE, and holds a connection as a pool does, with a check every second
 
 ENGINE is `postgres`, on port 5432 without a password, or `sqlite`: its shell, on port 5433.
 """
@@ -107,5 +108,16 @@ def check(engine: type[Postgres], host: str, path: str) -> None:
     print(f"all {len(acknowledged)} acknowledged rows are there")
 
 
+def idle(engine: type[Postgres], host: str, path: str) -> None:
+    for _ in range(MAXIMUM_SECONDS):
+        with contextlib.suppress(OSError), contextlib.closing(engine(host, 3)) as database:
+            pathlib.Path(path).touch()
+            for _ in range(MAXIMUM_SECONDS):
+                database.query("select 1")
+                time.sleep(1)
+        time.sleep(1)
+
+
 if __name__ == "__main__":
-    {"write": write, "check": check}[sys.argv[1]]({"postgres": Postgres, "sqlite": SQLite}[sys.argv[2]], *sys.argv[3:])
+    verb = {"write": write, "check": check, "idle": idle}[sys.argv[1]]
+    verb({"postgres": Postgres, "sqlite": SQLite}[sys.argv[2]], *sys.argv[3:])

@@ -3,7 +3,8 @@
 The volume holds random data in a few large files and many small ones, and an SQLite database under writes, whose
 client sees the downtime. Bare rsync copies between the same two nodes' namespaces over plain TCP. Every copy goes into
 an empty directory, and every backup into an empty repository. The sides take turns to go first.
-BENCH_VOLUME_MB replaces the sizes "200 2000". It needs five times the largest one on the disk.
+BENCH_VOLUME_MB replaces the sizes "200 2000", and BENCH_VOLUME_FILES the "100000" files of 2 kB that follow. It needs
+five times the largest size on the disk. Last, PostgreSQL moves with default settings, with and without an idle client.
 """
 
 import argparse
@@ -25,6 +26,7 @@ FINAL: tuple[str, ...] = ("--checksum", "--delete")
 MAXIMUM_RATIO: float = 1.25
 MAXIMUM_EXTRA_DOWNTIME: float = 2
 MAXIMUM_GROWTH_MB: float = 50
+MAXIMUM_IDLE_COST: float = 3
 
 
 class Memory(threading.Thread):
@@ -89,6 +91,14 @@ class Bench:
             with open(directory / f"segment{number % 4}", "ab") as segment:
                 segment.write(os.urandom(900_000))
 
+    def scatter(self, files: int) -> None:
+        self.fill(0)
+        directory = self.data(self.database.node()) / "base"
+        for number in range(files):
+            folder = directory / str(number // 1000)
+            folder.mkdir(exist_ok=True)
+            (folder / str(number)).write_bytes(os.urandom(2000))
+
     def timed(self, action: str, **body: str) -> tuple[float, float]:
         """The seconds of an operation, and those for which the client could not write."""
         began, wall = now(), time.time()
@@ -149,6 +159,26 @@ def term(ground: Ground) -> float:
     return float(re.findall(r"^swarmd_raft_term (\S+)", page, re.MULTILINE)[0])
 
 
+def idle_connection(report: Report, ground: Ground, rounds: int) -> None:
+    database = Database(ground, "postgres")
+    database.writer.terminate()
+    ready = pathlib.Path(ground.folder, "idle")
+
+    def move(has_client: bool) -> float:
+        ready.unlink(missing_ok=True)
+        client = ground.background(*database.client("idle", ready))
+        wait_for(60, "the idle client", ready.exists)
+        if not has_client:
+            client.terminate()
+        began = time.time()
+        operation = database.complete("move", Node=f"node{database.node() % ground.size + 1}")
+        client.terminate()
+        return float(stamp(operation["EndedAt"]) - began)
+
+    for _ in range(rounds):
+        report.value("an idle connection's cost", move(True) - move(False), MAXIMUM_IDLE_COST, of_median=True)
+
+
 def speed(report: Report, ground: Ground, options: argparse.Namespace) -> None:
     ground.word("down")
     ground.environment["DAEMON_ARGS"] = ground.environment.get("DAEMON_ARGS", "") + " --metrics-addr 0.0.0.0:9323"
@@ -166,6 +196,12 @@ def speed(report: Report, ground: Ground, options: argparse.Namespace) -> None:
         peaks.append(memory.peak_mb)
         report.value(f"{megabytes} MB: a daemon's peak memory", memory.peak_mb, unit="MB")
     report.value("growth of that peak with the size", peaks[-1] - peaks[0], MAXIMUM_GROWTH_MB, "MB")
+    for files in os.environ.get("BENCH_VOLUME_FILES", "100000").split():
+        bench.scatter(int(files))
+        for number in range(1, options.count + 1):
+            report.round(number, options.count)
+            bench.play(f"{files} files", is_bare_first=number % 2 == 1)
+    idle_connection(report, ground, options.count)
     report.value("elections", term(ground) - first_term, 0, "terms")
     if loss := bench.database.loss():
         report.fault(loss)

@@ -21,7 +21,9 @@ has_rows() { cluster client python3 "$shared/rows.py" check postgres 198.18.0.11
 add_target offsite "$address"
 head -c 24 /dev/urandom | base64 -w 0 | ctl secret create postgres_password - >/dev/null
 # The second file has Debian's image and a port for the client. No scheduled backup may come between the steps.
-echo 'services: {db: {deploy: {labels: {com.swarmd.backup.schedule: "0 0 29 2 *"}}}}' >"$CLUSTER_DIR/schedule.yml"
+never='"0 0 29 2 *"'
+echo "services: {db: {deploy: {labels: {com.swarmd.backup.schedule: $never, com.swarmd.backup.verify: $never}}}}" \
+  >"$CLUSTER_DIR/schedule.yml"
 files=(-c "$(template postgres)/stack.yml" -c "$shared/database.yml" -c "$CLUSTER_DIR/schedule.yml")
 
 # Only the nodes' availability decides where the tasks start, and where they go.
@@ -56,6 +58,21 @@ ctl volume backups --target offsite shop_data | finds "${snapshot:0:8}" || fail 
 await_rows
 is "the task after the pause" "$server" "$(task shop_db .ID)"
 
+echo "the template's verification passes, and finds a damaged table"
+succeeds volume verify shop_data
+is "the verification" "$snapshot command" "$(volume shop_data '.LastVerification | "\(.Snapshot) \(.Check)"')"
+[ -n "$(metric swarmd_volume_verification_last_success_timestamp_seconds shop_data)" ] || fail "it has no metric"
+sql() { cluster ctl 3 exec "$(task shop_db .Status.ContainerStatus.ContainerID)" psql -U postgres -qAt "$@"; }
+table=$(sql -c 'create table doomed as select generate_series(1, 999)' -c 'vacuum freeze doomed' -c checkpoint \
+  -c "select pg_relation_filepath('doomed')")
+printf 'damaged%.0s' {1..20} | dd of="$(data shop_data)/$table" conv=notrunc status=none
+succeeds volume backup shop_data
+# The server starts all the same. Ending it after one check spares the wait for the timeout.
+check='pg_isready || exit 1; pg_amcheck -U postgres --install-missing -t doomed || { kill -QUIT 1; false; }'
+refused 'invalid page' ctl volume verify --command "$check" shop_data
+is "the metric of the failure" 1 "$(metric swarmd_volume_verification_failing shop_data)"
+is "the task after the verifications" "$server" "$(task shop_db .ID)"
+
 echo "the node is lost"
 cluster kill 3 >/dev/null
 shows_choices() {
@@ -76,7 +93,7 @@ succeeds volume start-empty --node node2 scratch
 await_starts scratch 2
 
 echo "a restore on another node"
-succeeds volume restore --target offsite --node node1 shop_data
+succeeds volume restore --target offsite --snapshot "$snapshot" --node node1 shop_data
 await_rows
 has_rows "$CLUSTER_DIR/before-backup"
 is "the metric after the restore" 0 "$(metric swarmd_volume_lost shop_data)"

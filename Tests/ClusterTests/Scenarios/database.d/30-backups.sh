@@ -47,13 +47,26 @@ is "the task after all that" "$running_task" "$(task notes .ID)"
 
 echo "a schedule, with retention"
 await_home timed >/dev/null
+succeeds volume backup --target local timed
 succeeds service update --detach --label-add com.swarmd.backup.target=local --label-add com.swarmd.backup.keep=1 \
   --label-add 'com.swarmd.backup.schedule=@every 2s' timed
-await_volume timed '.LastBackup != null'
+requested=$(bare_restic snapshots --json --tag request=timed | jq -r '.[].short_id')
+await_volume timed ".LastBackup.Snapshot != \"$requested\""
 await_volume timed ".LastBackup.Snapshot != \"$(volume timed .LastBackup.Snapshot)\""
 succeeds service update --detach --label-rm com.swarmd.backup.schedule timed
 await_volume timed '.Operation == null'
 is "the failure and the warning" "null null" "$(volume timed '"\(.FailedBackup) \(.LastBackup.Warning)"')"
-is "the snapshots that are kept, and those of the other volume" "1 2" "$(snapshots timed) $(snapshots notes)"
+is "the snapshots that are kept, and those of the other volume" "2 2" "$(snapshots timed) $(snapshots notes)"
 await_starts timed "$(home timed)"
+
+echo "a deployer's shorter retention waits for an operator, and a pin outlasts it"
+deployer=$(ctl token create -q --role deployer backups-deployer)
+said=$(as "$deployer" ctl service update --detach --backup-target local --backup-keep 1 notes 2>&1)
+[[ $said == *confirm-retention*"would remove"* ]] || fail "the shorter retention: $said"
+refused 'right|role' as "$deployer" ctl volume confirm-retention notes
+succeeds volume confirm-retention notes
+succeeds volume pin --snapshot "$requested" timed
+succeeds volume backup timed
+ctl volume backups timed | finds "^$requested .*pinned" || fail "the pinned snapshot: $(ctl volume backups timed)"
+ctl token rm backups-deployer >/dev/null
 ctl service rm notes reader timed >/dev/null

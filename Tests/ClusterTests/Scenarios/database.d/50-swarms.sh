@@ -4,9 +4,13 @@ keeper ledger ledger --constraint node.hostname==node1
 add_target local "$repository"
 await_starts ledger 1
 succeeds volume backup --target local ledger
+ctl network create --driver overlay unpruned >/dev/null
 ctl node demote node2 node3 >/dev/null
 is_only_manager() { [ "$(ctl node ls --format '{{.ManagerStatus}}' | xargs)" = Leader ]; }
 eventually 30 "one manager" is_only_manager
+is_worker() { [ "$(api 3 /info | jq .Swarm.ControlAvailable)" = false ]; }
+eventually 30 "node 3 to be a worker" is_worker
+cluster ctl 3 network prune --force >/dev/null || fail "a former manager cannot prune its networks"
 
 echo "a restore in a new swarm"
 former=$(api 3 /info | jq -r .Swarm.NodeID)
