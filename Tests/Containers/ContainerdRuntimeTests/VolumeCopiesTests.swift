@@ -79,8 +79,10 @@ import Testing
         #expect(try copies.report(at: now).removed.isEmpty)
     }
 
-    @Test func `a link in the place of the data is not tracked`() throws {
+    @Test func `a link in the place of the data is tracked only while it leads to data`() throws {
         scratch.shell("mv data/_data .elsewhere && ln -s $PWD/.elsewhere data/_data")
+        #expect(try !copies.isExternal("data") && copies.report(at: now).held["data"]?.copy == first)
+        scratch.shell("rm -r .elsewhere/*")
         #expect(try copies.isExternal("data") && copies.report(at: now).held.isEmpty)
     }
 }

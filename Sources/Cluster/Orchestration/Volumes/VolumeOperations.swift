@@ -81,6 +81,21 @@ extension Service {
     }
 }
 
+extension TrackedVolume {
+    /// What an older snapshot shows does not overrule what a newer one has shown.
+    fileprivate mutating func weigh(_ result: VerificationResult) {
+        func position(_ result: VerificationResult?) -> Int {
+            result.flatMap { known in backups.lastIndex { $0.snapshot == known.snapshot } } ?? -1
+        }
+        guard position(result) >= position(lastVerification) else { return }
+        if position(result) >= position(failedVerification) {
+            add(result)
+        } else if result.error == nil {
+            lastVerification = result
+        }
+    }
+}
+
 extension StoreDraft {
     /// Ends an operation. Without an error, this one write makes the new copies of a move or a restore current.
     package mutating func finish(_ active: VolumeOperation, error: String?, at now: Timestamp) {
@@ -123,7 +138,8 @@ extension StoreDraft {
             var result = VerificationResult(time: time, target: operation.restore?.target ?? "", snapshot: snapshot)
             (result.error, result.errorWithoutOutput) = (operation.error, operation.error(withOutput: false))
             result.check = operation.result?.check
-            record?.add(result)
+            // Only a cancellation has an error without a fault, and it says nothing about the snapshot.
+            if operation.result?.error == nil || operation.result?.fault != nil { record?.weigh(result) }
         case (.move, let error?):
             guard error != VolumeOperation.noLongerNeeded else { break }
             let returning: [ObjectID] = operation.runningServices + (stored?.moveFailure?.returningServices ?? [])

@@ -69,6 +69,7 @@ package struct ResticRepository: Sendable {
             command.confinements = [.reading(try Rsync.resolve(live), at: place)]
         }
         do { return try Self.snapshot(in: await command.run(waitingForLock: limits.lock)) } catch {
+            if Task.isCancelled { await removeStaleLocks() }
             if error.kind == .incomplete { await Task { await reject(tags, host: host) }.value }
             throw described(error)
         }
@@ -93,6 +94,7 @@ package struct ResticRepository: Sendable {
             }
         } catch {
             await input.close()
+            await removeStaleLocks()
             throw error
         }
         do { return try Self.snapshot(in: summary.withLock { $0 }) } catch { throw described(error) }
@@ -118,6 +120,12 @@ package struct ResticRepository: Sendable {
             let child = try? Program(program, arguments, environment: []).start()
             return child?.wait(timeout: .seconds(30), output: .keepFirst(64 << 10)).text ?? ""
         }
+    }
+
+    /// A restic that is interrupted while it takes its lock leaves it, and only this node can tell that it is stale.
+    private func removeStaleLocks() async {
+        _ = await Task { await Deadline.value(within: .seconds(10)) { try? await ResticRun(self, ["unlock"]).run() } }
+            .value
     }
 
     private var probe: ResticRun { ResticRun(self, ["cat", "config", "--no-lock"]) }

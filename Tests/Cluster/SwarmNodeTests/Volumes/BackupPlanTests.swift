@@ -42,7 +42,16 @@ import Testing
         #expect(
             verification.names == ["data", "wal"] && VolumeDispatch(swarm.store).sparedSnapshots(of: []) == ["s-data"])
         try finishBackup()
-        try swarm.finishPhase(of: verification, VolumeStepResult(error: "failed", output: "rows"))
+        var result = VolumeStepResult(error: "failed", output: "rows")
+        result.fault = .lasting
+        try swarm.update("db") { $0.set("backup.verify", "@yearly") }
+        try swarm.finishPhase(of: verification, result)
+        try swarm.submit(
+            .verify(
+                .init(volume: "data", target: "vault", snapshot: "older"), node: nil, command: nil,
+                timeoutNanoseconds: nil))
+        try swarm.finishPhase(of: try #require(swarm.store.volumes.activeVerifications.first))
+        #expect(try swarm.volume().lastVerification?.snapshot == "older")
         let failure = try swarm.volume().failedVerification
         #expect(failure?.error(withOutput: true) == "failed: rows" && failure?.error(withOutput: false) == "failed")
     }

@@ -43,6 +43,8 @@ is "the metric" 1 "$(metric swarmd_volume_backup_failing notes)"
 succeeds volume backup --target local --mode command --command 'cat /data/later' notes
 bare_restic restore "$(volume notes .LastBackup.Snapshot)" --target "$CLUSTER_DIR/dump"
 is "the command's output" later "$(find "$CLUSTER_DIR/dump" -type f -exec cat {} +)"
+refused 'without reading' ctl volume verify --command true notes
+succeeds volume verify --command 'grep later /backup/dump' notes
 is "the task after all that" "$running_task" "$(task notes .ID)"
 
 echo "a schedule, with retention"

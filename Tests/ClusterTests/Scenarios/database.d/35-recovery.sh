@@ -29,6 +29,8 @@ ln -s "$CLUSTER_DIR/larger" "$(data wiki_files)"
 succeeds volume backup --no-staging wiki_data
 is "the first passes that are left" 0 "$(bare_restic snapshots --json --tag swarmd-preliminary | jq length)"
 ctl volume target show local | finds -E 'wiki +wiki_files +1 ' || fail "the target: $(ctl volume target show local)"
+succeeds volume pin --snapshot latest wiki_data
+ctl volume backups wiki_files | finds pinned || fail "a pin has left out the backup's other volume"
 
 echo "a verification has no network, and leaves nothing after a crash"
 trials() { cluster ctl 3 ps --all --quiet --filter name=swarmd-verify; }

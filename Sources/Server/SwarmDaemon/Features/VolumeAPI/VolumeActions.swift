@@ -50,7 +50,9 @@ struct VolumeActions: Sendable {
             let found: SnapshotFinder.Found = try await SnapshotFinder(api).find(name, body, scope)
             let source = VolumeOperation.Restore(volume: name, target: found.target, snapshot: found.snapshot.id)
             saved = .init(source: source, stack: found.snapshot.stack, isDump: found.snapshot.isDump)
-            (time, warnings) = (found.snapshot.time, found.warnings)
+            (time, warnings) = (
+                found.snapshot.time, found.warnings + [scope.store.doubt(about: found.snapshot)].compactMap(\.self)
+            )
         }
         // Reading the repository takes a while, in which the destination may have got a record.
         let current = VolumeScope(scope.principal, try await api.read())

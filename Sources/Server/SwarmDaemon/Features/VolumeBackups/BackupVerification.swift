@@ -41,8 +41,17 @@ struct BackupVerification: Sendable {
                     "the snapshot has no data. Check that the service writes where the volume is mounted")
             }
             progress(VolumeProgress("checking"))
-            result.check = try await trial.run(
-                subject, settings, on: isDump ? [:] : directories, dump: isDump ? directories[source.volume] : nil)
+            let dump: String? = isDump ? directories[source.volume] : nil
+            let watch: OpenWatch? = try dump.map { path throws(SwarmError) in
+                try OpenWatch(path + "/" + ResticSnapshot.dumpName)
+            }
+            result.check = try await trial.run(subject, settings, on: isDump ? [:] : directories, dump: dump)
+            guard watch?.wasOpened != false else {
+                throw SwarmError(
+                    .failedPrecondition,
+                    "the snapshot is a dump, and the command passed without reading it. Give one that loads "
+                        + "\(VolumeVerification.dumpDirectory)/\(ResticSnapshot.dumpName)")
+            }
         } catch { result = VolumeStepResult(error) }
         result.snapshots = snapshots.mapValues { .init(id: String($0.id.prefix(8)), bytes: $0.bytes ?? 0) }
         if result.check == .start {

@@ -28,13 +28,15 @@ struct SnapshotActions: Sendable {
     func pin(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
         // An older node's retention knows no pins.
         try store.require(Feature("pinning a snapshot", level: .verification))
-        return try await change(body) { keeper, snapshot throws(SwarmError) in
+        return try await change(body, withWholeBackup: true) { keeper, snapshot throws(SwarmError) in
             try await keeper.pin(snapshot, host: store.cluster?.snapshotHost ?? "")
         }
     }
 
     func unpin(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
-        try await change(body) { keeper, snapshot throws(SwarmError) in try await keeper.unpin(snapshot) }
+        try await change(body, withWholeBackup: true) { keeper, snapshot throws(SwarmError) in
+            try await keeper.unpin(snapshot)
+        }
     }
 
     func forget(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
@@ -72,14 +74,24 @@ struct SnapshotActions: Sendable {
         return try await SnapshotFinder(volume.api).find(volume.name, body, volume.scope)
     }
 
+    /// A snapshot may be of no use without those that its backup has made of the task's other volumes.
     private func change(
-        _ body: VolumeRequest, _ work: (SnapshotKeeper, ResticSnapshot) async throws(SwarmError) -> Void
+        _ body: VolumeRequest, withWholeBackup: Bool = false,
+        _ work: (SnapshotKeeper, ResticSnapshot) async throws(SwarmError) -> Void
     ) async throws(SwarmError) -> VolumeResponse {
         guard body.snapshot != nil else { throw SwarmError(.invalidArgument, "the body needs a Snapshot: its ID") }
         let found: SnapshotFinder.Found = try await find(body)
         RequestNotes.note(
             "volume", name: volume.name, labels: found.snapshot.stack.map { [StackLabel.namespace: $0] } ?? [:])
-        try await work(SnapshotKeeper(SnapshotFinder(volume.api).repository(found.target, in: store)), found.snapshot)
+        let finder = SnapshotFinder(volume.api)
+        let keeper = SnapshotKeeper(try finder.repository(found.target, in: store))
+        try await work(keeper, found.snapshot)
+        if withWholeBackup, let operation = found.snapshot.operation {
+            for other in try await finder.everything(at: found.target, volume.scope)
+            where other.operation == operation && other.volume != volume.name {
+                try await work(keeper, other)
+            }
+        }
         var response = VolumeResponse()
         (response.snapshot, response.snapshotTime) = (found.snapshot.id, found.snapshot.time)
         return response

@@ -109,3 +109,15 @@ struct SnapshotFinder: Sendable {
             + results.map(\.target)
     }
 }
+
+extension ObjectStore {
+    /// A warning, if the snapshot is the one that has failed its volume's last verification.
+    func doubt(about snapshot: ResticSnapshot) -> String? {
+        guard let record = volumes[snapshot.volume ?? ""], let failed = record.failedVerification,
+            snapshot.id.hasPrefix(failed.snapshot)
+        else { return nil }
+        let good: String? = record.lastVerification?.snapshot
+        return "snapshot \(failed.snapshot) of volume \(record.name) has failed its verification"
+            + (good.map { $0 == failed.snapshot ? "" : "; the last one that passed is \($0)" } ?? "")
+    }
+}

@@ -26,7 +26,19 @@ enum SnapshotListRoute {
             for (index, result) in results.enumerated() {
                 results[index].error = result.error(withOutput: scope.seesOutput && !scope.isShared(volume))
             }
+            if failure == nil, principal.stacks == nil, store.volumes.activeOperation(on: volume) == nil,
+                let last = results.lastIndex(where: { $0.error == nil }), let id = results[last].snapshot,
+                !snapshots.contains(where: { $0.id.hasPrefix(id) || $0.time > results[last].endedAt })
+            {
+                results[last].error = "its snapshot \(id) is no longer at the target"
+            }
             var list = merged(snapshots, results, target: target, swarm: store.cluster?.snapshotHost)
+            for snapshot in snapshots {
+                guard let doubt = store.doubt(about: snapshot),
+                    let index = list.backups.firstIndex(where: { $0.id == snapshot.id })
+                else { continue }
+                list.backups[index].warning = doubt
+            }
             for change in record.map({ ShorterRetention.all(of: $0, in: store) }) ?? [] {
                 let going: Set<String?> = Set(
                     RetentionPreview(scope: scope).removed(by: change, among: snapshots, at: api.now()).map(\.id))

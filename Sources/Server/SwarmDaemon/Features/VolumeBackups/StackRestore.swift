@@ -37,6 +37,7 @@ struct StackRestore: Sendable {
         response.warnings =
             warnings + moment.warnings + gaps(besides: Set(own.compactMap(\.volume)))
             + unused.sorted().map { "volume \($0) is not restored: no service follows it now" }
+        response.warnings += moment.snapshots.compactMap(scope.store.doubt(about:))
         let parts: [VolumeCommand.Part] = try await parts(of: moment.snapshots, at: targets, on: node)
         var batch: ObjectID?
         if !isDryRun,
