@@ -67,9 +67,9 @@ table=$(sql -c 'create table doomed as select generate_series(1, 999)' -c 'vacuu
   -c "select pg_relation_filepath('doomed')")
 printf 'damaged%.0s' {1..20} | dd of="$(data shop_data)/$table" conv=notrunc status=none
 succeeds volume backup shop_data
-# The server starts all the same. Ending it after one check spares the wait for the timeout.
-check='pg_isready || exit 1; pg_amcheck -U postgres --install-missing -t doomed || { kill -QUIT 1; false; }'
-refused 'invalid page' ctl volume verify --command "$check" shop_data
+# The server starts all the same. Checking one table leaves the timeout to a slow start.
+refused 'invalid page' ctl volume verify --timeout 20s \
+  --command 'pg_amcheck -U postgres --install-missing --table doomed postgres' shop_data
 is "the metric of the failure" 1 "$(metric swarmd_volume_verification_failing shop_data)"
 is "the task after the verifications" "$server" "$(task shop_db .ID)"
 
