@@ -33,7 +33,7 @@ struct BackupVerification: Sendable {
         }
         var result = VolumeStepResult()
         do throws(SwarmError) {
-            // A database would set itself up anew, and pass.
+            // A database would create new files, and pass.
             let decisive = directories.filter { $0.key == source.volume || !job.operation.isRequested }
             guard decisive.values.contains(where: Self.hasFiles) else {
                 throw SwarmError(
