@@ -5,7 +5,7 @@ import re
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources"
 # Routes that a loop declares: what the loop puts into them.
-LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel"]}
+LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel", "verify", "pin", "unpin", "forget"]}
 # These have a listener of their own, and are not part of the API.
 OTHER_LISTENERS = {("GET", "/metrics"), ("GET", "EdgeDocuments.challengePath{token}"), ("GET", "EdgeService.certificatesPath")}
 Route = tuple[str, str]
@@ -184,6 +184,9 @@ def document(rng, method, pattern):
         "/swarmd/secrets/{id}/rotate": lambda: FILE,
         "/swarmd/services/{id}/alert": lambda: {"alerts": [{"status": "firing", "labels": {"alertname": "fuzz"}, "startsAt": "2030-01-31T12:00:00Z"}]},
         # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
+        "/swarmd/mounts/review": lambda: {"Services": [in_stack()], "Removed": ["absent"]},
+        "/swarmd/volumes/{name}/verify": lambda: {"Target": "absent", "Command": "true", "Timeout": "5s"},
+        "/swarmd/volume-stacks/{name}/restore": lambda: {"Target": "absent", "At": "12h"},
         "/swarmd/volume-settings": lambda: {"OnLoss": "wait"},
         "/swarmd/volumes/{name}/move": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/adopt": lambda: {"Node": "node1"},
         "/swarmd/volumes/{name}/start-empty": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/cancel": lambda: {},
