@@ -34,7 +34,8 @@ step() {
   # shellcheck disable=SC2016
   client bash -ec '[ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1"
 }
-step 1
+step 1 | tee "$home/added"
+finds 'server1: apt: Setting up swarmd' "$home/added" || fail "node add showed no progress of apt"
 is "the managers" "Leader Reachable Reachable" "$(ctl node ls --format '{{.ManagerStatus}}' | sort | xargs)"
 node_count=3
 for node in 1 2 3; do

@@ -47,7 +47,7 @@ struct Server: Sendable {
         let state: ServerState = ServerState(try await run(ServerScripts.inspect(for: package)))
         guard state.isInstalling else { return state }
         report("waiting for the installation in progress")
-        try await run(ServerScripts.awaitInstallation, timeout: Self.installationTimeout)
+        try await followInstallation()
         return ServerState(try await run(ServerScripts.inspect(for: package)))
     }
 
@@ -76,11 +76,23 @@ struct Server: Sendable {
         try await run(
             ServerScripts.startInstallation(upload: name, bytes: bytes, addsManagerPrograms: addsManagerPrograms))
         do throws(SwarmError) {
-            try await run(ServerScripts.awaitInstallation, timeout: Self.installationTimeout)
+            try await followInstallation()
         } catch {
             throw CommandFailure("\(error.message)\nThe installation continues on the server.")
         }
         try await run(ServerScripts.installationErrors)
+    }
+
+    private func followInstallation() async throws(SwarmError) {
+        let deadline: ContinuousClock.Instant = .now + Self.installationTimeout
+        var progress = InstallationProgress()
+        while !progress.hasEnded {
+            guard .now < deadline else {
+                throw SwarmError(.deadlineExceeded, "apt has not finished: see \(ServerScripts.directory)/log there")
+            }
+            let output: String = try await run(ServerScripts.progress(afterLine: progress.lineCount))
+            for line in progress.read(output) { report("apt: " + line) }
+        }
     }
 
     /// Returns the file's size.

@@ -43,18 +43,25 @@ enum ServerScripts {
         ! systemctl is-active --quiet \(unit) || { echo "another installation has started"; exit 1; }
         mv \(upload) swarmd.deb
         rm -f upload-* succeeded
+        : >log
         cat >install <<'END'
         cd \(directory)
         exec >log 2>&1
-        export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+        export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
         add() {
           apt-get install --yes --quiet --no-remove -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 \\
-            -o Dpkg::Options::=--force-confold "$@"
+            -o Dpkg::Options::=--force-confold -o APT::Keep-Downloaded-Packages=false --no-install-recommends "$@"
         }
         dpkg --force-confold --configure --pending
         timeout 300 apt-get update --quiet
-        if add --reinstall --install-recommends ./swarmd.deb; then
-          ! \(addsManagerPrograms) || add --no-upgrade --no-install-recommends \(managerPrograms) netavark
+        # Our own recommendations, as far as the server's sources have them, and none of theirs.
+        wanted=$(for name in $(dpkg-deb --field swarmd.deb Recommends | tr , ' '); do
+          dpkg-query --show --showformat '${db:Status-Status}' $name 2>/dev/null | grep -qx installed && continue
+          apt-cache policy $name | grep -q 'Candidate: [0-9]' && echo $name || echo "W: $name is not available" >&2
+        done)
+        [ -z "$wanted" ] || add $wanted
+        if add --reinstall ./swarmd.deb; then
+          ! \(addsManagerPrograms) || add --no-upgrade \(managerPrograms) netavark
           systemctl start swarmd && touch succeeded
         fi
         rm swarmd.deb
@@ -63,9 +70,19 @@ enum ServerScripts {
         """
     }
 
-    static let awaitInstallation: String = """
-        until systemctl is-active \(unit) | grep -qxE 'inactive|failed'; do sleep 0.5; done
+    /// Waits up to 2 s for the installation's end, and prints what ``InstallationProgress`` reads.
+    static func progress(afterLine count: Int) -> String {
         """
+        state=running
+        for try in 1 2 3 4; do
+          if systemctl is-active \(unit) | grep -qxE 'inactive|failed'; then state=ended; break; fi
+          sleep 0.5
+        done
+        total=$(wc -l <\(directory)/log)
+        echo "$state ${total:=0}"
+        head -n $total \(directory)/log | tail -n +\(count + 1) | tail -n 200 | cut -c -200
+        """
+    }
 
     /// Fails if the installation did.
     static let installationErrors: String = """
