@@ -33,6 +33,12 @@ groups:
         for: 10m
         labels: {severity: warn}
         annotations: {summary: "Less than 5% of the memory is available on node {{ $labels.node }}."}
+      - alert: NodeUnderPressure
+        expr: max by (node_name, resource) (swarmd_node_pressure and on (instance) swarmd_raft_has_leader == 1) == 1
+        for: 2m
+        labels: {severity: warn}
+        annotations:
+          summary: "Node {{ $labels.node_name }} is low on {{ $labels.resource }}. `swarmctl explain` shows what takes it."
       - alert: DNSFailing
         expr: |
           sum by (node) (rate(swarmd_dns_queries_total{result=~"servfail|refused"}[5m]))

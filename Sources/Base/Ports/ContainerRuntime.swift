@@ -281,7 +281,8 @@ package struct ContainerMount: Sendable, Equatable, Codable {
 /// A change in a container's life.
 package enum ContainerEvent: Sendable, Equatable {
     case started(containerID: String, pid: Int)
-    case exited(containerID: String, exitCode: Int, oomKilled: Bool, at: Timestamp)
+    /// `cause` is set if a shortage of the node has ended it.
+    case exited(containerID: String, exitCode: Int, oomKilled: Bool, at: Timestamp, cause: StatusReason? = nil)
     /// A signal was sent to its process, by its number.
     case signalled(containerID: String, signal: Int)
     /// A further process in it has ended.

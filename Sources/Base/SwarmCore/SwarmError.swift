@@ -16,6 +16,9 @@ package struct SwarmError: Error, Sendable, Equatable, CustomStringConvertible {
         /// A file was expected.
         case isDirectory
         case diskFull
+        case diskReadOnly
+        /// Another machine runs as this node.
+        case duplicateNode
         /// The container can be created but not started. The underlying error is the bare reason.
         case startFailure
     }

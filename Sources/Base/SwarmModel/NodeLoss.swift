@@ -17,4 +17,11 @@ extension Node {
 extension NodeStatus {
     /// The stored mark of a node that has left, which every release writes.
     package static let leftMessage: String = "the node left the swarm"
+
+    package var hasLeft: Bool { state == "down" && message == Self.leftMessage }
+}
+
+extension [Node] {
+    /// Of nodes with one name, those that the name means. A node that is only down may return, so it still counts.
+    package var preferringMembers: [Node] { allSatisfy(\.status.hasLeft) ? self : filter { !$0.status.hasLeft } }
 }

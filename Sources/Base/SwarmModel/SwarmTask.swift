@@ -75,6 +75,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
 
     /// Whether the task was taken from a node that no longer suits it, which is no failure of its own.
     package var isNodeUnsuitable: Bool { err != nil && reason == .nodeUnsuitable }
+    /// Whether its node rejected the task for the node's own condition, and the leader tries another node.
+    package var isRedirected: Bool { isInterrupted == true && state == .rejected && containerStatus == nil }
 
     enum CodingKeys: String, CodingKey {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",

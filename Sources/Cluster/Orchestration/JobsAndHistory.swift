@@ -135,6 +135,10 @@ extension Workspace {
             let kept = isWaiting ? slot.tasks.last(where: \.wasAllocated)?.id : last
             let old = slot.tasks.filter { $0.isStopped && $0.desiredState >= .shutdown && $0.id != kept }
             for task in old.prefix(slot.tasks.count - Int(limit)) {
+                if let expiry = Redirection.expiry(of: task, at: now) {
+                    revisit(at: expiry)
+                    continue
+                }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 draft.remove(.task, task.id)
             }

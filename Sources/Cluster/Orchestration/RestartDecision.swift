@@ -7,6 +7,7 @@ enum RestartDecision {
     ///
     /// The window counts back from the task's end, not from now, so that the answer never changes later.
     static func shouldRestart(_ task: SwarmTask, in slot: Slot, spec: ServiceSpec) -> Bool {
+        if task.status.isRedirected { return true }
         var condition = spec.taskTemplate.restartCondition
         if spec.isJob && condition == "any" { condition = "on-failure" }
         if condition == "none" { return false }

@@ -64,7 +64,8 @@ struct MoveChoice {
     }
 
     func accepts(_ node: Int, _ ledger: NodeLedger) -> Bool {
-        tally.failures[node] == 0 && !claimed.contains(node) && filters.refusal(at: node, ledger, tally) == nil
+        tally.failures[node] + tally.shortages[node] == 0 && !claimed.contains(node)
+            && filters.refusal(at: node, ledger, tally) == nil
     }
 
     /// Misplaced tasks go first, then those of the fullest node. Returns nil if no move to these nodes helps.

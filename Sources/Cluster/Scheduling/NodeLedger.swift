@@ -10,6 +10,8 @@ struct NodeLedger {
     let positions: [ObjectID: Int]
     /// The node is ready and active, and its containerd answers.
     let isAvailable: [Bool]
+    /// 1 if the node is short of disk space or memory, and 0 otherwise.
+    let pressures: [Int]
     let offeredNanoCPUs: [Int64]
     let offeredMemory: [Int64]
     /// The tasks of all services that are meant to run there.
@@ -32,6 +34,7 @@ struct NodeLedger {
         isAvailable = nodes.map {
             $0.status.state == "ready" && $0.spec.availability == "active" && !$0.description.isRuntimeUnresponsive
         }
+        pressures = nodes.map { $0.description.pressures.isEmpty ? 0 : 1 }
         hostPorts = nodes.map { _ in [] }
         for (position, node) in nodes.enumerated() {
             let booking = store.booking(ofNode: node.id)

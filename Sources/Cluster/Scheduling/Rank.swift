@@ -1,6 +1,6 @@
 /// The scores of a node or of a group of nodes, most important first. The lowest rank wins.
 struct Rank: Comparable {
-    /// Groups have none.
+    /// A group has only the shortage that all its nodes share.
     var failures = 0
     var primary: Int
     var secondary: Int

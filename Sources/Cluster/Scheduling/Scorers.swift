@@ -5,9 +5,11 @@ protocol NodeScorer {
     func score(_ node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Int
 }
 
-/// Avoids nodes on which the service keeps failing.
+/// Avoids nodes on which the service keeps failing, and after them those that are short of room.
 struct FailureScorer: NodeScorer {
-    func score(_ node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Int { tally.failures[node] }
+    func score(_ node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Int {
+        tally.failures[node] + tally.shortages[node]
+    }
 }
 
 /// Prefers the node with the fewest tasks of the service.

@@ -33,6 +33,7 @@ final class Search {
                 ranks[homes[position]].append(ranking.rank(position, ledger, tally))
                 climb(from: homes[position]) {
                     $0.nodes += 1
+                    $0.shortage = min($0.shortage, tally.shortages[position])
                     $0.total += ledger.totals[position]
                 }
             }
@@ -125,10 +126,14 @@ private struct Group {
     /// All tasks on those of its nodes that take part.
     var total = 0
     var nodes = 0
+    /// The least of its nodes.
+    var shortage = Int.max
     var members = Heap<Rank>()
 
     init(parent: Int? = nil) { self.parent = parent }
 
     /// Fewest tasks of this service first, then fewest tasks at all for a node, in 1024ths.
-    func rank(at index: Int) -> Rank { Rank(primary: own, secondary: total << 10 / max(nodes, 1), position: index) }
+    func rank(at index: Int) -> Rank {
+        Rank(failures: shortage, primary: own, secondary: total << 10 / max(nodes, 1), position: index)
+    }
 }

@@ -15,23 +15,29 @@ struct ServiceTally {
     var counts: [Int]
     /// 0 for fewer failures than ``failuresMin``.
     let failures: [Int]
+    /// 1 for a node under pressure, and 2 for one that has lately had no room for a task of the service.
+    let shortages: [Int]
 
     init(of service: ObjectID, in store: ObjectStore, _ ledger: NodeLedger, at now: Timestamp) {
         var counts = Array(repeating: 0, count: ledger.nodes.count)
         var failures = counts
+        var shortages = ledger.pressures
         var hasFailures = false
         // Failures of an earlier template do not count against this one.
         let template = store.services[service]?.spec.taskTemplate
         store.forEachTask(ofService: service) { task in
             guard let position = task.nodeID.flatMap({ ledger.positions[$0] }) else { return }
             if task.takesRoom { counts[position] += 1 }
-            guard task.status.isInterrupted != true else { return }
+            guard task.status.isInterrupted != true else {
+                if Redirection.expiry(of: task, at: now) != nil { shortages[position] = 2 }
+                return
+            }
             if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now, task.spec == template {
                 failures[position] += 1
                 hasFailures = true
             }
         }
-        self.counts = counts
+        (self.counts, self.shortages) = (counts, shortages)
         self.failures = hasFailures ? failures.map { $0 < Self.failuresMin ? 0 : $0 } : failures
     }
 }

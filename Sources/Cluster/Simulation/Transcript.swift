@@ -55,7 +55,7 @@ extension World {
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
-        case .container(.exited(let id, let code, _, _)): "container \(id.prefix(5)) exits \(code)"
+        case .container(.exited(let id, let code, _, _, _)): "container \(id.prefix(5)) exits \(code)"
         case .container: "container"
         case .externalReadiness(let id, let isReady): "endpoint \(id) ready \(isReady)"
         case .namespaceCreated: "namespace created"

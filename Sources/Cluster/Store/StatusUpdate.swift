@@ -18,6 +18,7 @@ package enum StatusUpdate {
         for (id, reported) in updates {
             guard var task = changed[id] ?? store.tasks[id] else { continue }
             let current = task.status
+            if current.isRedirected { continue }
             var status = reported
             // A date still to come, or before the task was made, is by a clock that is hours off: an update that counts
             // its delay from there would wait for hours, or not at all.
@@ -39,6 +40,8 @@ package enum StatusUpdate {
                 task.status.message = current.message
                 task.status.setError(current.err, .nodeUnsuitable)
                 if status.state.isTerminal { task.status.state = max(status.state, .rejected) }
+            } else if status.state == .rejected, current.state < .rejected {
+                Redirection.apply(to: &task, in: store, at: now)
             }
             if changed[id] == nil { order.append(id) }
             changed[id] = task

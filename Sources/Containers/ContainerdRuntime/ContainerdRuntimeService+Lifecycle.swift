@@ -4,6 +4,7 @@ import Execution
 import FoundationEssentials
 import GRPCCore
 import Glibc
+import HostSystem
 import Logging
 package import Ports
 package import SwarmCore
@@ -28,8 +29,28 @@ extension ContainerdRuntimeService {
             // Docker would create a task's container, and its start would fail.
             let isDeferred = error.reason == .startFailure && request.standalone == nil
             table[request.id].creationFailed(startFailure: isDeferred ? error : nil)
-            guard error.reason == .startFailure else { throw error }
+            guard error.reason == .startFailure else { throw blamingDisk(error) }
             guard isDeferred else { throw error.underlying as? SwarmError ?? error }
+        }
+    }
+
+    /// A full disk fails whichever write comes first, each in its own words.
+    private func blamingDisk(_ error: SwarmError) -> SwarmError {
+        var error = error
+        if FreeSpace(at: configuration.dataDirectory)?.has(TreeSize(bytes: 1 << 20, inodes: 50)) == false {
+            error.reason = .diskFull
+        } else if unsafe access(configuration.dataDirectory, W_OK) != 0, errno == EROFS {
+            error.reason = .diskReadOnly
+        }
+        return error
+    }
+
+    private func prepareSnapshot(_ id: String, of image: ResolvedImage) async throws(SwarmError) -> SnapshotMounts {
+        do { return try await prepareSnapshot(id, parent: image.topChainID) } catch {
+            guard error.code == .notFound else { throw error }
+            return try await UnpackedFiles(images: images).restore(of: image) { () throws(SwarmError) in
+                try await self.prepareSnapshot(id, parent: image.topChainID)
+            }
         }
     }
 
@@ -50,7 +71,7 @@ extension ContainerdRuntimeService {
         var staging: Task<SwarmError?, Never>?
         do throws(SwarmError) {
             try await makeFiles(for: request, in: directory)
-            let mounts = try await prepareSnapshot(request.id, parent: image.topChainID)
+            let mounts = try await prepareSnapshot(request.id, of: image)
             let user: OCISpecification.User
             do throws(SwarmError) {
                 user = try UserLookup(image: image, lowerDirectories: mounts.lowerDirectories)
@@ -71,6 +92,9 @@ extension ContainerdRuntimeService {
                 sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
+            if request.spec.oomScoreAdj ?? 0 == 0 {
+                specification.process.oomScoreAdj = ranking.score(reserving: request.reservations?.memoryBytes ?? 0)
+            }
             var record = ContainerRecord(
                 id: request.id, name: request.name, image: request.image, imageID: image.id,
                 labels: request.labels,

@@ -3,6 +3,7 @@ import Execution
 import FoundationEssentials
 import GRPCCore
 import Glibc
+import HostSystem
 package import Logging
 package import Ports
 import RegistryClient
@@ -44,6 +45,7 @@ package actor ContainerdRuntimeService {
     /// A snapshot was removed since containerd's collector was last called.
     var hasGarbage = false
     var waiterCount = 0
+    var ranking = OOMRanking(ownScore: OOMScore.own, totalBytes: Int64(clamping: MachineClock.memoryBytes))
     var logStore: LogStore
     package nonisolated let logArchive: LogArchive
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]
@@ -260,7 +262,12 @@ package actor ContainerdRuntimeService {
     /// ``releaseTask(of:)``: neither the container's end nor swarmd's start fails for it.
     private func recordExit(of id: String, code: Int, at time: Timestamp) -> ContainerEvent? {
         guard table[id].expectsExit, let record = table[id].record else { return nil }
-        let event = table[id].exited(code: code, at: time, wasKilledForMemory: code == 137 && hasOOMKills(record))
+        let group = controlGroup(of: record)
+        let kills = code == 137 || table[id].sawOutOfMemory ? group.memoryKills : nil
+        if kills ?? 0 > 0, !group.hasReachedMemoryLimit { table[id].exitCause = .nodeOutOfMemory }
+        let event = table[id].exited(
+            code: code, at: time, wasKilledForMemory: kills ?? 0 > 0 || table[id].exitCause == .nodeOutOfMemory,
+            trustsEvents: kills == nil)
         do throws(SwarmError) {
             try saveRecord(of: id)
             table[id].exitSaved()
@@ -296,7 +303,7 @@ package actor ContainerdRuntimeService {
 
     func broadcast(_ event: ContainerEvent) {
         for (_, subscriber) in subscribers { subscriber.yield(event) }
-        guard case .exited(let id, let code, _, _) = event else { return }
+        guard case .exited(let id, let code, _, _, _) = event else { return }
         for waiter in table[id].waiters.values where waiter.endsAtExit { waiter.resume(with: code) }
     }
 

@@ -111,7 +111,7 @@ package actor ContainerdSupervisor {
             root = "\(root)"
             state = "\(state)"
             disabled_plugins = [\(unused)]
-            oom_score = -500
+            oom_score = \(OOMScore.protected)
             [grpc]
               address = "\(socket)"
             [plugins."io.containerd.gc.v1.scheduler"]

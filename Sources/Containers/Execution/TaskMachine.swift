@@ -35,7 +35,7 @@ package enum TaskEvent: Sendable, Equatable {
     case healthCheckFound
     /// The paths of the anonymous volumes that the image has added.
     case imageVolumesFound([String])
-    case exited(code: Int, oomKilled: Bool)
+    case exited(code: Int, oomKilled: Bool, cause: StatusReason? = nil)
     case health(isHealthy: Bool, output: String)
     /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
     case readiness(isReady: Bool, reason: String = "")
@@ -194,7 +194,7 @@ package struct TaskMachine: Sendable, Equatable {
             if step != .ended { step = .gone }
             return []
         case .failed(let operation, let text, let code): return failed(operation, text, code, at: time)
-        case .exited(let code, let oomKilled): return exited(code, oomKilled: oomKilled, at: time)
+        case .exited(let code, let oomKilled, let cause): return exited(code, oomKilled: oomKilled, cause, at: time)
         case .health(let isHealthy, let output): return health(isHealthy, output, at: time)
         case .readiness(let isReady, let reason): return readiness(isReady, reason, at: time)
         case .listeners(let found):
@@ -340,7 +340,9 @@ package struct TaskMachine: Sendable, Equatable {
         }
     }
 
-    private mutating func exited(_ code: Int, oomKilled: Bool, at time: Timestamp) -> [TaskOperation] {
+    private mutating func exited(
+        _ code: Int, oomKilled: Bool, _ cause: StatusReason?, at time: Timestamp
+    ) -> [TaskOperation] {
         switch step {
         case .starting, .running, .withdrawing, .stopping: break
         case .idle, .preparing, .creating, .created, .ended, .removing, .gone: return []
@@ -356,8 +358,9 @@ package struct TaskMachine: Sendable, Equatable {
         }
         if desired > .running && desired != .complete { return end(.shutdown, "shutdown", at: time) }
         if code == 0 { return end(.complete, "finished", at: time) }
-        let reason = "task: non-zero exit (\(code))" + (oomKilled ? ": out of memory" : "")
-        return end(.failed, "started", error: reason, oomKilled ? .outOfMemory : .exited, at: time)
+        let detail = cause == .filledDisk ? ": it was filling the node's disk" : oomKilled ? ": out of memory" : ""
+        let reason = "task: non-zero exit (\(code))" + detail
+        return end(.failed, "started", error: reason, cause ?? (oomKilled ? .outOfMemory : .exited), at: time)
     }
 
     private mutating func adopt(_ container: AdoptedContainer, at time: Timestamp) -> [TaskOperation] {

@@ -2,6 +2,7 @@ package import BuildPlanning
 import ContainerdRuntime
 import Glibc
 import SwarmCore
+import Synchronization
 
 /// A build that the node has accepted. Its place in the queue and its files go when the last reference does.
 package final class BuildJob: Sendable {
@@ -10,12 +11,15 @@ package final class BuildJob: Sendable {
     let folder: String
     /// The cgroup of its `RUN` steps.
     let controlGroup: String
+    /// Set once the ignored files of an uploaded context are gone, which the Dockerfile may be among.
+    let dockerfile = Mutex<String?>(nil)
+    private let room: BuildRoom
     private let release: @Sendable () async -> Void
 
     var contextFolder: String { folder + "/context" }
 
     init(_ options: BuildOptions, _ settings: Builder.Settings, release: @escaping @Sendable () async -> Void) {
-        (self.options, self.release) = (options, release)
+        (self.options, self.release, room) = (options, release, settings.room)
         // It names a network namespace too, so it has the form of a container's ID.
         id = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
         folder = settings.directory + "/jobs/" + id.prefix(16)
@@ -40,7 +44,10 @@ package final class BuildJob: Sendable {
         try Files.makeFolder(contextFolder)
         unsafe chmod(contextFolder, 0o755)
         let extractor = ContextExtractor(root: contextFolder)
+        var received: Int = 0
         for try await bytes in Inflate.ifCompressed(archive) {
+            received += bytes.count
+            try await room.checkUpload(after: received)
             try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
         }
         try await BlockingWork.run { () throws(SwarmError) in try extractor.finish() }

@@ -4,6 +4,7 @@ import LibCrypto
 import RegistryClient
 import SwarmCore
 import SwarmModel
+import Synchronization
 
 /// One build, from its context to an image in containerd.
 struct BuildRun {
@@ -27,7 +28,8 @@ struct BuildRun {
     func run() async throws -> BuiltImage {
         let context = try await context()
         var bases: [String: BuildImageStore.Image] = [:]
-        let text = try await dockerfile(in: context, &bases)
+        let known: String? = job.dockerfile.withLock { $0 }
+        let text = if let known { known } else { try await dockerfile(in: context, &bases) }
         // A builder image gets the arguments as variables, which are in the text already.
         let arguments = options.arguments.filter { options.builderImage == nil || $0.key == "SOURCE_DATE_EPOCH" }
         let plan = try BuildPlan(
@@ -36,7 +38,10 @@ struct BuildRun {
         let rights = BuildRights(usesHostNetwork: options.network == .host, forbidsHostPaths: node.forbidsHostPaths)
         let steps = try BuildSteps(plan, images: documents, rights: rights)
         for warning in steps.warnings { try await node.report("Warning: \(warning)\n") }
-        try await BlockingWork.run { [options] () throws(SwarmError) in try context.removeIgnored(options) }
+        if known == nil {
+            try await BlockingWork.run { [options] () throws(SwarmError) in try context.removeIgnored(options) }
+            if options.remote == nil { job.dockerfile.withLock { $0 = text } }
+        }
         let environment = BuildEnvironment(
             job: job, node: node, workspace: workspace, context: context.tree, network: network,
             proxies: settings.proxies)

@@ -1,5 +1,6 @@
 package import BuildPlanning
 package import ContainerdRuntime
+package import HostSystem
 import LibCrypto
 package import SwarmCore
 import SwarmModel
@@ -17,13 +18,15 @@ package actor Builder {
         var controlGroup: String
         var architecture: String
         var cacheBytes: Int64
+        var room: BuildRoom
         /// For git and `ADD`, and not for `RUN`.
         var proxies: [String: String]
 
         package init(
             directory: String, controlGroup: String, architecture: String, cacheBytes: Int64,
-            environment: [String: String]
+            environment: [String: String], disk: DiskBudget
         ) {
+            room = BuildRoom(directory: directory, reclaimer: disk.reclaimer)
             (self.directory, self.controlGroup, self.cacheBytes) = (directory, controlGroup, cacheBytes)
             self.architecture = Platform.normalized(architecture: architecture)
             proxies = environment.filter { ["http_proxy", "https_proxy", "no_proxy"].contains($0.key.lowercased()) }
@@ -39,8 +42,20 @@ package actor Builder {
     private var users: [String: Int] = [:]
     private var cleanup: Task<Void, Never>?
     private var isTrimming = false
+    /// The caches that have had no build since their old steps were removed.
+    private var trimmed: Set<String> = []
 
     package init(_ settings: Settings) { self.settings = settings }
+
+    /// Lets the disk's budget free the caches.
+    package nonisolated func offerCaches() {
+        settings.room.reclaimer.add(.oldBuildSteps, in: settings.directory) { await self.removeOldSteps(until: $0) }
+        settings.room.reclaimer.add(.buildCaches, in: settings.directory) { isEnough in
+            for cache in BuildCache.surplus(of: await self.usage(), above: 0) where !isEnough() {
+                _ = await self.remove(cache.name)
+            }
+        }
+    }
 
     private nonisolated var caches: String { settings.directory + "/cache" }
 
@@ -51,30 +66,43 @@ package actor Builder {
         }
         jobs += 1
         let job = BuildJob(options, settings) { await self.release() }
-        // An earlier daemon may have left the files of its builds.
+        await removeLeftovers()
+        try Files.makeFolder(job.folder)
+        return job
+    }
+
+    /// An earlier daemon may have left the files of its builds.
+    private func removeLeftovers() async {
         cleanup =
             cleanup ?? Task { [settings] in try? await BlockingWork.run { Files.remove(settings.directory + "/jobs") } }
         await cleanup?.value
-        try Files.makeFolder(job.folder)
-        return job
     }
 
     private func release() { jobs -= 1 }
 
     package func run(_ job: BuildJob, images: BuildImageStore, on node: any BuildNode) async throws -> BuiltImage {
+        try await settings.room.run(job, images: images, on: node) { try await self.runInTurn(job, images, node) }
+    }
+
+    private func runInTurn(_ job: BuildJob, _ images: BuildImageStore, _ node: any BuildNode) async throws -> BuiltImage
+    {
         let cache = job.options.stack.map { String(SHA256.digest(of: Array($0.utf8)).hex.prefix(24)) } ?? "default"
         let mustWait = users[cache] != nil
         users[cache, default: 0] += 1
         defer {
             users[cache] = users[cache].flatMap { $0 > 1 ? $0 - 1 : nil }
+            trimmed.remove(cache)
             Task { await trim() }
         }
         if mustWait { try await node.report("Waiting for another build that uses the same cache\n") }
+        let (store, reserve) = (BuildahStore(folder: caches + "/" + cache), ReserveGuard(caches, images.directory))
         return try await withThrowingTaskGroup(of: BuiltImage?.self) { group in
             group.addTask {
                 try await self.cacheTurns.pass(cache) { () throws(SwarmError) in
                     try await self.runningTurns.pass("") { () throws(SwarmError) in
-                        try await self.build(job, in: BuildahStore(folder: self.caches + "/" + cache), images, node)
+                        try await reserve.run("the build") { () throws(SwarmError) in
+                            try await self.build(job, in: store, images, node)
+                        }
                     }
                 }
             }
@@ -96,6 +124,7 @@ package actor Builder {
         let result: Result<BuiltImage, SwarmError>
         let workspace = Workspace(store: store, job: job, images: images)
         var isOpen = false
+        let kills: Int64 = NodeMemory.kills
         do {
             var network: BuildNetwork?
             if job.options.network != .host {
@@ -109,7 +138,13 @@ package actor Builder {
                 job: job, settings: settings, images: images, workspace: workspace, node: node, network: network)
             result = .success(try await run.run())
         } catch {
-            result = .failure(error as? SwarmError ?? SwarmError(.unknown, "the build ended early", cause: "\(error)"))
+            var failure = error as? SwarmError ?? SwarmError(.unknown, "the build ended early", cause: "\(error)")
+            // One large write can pass the whole reserve between two looks.
+            if FreeSpace(at: caches)?.isNearlyFull == true { failure.reason = .diskFull }
+            if NodeMemory.kills > kills {
+                try? await node.report("Warning: the kernel has killed a process of this node for lack of memory\n")
+            }
+            result = .failure(failure)
         }
         // A cancelled build may have killed buildah at any point, so the next one has to clean up.
         if await Task(operation: { await workspace.close() }).value, isOpen, !Task.isCancelled { store.close() }
@@ -132,8 +167,15 @@ package actor Builder {
         let all = await usage()
         guard all.reduce(0, { $0 + $1.bytes }) > settings.cacheBytes else { return }
         // If this fails, the cache goes as a whole.
-        for cache in all { await withIdleStore(cache.name) { try? await StepCache(store: $0).removeOldBuilds() } }
+        await removeOldSteps { false }
         _ = await remove(BuildCache.surplus(of: usage(), above: settings.cacheBytes))
+    }
+
+    private func removeOldSteps(until isEnough: @Sendable () -> Bool) async {
+        await removeLeftovers()
+        for cache in Files.names(in: caches) where !isEnough() && trimmed.insert(cache).inserted {
+            await withIdleStore(cache) { try? await StepCache(store: $0).removeOldBuilds() }
+        }
     }
 
     package func usage() async -> [BuildCache] {

@@ -16,6 +16,7 @@ package struct Confinement: Sendable {
     /// The shell stays as the leader of the process group, and kills the group when the daemon dies. A PID namespace
     /// would do that too, but restic recognizes a stale lock by its process ID. An older `mount` ignores `nosymfollow`.
     private static let script: String = """
+        \(OOMScore.expendableShell)
         trap 'kill -KILL 0' TERM
         trap '' INT
         [ "$PPID" = "$1" ] || exit 125

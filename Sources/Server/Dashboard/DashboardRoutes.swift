@@ -68,7 +68,9 @@ package struct DashboardRoutes: Sendable {
         case "stack":
             if stacks.contains(name), store.services.count(where: { $0.stack == name }) > 0 { return .stack(name) }
         default:
-            if let node = store.nodes[name] ?? store.nodes.sorted.first(where: { $0.description.hostname == name }) {
+            if let node = store.nodes[name]
+                ?? store.nodes.sorted.filter({ $0.description.hostname == name }).preferringMembers.first
+            {
                 return .node(node.id)
             }
         }

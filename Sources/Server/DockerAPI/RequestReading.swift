@@ -140,6 +140,12 @@ enum Lookup {
         return try only(named.isEmpty ? prefixed : named, argument, kind)
     }
 
+    static func node(_ argument: String, in nodes: Table<Node>) throws(SwarmError) -> Node {
+        if let exact = nodes[argument] { return exact }
+        let named = nodes.sorted.filter { $0.description.hostname == argument }.preferringMembers
+        return try find(argument, "node", in: named.isEmpty ? nodes.sorted : named) { $0.description.hostname }
+    }
+
     private static func only<Object>(
         _ matches: [Object], _ argument: String, _ kind: String
     ) throws(SwarmError) -> Object {

@@ -73,7 +73,9 @@ extension EngineRoutes {
             return Response(.ok)
         }
         router.on(.DELETE, "/nodes/{id}", access: .admin, mayBlock: false) { request in
-            let found = try await findNode(request.capture("id"))
+            // Here a shared name stays ambiguous: whoever removes it may well mean the node that has left.
+            let nodes = try await managed().nodes
+            let found = try Lookup.find(request.capture("id"), "node", in: nodes) { $0.description.hostname }
             _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")), as: request.principal)
             return Response(.ok)
         }
@@ -89,8 +91,7 @@ extension EngineRoutes {
     }
 
     private func findNode(_ argument: String) async throws(SwarmError) -> Node {
-        let store = try await managed()
-        return try Lookup.find(argument, "node", in: store.nodes.sorted) { $0.description.hostname }
+        try Lookup.node(argument, in: await managed().nodes)
     }
 
     private func initialize(_ request: Request) async throws -> Response {

@@ -86,7 +86,7 @@ struct TaskFilter {
             Set(
                 try wanted.map { (argument) throws(SwarmError) in
                     let argument = argument == "self" ? ownID : argument
-                    return try Lookup.find(argument, "node", in: store.nodes) { $0.description.hostname }.id
+                    return try Lookup.node(argument, in: store.nodes).id
                 })
         }
         desiredStates = filters["desired-state"]

@@ -4,6 +4,7 @@ import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import Glibc
+import HostSystem
 import LinuxNetwork
 package import Logging
 import NIOCore
@@ -48,6 +49,7 @@ package enum Daemon {
             defer { try? KeeperProcess.stop(keeperFiles) }
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
+        OOMScore.protectThisProcess()
         DaemonProcess.startEventLoops()
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
@@ -127,7 +129,6 @@ package enum Daemon {
                 { await node.follow(events) }, { await node.maintain() }, { await node.followRuntime() },
                 { await NetworkWatcher.run(network) }, { await repairPeriodically(network) },
                 { await TunnelTracking.run(network, logger: logger) },
-                { await ImageCollector(service, policy: configuration.registries.collection).run() },
             ]),
             BackgroundJobs(node.features.map { feature in { await feature.run(api) } }),
             StopAction { await node.lifecycle.transferLeadership() },

@@ -54,6 +54,13 @@ enum EventAttributes {
         note("availability", old.spec.availability, new.spec.availability, in: &attributes)
         note("role", old.spec.role, new.spec.role, in: &attributes)
         note("state", old.status.state, new.status.state, in: &attributes)
+        func pressure(_ node: Node) -> String {
+            node.description.pressures.isEmpty ? "none" : node.description.pressureNames
+        }
+        note("pressure", pressure(old), pressure(new), in: &attributes)
+        if attributes["pressure.new"] != nil, !new.description.pressures.isEmpty {
+            attributes["pressure.details"] = new.description.pressureDetails
+        }
         // Who becomes a manager, or is one no more, has another role: that says it all.
         if let before = old.managerStatus, let after = new.managerStatus {
             note("leader", String(before.leader ?? false), String(after.leader ?? false), in: &attributes)

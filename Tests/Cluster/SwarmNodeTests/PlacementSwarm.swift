@@ -17,6 +17,8 @@ struct PlacementSwarm {
     var outcomes: [ObjectID: TaskState] = [:]
     /// Images that cannot be pulled (`rejected`), or are still being pulled (`assigned`).
     var images: [String: TaskState] = [:]
+    /// Nodes without disk space for a new task.
+    var fullNodes: Set<ObjectID> = []
     var ignoresStops = false
     /// What nodes report for each phase of a volume's operation; nil while they work on it.
     var stepResult: VolumeStepResult? = VolumeStepResult()
@@ -163,7 +165,13 @@ struct PlacementSwarm {
     }
 
     private mutating func report(_ states: [(ObjectID, TaskState)]) {
-        let updates = states.map { ($0, TaskStatus(timestamp: time, state: $1, err: $1 == .failed ? "exit 1" : nil)) }
+        let updates = states.map { id, state in
+            var status = TaskStatus(timestamp: time, state: state, err: state == .failed ? "exit 1" : nil)
+            if state == .rejected, fullNodes.contains(store.tasks[id]?.nodeID ?? "") {
+                status.setError("full", .nodeDiskFull)
+            }
+            return (id, status)
+        }
         commit(StatusUpdate.statusActions(store, updates: updates, at: time))
     }
 
@@ -173,6 +181,7 @@ struct PlacementSwarm {
         else { return nil }
         if task.desiredState >= .shutdown { return ignoresStops ? nil : .shutdown }
         if task.status.state == .assigned {
+            if fullNodes.contains(node.id) { return .rejected }
             if let state = images[task.spec.containerSpec?.image ?? ""] { return state == .assigned ? nil : state }
             if task.isStandby || task.volumeWait == .arriving { return .ready }
         }

@@ -55,7 +55,7 @@ extension ContainerdRuntimeService {
         _ = try await start(request.id)
         var code = -1
         for await event in events {
-            if case .exited(request.id, let exitCode, _, _) = event {
+            if case .exited(request.id, let exitCode, _, _, _) = event {
                 code = exitCode
                 break
             }
@@ -182,7 +182,7 @@ extension ContainerdRuntimeService {
             let pid = try await runtime.start(sleeper.id)
             #expect(!ContainerProcess(pid: pid, containerID: "another").signal(SIGKILL))
             try #require(ContainerProcess(pid: pid, containerID: sleeper.id).signal(SIGKILL))
-            for await case .exited(sleeper.id, let code, _, _) in events {
+            for await case .exited(sleeper.id, let code, _, _, _) in events {
                 #expect(code == 137)
                 break
             }
@@ -201,7 +201,7 @@ extension ContainerdRuntimeService {
             for try await _ in try await runtime.logs(stubborn.id, follow) { break }
             try await runtime.stop(stubborn.id, gracePeriod: .milliseconds(300))
             for await event in events {
-                guard case .exited(stubborn.id, let code, _, _) = event else { continue }
+                guard case .exited(stubborn.id, let code, _, _, _) = event else { continue }
                 #expect(code == 137)
                 break
             }
@@ -260,7 +260,7 @@ extension ContainerdRuntimeService {
             #expect(try await runtime.inspect(server.id).pid == pid)
             #expect(kill(pid_t(pid), SIGKILL) == 0)
             for await event in events {
-                guard case .exited(server.id, let code, _, _) = event else { continue }
+                guard case .exited(server.id, let code, _, _, _) = event else { continue }
                 #expect(code == 137)
                 break
             }

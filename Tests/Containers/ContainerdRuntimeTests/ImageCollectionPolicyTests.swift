@@ -32,6 +32,23 @@ import Testing
         #expect(ImageCollectionPolicy().candidates(among: images).map(\.id) == ["superseded", "pulled"])
     }
 
+    @Test func `superseded builds go first, but no tagged, loaded or latest one`() {
+        func built(_ id: String, _ names: [String], age: Int, unusedFor: Int = 1000) -> ImageCollectionPolicy.Image {
+            var image = image(id, names, unusedFor: unusedFor)
+            (image.buildNames, image.created) = (1, Timestamp.zero + .seconds(100 - age))
+            return image
+        }
+        let shop = "shop" + Self.digest
+        let images = [
+            image("pulled", ["r.example/app" + Self.digest], unusedFor: 9000), built("old", [shop], age: 9),
+            built("tagged", [shop, "shop:1"], age: 8), built("cached", [shop], age: 7, unusedFor: 400),
+            built("latest", [shop], age: 1), built("only", ["api" + Self.digest], age: 50),
+            image("sha256:abc", ["sha256:abc"]),
+        ]
+        #expect(ImageCollectionPolicy().candidates(among: images).map(\.id) == ["old", "pulled"])
+        #expect(ImageCollectionPolicy().shouldStart(at: DiskUsage(usedBytes: 1, availableBytes: 9, inodePercent: 90)))
+    }
+
     @Test func `an image that was used during a pass is not removed`() async throws {
         let usage = ImageUsage()
         let start = ContinuousClock.now

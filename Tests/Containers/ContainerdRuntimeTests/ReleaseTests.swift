@@ -44,7 +44,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
     try await runtime.create(short)
     await runtime.keepTask(of: short.id)
     _ = try await runtime.start(short.id)
-    for await event in events { if case .exited(short.id, _, _, _) = event { break } }
+    for await event in events { if case .exited(short.id, _, _, _, _) = event { break } }
     try await runtime.forgetExit(of: short.id)
     return short
 }
@@ -258,7 +258,7 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
                 #expect(config.contains("MARKCONFIG"))
                 let ended = await heir.events()
                 try await heir.kill(marked.id, signal: "KILL")
-                for await event in ended { if case .exited(marked.id, _, _, _) = event { break } }
+                for await event in ended { if case .exited(marked.id, _, _, _, _) = event { break } }
             }
             // As after a reboot: no file of the run directory is left.
             try FileManager.default.removeItem(atPath: configuration.runDirectory + "/private/" + marked.id)

@@ -17,7 +17,9 @@ struct CallRightsTests {
         case removedWorker, removedManager, unknownWorker
     }
 
-    private static let open: Set = ["ca.roots", "ca.challenge", "ca.enrol", "ca.reenrol"]
+    private static let open: Set = [
+        "ca.roots", "ca.challenge", "ca.enrol", "ca.reenrol", "node.addresses", "node.claim",
+    ]
     private static let forNodes: Set = [
         "audit.report", "encryption.keys", "images.authorize", "images.locate", "images.read", "images.removal",
     ]

@@ -40,6 +40,27 @@ final class DiskBudgetTests: Sendable {
         #expect(await budget.reserveIfFree(claim("c", 2)))
     }
 
+    @Test func `a claim frees the cheapest data first, and no more than it needs`() async throws {
+        for (name, stage) in [("images", DiskReclaimer.Stage.unusedImages), ("cache", .buildCaches)] {
+            try fill(name, 6)
+            budget.reclaimer.add(stage, in: path) { [weak self] _ in try? self?.run("rm -r $0/\(name)") }
+        }
+        try await budget.reserve(claim("a", 10))
+        #expect(SystemFile.names(in: path) == ["images"])
+    }
+
+    @Test(arguments: ["head -c 19500K /dev/zero >$0/file", "cd $0; seq 99 | xargs touch"])
+    func `a writer is stopped at the reserve`(script: String) async throws {
+        let error = await #expect(throws: SwarmError.self) {
+            try await ReserveGuard(self.path).run("the pull") { () async throws(SwarmError) in
+                try? self.run(script)
+                try? await Task.sleep(for: .seconds(60))
+                throw SwarmError(.unavailable, "cancelled")
+            }
+        }
+        #expect(error?.reason == .diskFull)
+    }
+
     @Test func `expendable data gives way only if that is enough, and other data is named`() async throws {
         for name in ["moved", "kept"] { try fill(name, 6) }
         let occupants = [

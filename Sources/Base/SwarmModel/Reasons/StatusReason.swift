@@ -30,7 +30,13 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let unhealthy: Self = Self(rawValue: "unhealthy")
     package static let exited: Self = Self(rawValue: "exited")
     package static let outOfMemory: Self = Self(rawValue: "out-of-memory")
-    /// The node no longer meets the task's constraints or reservations.
+    /// The node ran out of memory, and not the task at a limit of its own.
+    package static let nodeOutOfMemory: Self = Self(rawValue: "node-out-of-memory")
+    /// The node's disk is full or read-only, so the task could not be prepared.
+    package static let nodeDiskFull: Self = Self(rawValue: "node-disk-full")
+    /// The node killed the task, whose writable layer was using up the disk.
+    package static let filledDisk: Self = Self(rawValue: "filled-disk")
+    /// The node no longer meets the task's constraints or reservations, or has rejected a task that another can take.
     package static let nodeUnsuitable: Self = Self(rawValue: "node-unsuitable")
     package static let containerLost: Self = Self(rawValue: "container-lost")
     package static let noSuchImage: Self = Self(rawValue: "no-such-image")

@@ -85,7 +85,7 @@ package struct ServiceProgress: Sendable, Equatable {
             (isCompleted, isSettled) = (true, !isUpdating)
         }
         if condition == "none",
-            let ended = own.first(where: { [.failed, .rejected].contains($0.status.state) })
+            let ended = own.first(where: { Self.hasFailed($0) })
         {
             failure = failure ?? "a task has failed and is not started again: \(Self.reason(ended))"
         }
@@ -98,6 +98,11 @@ package struct ServiceProgress: Sendable, Equatable {
             isRunning = isHeld
         }
         isSettled = failure == nil && undoing == nil && (isSettled || isRunning)
+    }
+
+    /// A task that its node could not take gets a successor under every restart policy.
+    private static func hasFailed(_ task: SwarmTask) -> Bool {
+        task.status.state == .failed || task.status.state == .rejected && !task.status.isNodeUnsuitable
     }
 
     /// The running tasks, or none if none of them serves. A running task has an error only if it does not serve.
@@ -120,7 +125,7 @@ package struct ServiceProgress: Sendable, Equatable {
         isRunning = isCompleted || running > 0
         isSettled = isCompleted
         let policy = service.spec.taskTemplate.restartPolicy
-        let failed = own.filter { [.failed, .rejected].contains($0.status.state) }
+        let failed = own.filter { Self.hasFailed($0) }
         guard !isCompleted, live.isEmpty, let last = failed.max(by: { $0.createdAt < $1.createdAt }) else {
             return
         }
@@ -141,7 +146,7 @@ package struct ServiceProgress: Sendable, Equatable {
         func place(_ task: SwarmTask) -> String { task.slot.map(String.init) ?? task.nodeID ?? "" }
         // An engine may leave the last one as it was wanted.
         let held = Set(live.filter { !$0.status.state.isTerminal }.map(place))
-        let failed = tasks.filter { [.failed, .rejected].contains($0.status.state) && !held.contains(place($0)) }
+        let failed = tasks.filter { Self.hasFailed($0) && !held.contains(place($0)) }
         let byPlace = Dictionary(grouping: failed, by: place).values
         return youngest(byPlace.filter { $0.count > min(attempts, endedMin) }.flatMap(\.self))
     }

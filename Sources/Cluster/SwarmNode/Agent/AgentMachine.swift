@@ -359,10 +359,10 @@ package struct AgentMachine: Sendable {
         noteUnadopted(event)
         switch event {
         case .started, .signalled, .execEnded, .runtimeRestarted: return []
-        case .exited(let containerID, let code, let oomKilled, _):
+        case .exited(let containerID, let code, let oomKilled, _, let cause):
             guard let id = taskIDsByContainer[containerID] else { return [] }
             if oomKilled { counts.ranOutOfMemory(tasks[id]) }
-            return step(id, at: time) { $0.receive(.exited(code: code, oomKilled: oomKilled), at: time) }
+            return step(id, at: time) { $0.receive(.exited(code: code, oomKilled: oomKilled, cause: cause), at: time) }
         case .health(let containerID, let status, let output):
             guard let id = taskIDsByContainer[containerID] else { return [] }
             let event: TaskEvent
@@ -380,7 +380,7 @@ package struct AgentMachine: Sendable {
     private mutating func noteUnadopted(_ event: ContainerEvent) {
         switch event {
         case .started, .signalled, .execEnded, .runtimeRestarted: break
-        case .exited(let containerID, let code, _, _):
+        case .exited(let containerID, let code, _, _, _):
             guard taskIDsByContainer[containerID] == nil else { return }
             if found == nil, earlyExits.count < Self.earlyExitsMax { earlyExits[containerID] = code }
             guard let task = found?.first(where: { $0.value.id == containerID })?.key else { return }

@@ -72,7 +72,7 @@ struct StorageGate: Sendable {
     /// A leftover has no machine that would show its end.
     mutating func observe(_ event: AgentEvent) {
         if case .task(let id, .removed) = event { stopping[id] = nil }
-        if case .container(.exited(let id, _, _, _)) = event { stopping = stopping.filter { $1.containerID != id } }
+        if case .container(.exited(let id, _, _, _, _)) = event { stopping = stopping.filter { $1.containerID != id } }
     }
 
     /// The tasks whose wait has changed, with what they wait for. Nil lets a task start.

@@ -103,7 +103,7 @@ package struct LifecycleMachine: Sendable {
     package mutating func finishStep(
         _ error: SwarmError?, at now: Instant, using generator: inout some RandomNumberGenerator
     ) -> Effect {
-        guard let (step, recovery) = run?.steps.first else { return .finish(error) }
+        guard let (step, planned) = run?.steps.first else { return .finish(error) }
         guard let error else {
             run?.steps.removeFirst()
             if step == .open || step == .reopen {
@@ -113,6 +113,8 @@ package struct LifecycleMachine: Sendable {
             if step == .erase { state = .inactive }
             return next()
         }
+        // The daemon stays up, so that it can tell the remedy and leave.
+        let recovery: Recovery = error.reason == .duplicateNode && planned == .close ? .interrupt : planned
         if recovery == .interrupt {
             state = .interrupted
             retry.failed(at: now, using: &generator)

@@ -1,4 +1,3 @@
-import Glibc
 import HostSystem
 import SwarmCore
 
@@ -32,10 +31,5 @@ struct Freezer: Sendable, Equatable {
             limit: limit)
     }
 
-    private func set(_ value: String) -> Bool {
-        let descriptor: Int32 = unsafe open(file, O_WRONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return false }
-        defer { close(descriptor) }
-        return unsafe write(descriptor, value, value.utf8.count) > 0
-    }
+    private func set(_ value: String) -> Bool { SystemFile.write(value, to: file) }
 }

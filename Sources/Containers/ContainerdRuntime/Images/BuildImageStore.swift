@@ -24,7 +24,12 @@ package struct BuildImageStore: Sendable {
     private let service: ImageService
     private var content: ContentWriter { ContentWriter(client: service.client, lease: "") }
 
-    package init(_ runtime: ContainerdRuntimeService) { service = runtime.images }
+    package init(_ runtime: ContainerdRuntimeService) {
+        (service, directory) = (runtime.images, runtime.imageDirectory)
+    }
+
+    /// Where containerd keeps the images.
+    package let directory: String
 
     /// Reads a local image, and counts that as a use, so that the collector leaves it alone.
     package func image(_ reference: String, under rule: ImageRule? = nil) async throws(SwarmError) -> Image {
@@ -83,7 +88,7 @@ package struct BuildImageStore: Sendable {
     ) async throws(SwarmError) {
         let references = names.compactMap { ImageReference($0) }
         let pinned = references.map { "\($0.repository)@\(target.digest)" }
-        try await service.putRecords(pinned.isEmpty ? [id] : pinned, target)
+        try await service.putRecords(pinned.isEmpty ? [id] : pinned, target, origin: .build)
         for name in movesTags ? names : [] {
             let tag = try ImageService.canonicalName(name)
             try await service.keepImage(losing: tag, to: id)

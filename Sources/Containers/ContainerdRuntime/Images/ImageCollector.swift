@@ -1,17 +1,13 @@
-import Glibc
+package import HostSystem
 import Logging
 import RegistryClient
 import SwarmCore
 import SwarmModel
 
 /// Removes unused images when their disk fills. An image is removed only after its registry has confirmed every one of
-/// its names, so that nothing is lost that cannot be pulled again. A copy from another node is removed unless the swarm
-/// needs it here.
+/// its names, so that nothing is lost that cannot be pulled again. A superseded build or a copy from another node is
+/// removed unless the swarm needs it here.
 package struct ImageCollector: Sendable {
-    private static let checkInterval = Duration.seconds(10)
-    /// The pause after a pass that left the disk too full, which limits the requests to registries.
-    private static let retryInterval = Duration.seconds(60)
-
     private let images: ImageService
     private let policy: ImageCollectionPolicy
     private let disk: @Sendable () -> DiskUsage?
@@ -27,43 +23,56 @@ package struct ImageCollector: Sendable {
     }
 
     package init(_ runtime: ContainerdRuntimeService, policy: ImageCollectionPolicy) {
-        let configuration = runtime.configuration
-        let root = configuration.containerdSocket == nil ? configuration.dataDirectory : "/var/lib"
         self.init(
-            images: runtime.images, policy: policy, disk: { Self.usage(of: root + "/containerd") },
+            images: runtime.images, policy: policy, disk: { Self.usage(of: runtime.imageDirectory) },
             imagesInUse: { await runtime.imagesInUse })
     }
 
-    /// Watches the disk until the task is cancelled.
-    package func run() async {
+    /// Lets the budget free images, and keeps pulls out of its reserve.
+    package func join(_ budget: DiskBudget, in directory: String) async {
+        await images.setDirectory(directory)
+        await images.onFullDisk {
+            let before: TreeSize = FreeSpace(at: directory)?.free ?? TreeSize()
+            await budget.reclaimer.run(in: directory, through: .taskLogs) { _ in false }
+            return FreeSpace(at: directory).map { $0.free.bytes > before.bytes || $0.free.inodes > before.inodes }
+                == true
+        }
         guard policy.isEnabled else { return }
-        await images.onFullDisk { await collect(untilLowThreshold: false) > 0 }
-        var (pause, hasWarned) = (Self.checkInterval, false)
-        while (try? await Task.sleep(for: pause)) != nil {
-            if disk().map(policy.shouldStart) == true { await collect(untilLowThreshold: true) }
-            guard let usage = disk(), policy.shouldStart(at: usage) else {
-                (pause, hasWarned) = (Self.checkInterval, false)
-                continue
+        budget.reclaimer.add(.unusedImages, in: directory) { await collect(until: $0) }
+        budget.reclaimer.add(.unpackedImages, in: directory) { await dropUnpackedFiles(until: $0) }
+    }
+
+    package var isAboveHighThreshold: Bool { disk().map(policy.shouldStart) == true }
+    package var isBelowLowThreshold: Bool { disk().map(policy.shouldStop) != false }
+
+    /// Returns the number of images removed.
+    @discardableResult package func collect(untilLowThreshold: Bool) async -> Int {
+        await collect { untilLowThreshold && isBelowLowThreshold }
+    }
+
+    /// Of the untagged builds that have to stay, as for a rollback.
+    private func dropUnpackedFiles(until isEnough: @Sendable () -> Bool) async {
+        let idle = ((try? await inventory(at: .now)) ?? []).filter {
+            !$0.hasContainer && ($0.isUntaggedBuild || $0.isCopy)
+        }
+        for image in idle.sorted(by: { $0.unusedFor > $1.unusedFor }) where !isEnough() {
+            do { try await UnpackedFiles(images: images).drop(of: images.resolve(image.names[0])) } catch {
+                images.logger.warning("failed to delete an image's unpacked files", metadata: ["error": "\(error)"])
             }
-            if !hasWarned {
-                images.logger.warning(
-                    "the image disk is filling up and no more images can be removed safely; free some space",
-                    metadata: ["used": "\(Int(usage.percent))%"])
-            }
-            (pause, hasWarned) = (Self.retryInterval, true)
         }
     }
 
-    /// Returns the number of images removed.
-    @discardableResult func collect(untilLowThreshold: Bool) async -> Int {
+    @discardableResult private func collect(until isEnough: @Sendable () -> Bool) async -> Int {
         var count = 0
         do {
             try await passes.pass("") { () async throws(SwarmError) in
                 let start = ContinuousClock.now
                 var unreachable: Set<String> = []
                 for image in policy.candidates(among: try await inventory(at: start)) {
-                    if Task.isCancelled || untilLowThreshold && disk().map(policy.shouldStop) != false { break }
-                    let isSafe = try await image.isCopy ? isSpare(image) : canPullAgain(image, &unreachable)
+                    if Task.isCancelled || isEnough() { break }
+                    let isSafe =
+                        try await image.isCopy || image.isUntaggedBuild
+                        ? isSpare(image) : canPullAgain(image, &unreachable)
                     guard isSafe else { continue }
                     if try await remove(image, unusedSince: start) { count += 1 }
                 }
@@ -83,7 +92,8 @@ package struct ImageCollector: Sendable {
             inventory.append(
                 ImageCollectionPolicy.Image(
                     id: id, names: records.map(\.name), hasContainer: used.contains(id),
-                    unusedFor: await images.usage.unusedFor(id), isCopy: records.allSatisfy(\.origin.isPeer)))
+                    unusedFor: await images.usage.unusedFor(id, at: time), isCopy: records.allSatisfy(\.origin.isPeer),
+                    buildNames: records.count { $0.origin == .build }, created: records[0].created))
         }
         return inventory
     }
@@ -130,15 +140,19 @@ package struct ImageCollector: Sendable {
     }
 
     static func usage(of path: String) -> DiskUsage? {
-        var status = statvfs()
-        guard unsafe statvfs(path, &status) == 0, status.f_blocks >= status.f_bfree else { return nil }
-        let block = UInt64(status.f_frsize)
-        return DiskUsage(
-            usedBytes: UInt64(status.f_blocks - status.f_bfree) * block, availableBytes: UInt64(status.f_bavail) * block
-        )
+        FreeSpace(at: path).map {
+            DiskUsage(
+                usedBytes: UInt64($0.used.bytes), availableBytes: UInt64($0.free.bytes),
+                inodePercent: 100 * Double($0.used.inodes) / max(1, Double($0.used.inodes) + Double($0.free.inodes)))
+        }
     }
 }
 
 extension ContainerdRuntimeService {
+    /// Has the images and the containers' writable layers.
+    package nonisolated var imageDirectory: String {
+        (configuration.containerdSocket == nil ? configuration.dataDirectory : "/var/lib") + "/containerd"
+    }
+
     fileprivate var imagesInUse: Set<String> { Set(table.entries.values.compactMap(\.record?.imageID)) }
 }

@@ -4,6 +4,8 @@ import ContainerdAPI
 enum ImageOrigin: Sendable, Equatable {
     /// Built, loaded, imported, committed or tagged here. Earlier releases left pulled images like this too.
     case local
+    /// The digest or the ID under which a build on this node has stored its result.
+    case build
     /// Pulled from a registry or pushed to one.
     case registry
     /// Fetched from another node. A tag has the ID of the manager that owns it.
@@ -15,6 +17,7 @@ enum ImageOrigin: Sendable, Equatable {
     init(of record: Containerd_Services_Images_V1_Image) {
         switch record.labels[Self.originLabel] {
         case "registry": self = .registry
+        case "build": self = .build
         case "peer": self = .peer(tagOwner: record.labels[Self.ownerLabel])
         default: self = .local
         }
@@ -23,6 +26,7 @@ enum ImageOrigin: Sendable, Equatable {
     var labels: [String: String] {
         switch self {
         case .local: [:]
+        case .build: [Self.originLabel: "build"]
         case .registry: [Self.originLabel: "registry"]
         case .peer(let owner): [Self.originLabel: "peer", Self.ownerLabel: owner].compactMapValues(\.self)
         }

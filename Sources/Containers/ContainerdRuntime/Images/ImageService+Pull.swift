@@ -57,7 +57,7 @@ extension ImageService {
         }
         do {
             for try await _ in pull(reference, registryAuth: registryAuth) {}
-        } catch let error as SwarmError where error.rpc != nil {
+        } catch let error as SwarmError where error.rpc != nil || error.reason == .diskReadOnly {
             // containerd's errors say nothing about the registry.
             throw error
         } catch let error as SwarmError where error.code == .notFound {
@@ -233,7 +233,9 @@ struct ImagePull: Sendable {
         }
         _ = try await writer.write(
             configuration, mediaType: manifest.config.mediaType, labels: ImageService.snapshotLabels(diffIDs))
-        try await layers(manifest.layers, diffIDs)
+        try await service.keepingReserve("the pull of \(name)") { () throws(SwarmError) in
+            try await layers(manifest.layers, diffIDs)
+        }
         _ = try await writer.write(
             bytes, mediaType: descriptor.mediaType, labels: ImageService.manifestLabels(manifest))
     }

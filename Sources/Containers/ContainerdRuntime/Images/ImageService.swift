@@ -68,7 +68,9 @@ package actor ImageService {
     private var recovery: Task<Void, Never>?
     /// Counts changes of names, so that a lookup that overlaps a change is not cached.
     private var generation = 0
-    /// Removes unused images, and returns whether there were any.
+    /// Nil if nothing watches the disk.
+    private var directory: String?
+    /// Deletes what can be made again, and returns whether there was any.
     private(set) var freeSpace: (@Sendable () async -> Bool)?
     private(set) var peers: (any ImagePeers)?
 
@@ -89,6 +91,14 @@ package actor ImageService {
 
     func onFullDisk(_ freeSpace: @escaping @Sendable () async -> Bool) { self.freeSpace = freeSpace }
     func setPeers(_ peers: any ImagePeers) { self.peers = peers }
+    func setDirectory(_ path: String) { directory = path }
+
+    func keepingReserve<Value: Sendable>(
+        _ subject: String, _ work: @escaping @Sendable () async throws(SwarmError) -> Value
+    ) async throws(SwarmError) -> Value {
+        guard let directory else { return try await work() }
+        return try await ReserveGuard(directory).run(subject, work)
+    }
 
     // MARK: Looking up
 
@@ -418,7 +428,7 @@ package actor ImageService {
     /// What the operator must do about a disk that takes no more.
     static func explain(_ error: SwarmError) -> SwarmError {
         let text = error.description
-        if error.reason == .diskFull {
+        if error.reason == .diskFull, error.rpc != nil {
             return SwarmError(
                 .resourceExhausted,
                 "no space left on device: the disk of containerd's data directory is full: free some space, "
@@ -426,7 +436,8 @@ package actor ImageService {
         }
         if error.rpc?.isDiskReadOnly == true {
             return SwarmError(
-                .unavailable, "read-only file system: containerd's data directory cannot be written", cause: text)
+                .unavailable, "read-only file system: containerd's data directory cannot be written", cause: text,
+                reason: .diskReadOnly)
         }
         return error
     }

@@ -21,7 +21,7 @@ actor ImageUsage {
     }
 
     /// An image that this process has not used counts from the start of the process.
-    func unusedFor(_ id: String) -> Duration { .now - (lastUse[id] ?? start) }
+    func unusedFor(_ id: String, at time: ContinuousClock.Instant = .now) -> Duration { time - (lastUse[id] ?? start) }
 
     func wasUsed(_ id: String, after time: ContinuousClock.Instant) -> Bool { lastUse[id] ?? start > time }
 

@@ -73,7 +73,7 @@ package struct LocalImageStore: ImageStore {
     }
 
     package func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws(SwarmError) -> [String] {
-        try await service.load(archive)
+        try await service.keepingReserve("the load") { () throws(SwarmError) in try await service.load(archive) }
     }
 
     package func save(
@@ -85,7 +85,9 @@ package struct LocalImageStore: ImageStore {
     package func importRootFileSystem(
         _ archive: AsyncThrowingStream<[UInt8], any Error>, reference: String?, changes: [String]
     ) async throws(SwarmError) -> String {
-        try await service.importRootFileSystem(archive, reference: reference, changes: changes)
+        try await service.keepingReserve("the import") { () throws(SwarmError) in
+            try await service.importRootFileSystem(archive, reference: reference, changes: changes)
+        }
     }
 
     package func tag(_ reference: String, as target: String) async throws(SwarmError) {

@@ -1,4 +1,5 @@
 import Execution
+import HostSystem
 package import Ports
 package import SwarmCore
 
@@ -17,11 +18,11 @@ extension ContainerdRuntimeService {
         return (ControlGroup(process: pid)?.processes() ?? []).compactMap { ProcessTable.describe($0) }
     }
 
-    /// Asks the cgroup of a container that has exited, which exists until its task is deleted.
-    func hasOOMKills(_ record: ContainerRecord) -> Bool {
+    /// It exists until the container's task is deleted.
+    func controlGroup(of record: ContainerRecord) -> ResourceGroup {
         let parent = SpecificationBuilder.groupParent(
             asked: record.standalone?.host?.controlGroupParent, default: configuration.cgroupParent)
-        return OutOfMemoryCount.read(group: "\(parent)/\(record.id)") > 0
+        return ResourceGroup("\(parent)/\(record.id)")
     }
 
     package func statistics(_ containerID: String) async throws(SwarmError) -> ContainerStatistics {

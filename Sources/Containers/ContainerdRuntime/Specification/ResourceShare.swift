@@ -1,3 +1,4 @@
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -19,6 +20,7 @@ extension OCISpecification.Resources {
         }
         blockIO = OCISpecification.BlockIO(of: host)
         cpu = OCISpecification.CPU(of: request)
+        pids = ProcessLimits.standard.map { .init(limit: $0) }
         // To runc, 0 says nothing: what has been limited is without limit again by -1.
         if let count = request.limits?.pids, count != 0 { pids = .init(limit: max(count, -1)) }
     }

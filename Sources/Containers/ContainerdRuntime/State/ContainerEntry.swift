@@ -1,5 +1,6 @@
 import Ports
 import SwarmCore
+import SwarmModel
 
 /// All that the runtime holds in memory for one container.
 ///
@@ -55,10 +56,12 @@ struct ContainerEntry: Sendable {
     /// Set in the states from `created` to `exited`, and in no other.
     private(set) var record: ContainerRecord?
     private(set) var endedTask: EndedTask?
-    private var sawOutOfMemory = false
+    private(set) var sawOutOfMemory = false
     /// An exit that must not be reported before the start is.
     private var heldExit: ContainerEvent?
 
+    /// Why the node is ending the process, for the event of its exit.
+    var exitCause: StatusReason?
     var operations = Operations()
     var health: HealthWatch?
     /// The standard input of a standalone container.
@@ -157,7 +160,7 @@ struct ContainerEntry: Sendable {
     mutating func beginRun() {
         guard record != nil else { return }
         updateRecord { ($0.finishedAt, $0.oomKilled, $0.isHealthy) = (nil, false, nil) }
-        state = .created
+        (state, exitCause) = (.created, nil)
     }
 
     /// Returns the events to report, in order: the process may have exited before containerd confirmed its start.
@@ -208,12 +211,18 @@ struct ContainerEntry: Sendable {
     }
 
     /// Returns the event to report now: none if the exit is not expected, or if `started` will return it.
-    mutating func exited(code: Int, at time: Timestamp, wasKilledForMemory: Bool) -> ContainerEvent? {
+    ///
+    /// cgroup v1 also notifies a container when a parent group runs out, so events count only with `trustsEvents`.
+    mutating func exited(code: Int, at time: Timestamp, wasKilledForMemory: Bool, trustsEvents: Bool = true)
+        -> ContainerEvent?
+    {
         guard expectsExit, let id = record?.id else { return nil }
-        let oomKilled = exchange(&sawOutOfMemory, with: false) || wasKilledForMemory
+        let wasNotified = exchange(&sawOutOfMemory, with: false)
+        let oomKilled = wasNotified && trustsEvents || wasKilledForMemory
         updateRecord { ($0.exitCode, $0.finishedAt, $0.oomKilled) = (code, time, oomKilled) }
         (state, endedTask) = (.exited, .holdsUnsavedExit)
-        let event = ContainerEvent.exited(containerID: id, exitCode: code, oomKilled: oomKilled, at: time)
+        let event = ContainerEvent.exited(
+            containerID: id, exitCode: code, oomKilled: oomKilled, at: time, cause: exitCause.take())
         guard isStandalone && isStarting else { return event }
         heldExit = event
         return nil

@@ -77,7 +77,8 @@ struct Subprocess: Sendable {
     }
 
     private var command: [String] {
-        var words = ["-c", "exec \"$@\"", "sh", "setpriv", "--pdeathsig", "KILL"]
+        // It shares the daemon's cgroup, where only its priority keeps it from taking the daemon's time.
+        var words = ["-c", OOMScore.expendableShell + "; exec nice \"$@\"", "sh", "setpriv", "--pdeathsig", "KILL"]
         if let mountsOf { words += ["nsenter", "--mount=/proc/\(mountsOf)/ns/mnt"] }
         guard isIsolated else { return words + arguments }
         if let network { words += ["nsenter", "--net=" + network.namespace] }

@@ -7,30 +7,33 @@ import SwarmCore
 struct RunExecution {
     /// buildah calls this in place of runc. It takes variables only as arguments, which every user of the node can
     /// read, and it mounts two files that BuildKit does not. So this edits the specification that buildah wrote.
-    private static let runtime: String = """
+    private var runtime: String {
+        """
         #!/bin/sh
         for word; do
           if [ "$previous" = --bundle ]; then sed -E -i -f "${0%/*}/edits" "$word/config.json" || exit; fi
+          \(limits.script)
           previous=$word
         done
         exec runc --root "${0%/*}/state" "$@"
         """
+    }
     private static let unwantedMounts: [String] = ["/etc/hostname", "/run/.containerenv"]
 
     let step: RunStep
     let build: BuildEnvironment
     let mounts: RunMounts
+    let limits: RunLimits
 
     /// For `buildah from`.
-    static func containerFlags(_ build: BuildEnvironment) -> [String] {
-        var flags = ["--cgroup-parent=\(build.job.controlGroup)"]
+    var containerFlags: [String] {
+        var flags = ["--cgroup-parent=\(build.job.controlGroup)"] + limits.flags
         // buildah's own limits may be higher than the daemon is allowed to set.
         for (name, resource) in [("nofile", RLIMIT_NOFILE), ("nproc", __RLIMIT_NPROC)] {
             var limit = rlimit()
             unsafe getrlimit(__rlimit_resource_t(resource.rawValue), &limit)
             flags.append("--ulimit=\(name)=\(min(limit.rlim_max, 1 << 20)):\(min(limit.rlim_max, 1 << 20))")
         }
-        if let bytes = build.options.memoryBytes { flags.append("--memory=\(bytes)") }
         if let bytes = build.options.sharedMemoryBytes { flags.append("--shm-size=\(bytes)") }
         return flags
     }
@@ -52,7 +55,7 @@ struct RunExecution {
         try Files.makeFolder(scratch.prefix + scratch.root)
         defer { Files.remove(scratch.prefix + scratch.root) }
         var flags = try await mounts.flags(scratch: scratch)
-        try Files.write(Self.runtime.utf8, to: scratch.prefix + scratch.root + "/runtime", mode: 0o700)
+        try Files.write(runtime.utf8, to: scratch.prefix + scratch.root + "/runtime", mode: 0o700)
         try Files.write(try edits().utf8, to: scratch.prefix + scratch.root + "/edits")
         try Files.write(try hosts(), to: scratch.prefix + scratch.root + "/own-hosts", mode: 0o644)
         flags.append("--no-hosts")
@@ -79,6 +82,7 @@ struct RunExecution {
         let succeeded = try await buildah.run { lines in
             if case let text = output.show(lines), !text.isEmpty { try await build.node.report(text) }
         }
+        try limits.check(in: scratch.prefix + scratch.root, failure: succeeded ? nil : output.failure)
         guard succeeded else { throw SwarmError(.unknown, output.failure) }
         try await BlockingWork.onFiles { try stubs.remove() }
     }

@@ -90,8 +90,8 @@ struct StageBuilder {
         let mounts = RunMounts(step: run, build: build, sources: run.mounts.map { $0.from.map { start($0).layers } })
         let key = try cacheKey(result, run, await mounts.inputs())
         if try await reuse(key, &result) { return }
-        let execution = RunExecution(step: run, build: build, mounts: mounts)
-        try await makeLayer(key, &result, flags: RunExecution.containerFlags(build), execution.run)
+        let execution = RunExecution(step: run, build: build, mounts: mounts, limits: RunLimits(build.job))
+        try await makeLayer(key, &result, flags: execution.containerFlags, execution.run)
     }
 
     private mutating func add(_ copy: CopyStep, to result: inout Result) async throws {

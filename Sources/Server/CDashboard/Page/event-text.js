@@ -19,6 +19,10 @@ import { capitalize } from "./format.js";
 const CHANGES = new Map([
   ["state=down", ["bad", "Went down"]],
   ["state=ready", ["ok", "Became ready"]],
+  ["pressure=disk", ["warn", "Low on disk"]],
+  ["pressure=memory", ["warn", "Low on memory"]],
+  ["pressure=disk,memory", ["warn", "Low on disk and memory"]],
+  ["pressure=none", ["ok", "Has room again"]],
   ["leader=true", ["info", "Became the leader"]],
   ["reachability=unreachable", ["warn", "Became unreachable"]],
   ["reachability=reachable", ["ok", "Became reachable"]],

@@ -30,7 +30,7 @@ function nodeFindings(node) {
   const { total, reachable, spare } = quorum();
   const risk = spare === 0 ? ", and the cluster cannot lose another" : "";
   const detail = node.Reachability === "unreachable" ? `${reachable} of ${total} managers are reachable${risk}`
-    : node.Message ?? "";
+    : (node.State === "ready" && node.PressureDetails) || (node.Message ?? "");
   const state = node.State === "unknown" ? "has not reported yet" : `is ${label.toLowerCase()}`;
   const title = `${node.Role === "manager" ? "Manager" : "Node"} ${model.nodeName(node)} ${state}`;
   // A node that was drained first is down for maintenance.

@@ -129,6 +129,9 @@ export function nodeState(node) {
   if (node.State !== "ready") return { tone: node.State === "down" ? "bad" : "warn", label: capitalize(node.State) };
   if (node.Reachability === "unreachable") return { tone: "warn", label: "Unreachable" };
   if (node.Availability === "pause") return { tone: "idle", label: "Paused" };
+  if (node.Availability === "active" && node.Pressure) {
+    return { tone: "warn", label: `Low on ${node.Pressure.replace(",", " and ")}` };
+  }
   if (node.Availability === "active") return { tone: "ok", label: "Ready" };
   const isDraining = store.tasksOfNode(node.ID).some(isCurrent);
   return isDraining ? { tone: "busy", label: "Draining" } : { tone: "idle", label: "Drained" };

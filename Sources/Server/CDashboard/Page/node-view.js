@@ -17,6 +17,7 @@ function details(node) {
   const labels = Object.entries(node.Labels ?? {}).map(([name, value]) => tag(`${name}=${value}`));
   return card({ title: "Details", name: "details" }, facts([
     ["State", [capitalize(node.State), node.Message].filter(Boolean).join(": ")],
+    ["Pressure", capitalize(node.PressureDetails ?? "")],
     ["Availability", capitalize(node.Availability)],
     ["Manager status", capitalize(node.Reachability ?? "")],
     ["Architecture", node.Architecture],

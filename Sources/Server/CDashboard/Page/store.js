@@ -10,6 +10,8 @@ import { setServerTime } from "./format.js";
  * @property {"active" | "pause" | "drain"} Availability
  * @property {"ready" | "down" | "unknown" | "disconnected"} State
  * @property {string} [Message]
+ * @property {string} [Pressure] What the node is short of: "disk", "memory", or both with a comma.
+ * @property {string} [PressureDetails]
  * @property {string} [Addr]
  * @property {"reachable" | "unreachable" | "unknown"} [Reachability] Only managers have it.
  * @property {number} NanoCPUs
@@ -147,7 +149,8 @@ class Store {
 
   /** @param {string} idOrName @returns {ClusterNode | undefined} */
   findNode(idOrName) {
-    return this.nodes.get(idOrName) ?? [...this.nodes.values()].find((node) => node.Hostname === idOrName);
+    const named = [...this.nodes.values()].filter((node) => node.Hostname === idOrName);
+    return this.nodes.get(idOrName) ?? named.find((node) => node.State !== "down") ?? named[0];
   }
 
   /** Follows the cluster until `signal` aborts, and then discards everything. @param {AbortSignal} signal */

@@ -30,6 +30,8 @@ enum Summaries {
         object.add("Availability", node.spec.availability)
         object.add("State", node.status.state)
         object.add("Message", unlessEmpty: node.status.message)
+        object.add("Pressure", unlessEmpty: node.description.pressureNames)
+        object.add("PressureDetails", unlessEmpty: node.description.pressureDetails)
         object.add("Addr", unlessEmpty: node.status.addr)
         object.add("Reachability", node.managerStatus?.reachability)
         object.add("NanoCPUs", node.description.resources.nanoCPUs ?? 0)

@@ -14,6 +14,7 @@ struct NodeExplanation {
     var explanation: Explanation {
         let holders = context.nodes.holders(on: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
         var findings = [state, reachability, runtime, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
+        findings += pressures
         if node.spec.availability == "drain" { findings += DrainFindings(node: node, context: context).findings }
         findings += VolumeFindings(context: context).findings(of: node)
         findings += [refusedTasks].compactMap(\.self) + services + [reservations(holders)]
@@ -60,6 +61,16 @@ struct NodeExplanation {
         return finding
     }
 
+    private var pressures: [ExplainFinding] {
+        (node.isDown ? [] : node.description.pressures).map { kind in
+            let message = "the node is under \(kind.rawValue) pressure: \(node.description[kind] ?? "")"
+            var finding = context.finding(.problem, .node, kind.rawValue + "-pressure", message)
+            finding.details = ["It keeps its tasks, and gets new ones only if no other node suits them."]
+            finding.remedies = ["On that node, \(kind.remedy). `swarmctl doctor` there names the largest."]
+            return finding
+        }
+    }
+
     private var runtime: ExplainFinding? {
         guard node.status.state == "ready", node.description.isRuntimeUnresponsive else { return nil }
         let message = "the node keeps its tasks and gets no new ones, because its containerd is not responding"
@@ -70,7 +81,7 @@ struct NodeExplanation {
 
     private func availability(isEmpty: Bool) -> ExplainFinding? {
         guard node.spec.availability != "active" else {
-            guard isEmpty, runtime == nil, node.status.state == "ready" else { return nil }
+            guard isEmpty, runtime == nil, pressures.isEmpty, node.status.state == "ready" else { return nil }
             var finding = context.finding(.info, .node, "node-idle", "the node accepts tasks")
             finding.details = ["Running tasks do not move to a node that joins or returns."]
             finding.remedies = ["Spread a service again with `swarmctl service update --force SERVICE`."]

@@ -62,8 +62,8 @@ struct SubjectLookup {
         var found: [Subject] = []
         if let service = context.store.services.named(name) { found.append(.service(service)) }
         found += tasks(named: name).map { .task($0) }
-        context.store.nodes.forEach { if $0.displayName == name || $0.spec.name == name { found.append(.node($0)) } }
-        return found
+        let nodes: [Node] = context.store.nodes.sorted.filter { $0.displayName == name || $0.spec.name == name }
+        return found + nodes.preferringMembers.map { .node($0) }
     }
 
     /// Searched after the other names, so that a stack does not make a service of the same name ambiguous.

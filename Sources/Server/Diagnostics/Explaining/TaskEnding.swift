@@ -5,11 +5,12 @@ import SwarmModel
 /// Why a task ended, or was told to, as far as the store shows.
 enum TaskEnding: Hashable {
     enum Failure: Hashable {
-        case exit, outOfMemory, unhealthy, image, mount, port, command, other
+        case exit, outOfMemory, nodeMemory, nodeDisk, filledDisk, unhealthy, image, mount, port, command, other
 
         fileprivate static let byReason: [StatusReason: Failure] = [
             .exited: .exit, .outOfMemory: .outOfMemory, .unhealthy: .unhealthy, .noSuchImage: .image,
-            .mountFailed: .mount, .portInUse: .port, .commandFailed: .command,
+            .mountFailed: .mount, .portInUse: .port, .commandFailed: .command, .nodeOutOfMemory: .nodeMemory,
+            .nodeDiskFull: .nodeDisk, .filledDisk: .filledDisk,
         ]
     }
 
@@ -35,7 +36,7 @@ enum TaskEnding: Hashable {
         guard [.complete, .failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable
         else { return nil }
         let failure = task.status.reason.flatMap { Failure.byReason[$0] } ?? .other
-        let hasExited = [.exit, .outOfMemory, .unhealthy].contains(failure)
+        let hasExited = [.exit, .outOfMemory, .nodeMemory, .filledDisk, .unhealthy].contains(failure)
         let code = hasExited ? task.status.containerStatus?.exitCode : nil
         self = task.status.state == .complete ? .completed : .failed(failure, code: code)
     }
@@ -45,6 +46,7 @@ enum TaskEnding: Hashable {
     }
 
     private static func stopReason(of task: SwarmTask, successor: SwarmTask?, _ context: ExplainContext) -> String {
+        if task.status.isRedirected { return "because its node had no disk space for it" }
         if task.status.isNodeUnsuitable {
             return "because its node no longer met its constraints or reservations"
         }
@@ -91,7 +93,9 @@ enum TaskEnding: Hashable {
         case .completed: "completed"
         case .stopped: "stopped"
         case .failed(.exit, _): "exited"
-        case .failed(.outOfMemory, _): "out-of-memory"
+        case .failed(.outOfMemory, _), .failed(.nodeMemory, _): "out-of-memory"
+        case .failed(.nodeDisk, _): "node-disk-full"
+        case .failed(.filledDisk, _): "filled-disk"
         case .failed(.unhealthy, _): "health-check-failed"
         case .failed(.image, _): "image-unavailable"
         case .failed(.mount, _): "mount-failed"
@@ -105,7 +109,8 @@ enum TaskEnding: Hashable {
         if self == .completed { return Explanation.Exit(code: 0, signal: nil, isOutOfMemory: false) }
         guard case .failed(let failure, let code?) = self else { return nil }
         let signal = code > 128 ? Self.signals[code - 128] : nil
-        return Explanation.Exit(code: code, signal: signal, isOutOfMemory: failure == .outOfMemory)
+        return Explanation.Exit(
+            code: code, signal: signal, isOutOfMemory: [.outOfMemory, .nodeMemory].contains(failure))
     }
 
     /// What follows the name of one task, and of several.
@@ -117,6 +122,9 @@ enum TaskEnding: Hashable {
         case .stopped(let reason): was("stopped \(reason)")
         case .completed, .failed(.exit, _): both("exited with \(code)")
         case .failed(.outOfMemory, _): both("ran out of memory (\(code))")
+        case .failed(.nodeMemory, _): was("killed because the node ran out of memory (\(code))")
+        case .failed(.nodeDisk, _): both("found no room on the node's disk")
+        case .failed(.filledDisk, _): was("killed for filling the node's disk")
         case .failed(.unhealthy, _): was("stopped after failing the health check (\(code))")
         case .failed(.image, _): both("could not get the image")
         case .failed(.mount, _): both("could not mount a volume or path")
@@ -136,7 +144,13 @@ enum TaskEnding: Hashable {
             return exit?.signal.map { ["That code usually means that the signal \($0) ended the process."] } ?? []
         case .outOfMemory: return [Self.memoryLimit(of: task)]
         case .unhealthy: return ProbeOutput.quoted(in: text).map { [Self.healthQuote + $0] } ?? []
-        case .image, .mount, .port, .command, .other: return ["Error: \(text)"]
+        case .nodeMemory:
+            let limit: Int64 = task.spec.resources?.limits?.memoryBytes ?? 0
+            return [
+                limit > 0 ? "It had not reached its own limit of \(Wording.bytes(limit))." : Self.memoryLimit(of: task)
+            ]
+        case .filledDisk: return ["It wrote into the disk's reserve, outside its volumes. Those files are not kept."]
+        case .image, .mount, .port, .command, .nodeDisk, .other: return ["Error: \(text)"]
         }
     }
 
@@ -158,11 +172,13 @@ enum TaskEnding: Hashable {
                 "A service's command must keep running in the foreground. For a command that finishes, use a job or "
                     + update("--restart-condition on-failure") + "."
             ]
-        case .failed(.outOfMemory, _):
-            guard (task.spec.resources?.limits?.memoryBytes ?? 0) > 0 else {
-                return ["Reserve what the task needs with \(update("--reserve-memory BYTES")), and limit other tasks."]
-            }
+        case .failed(.outOfMemory, _) where task.spec.resources?.limits?.memoryBytes ?? 0 > 0:
             return ["Raise the limit with \(update("--limit-memory BYTES")), or make the application use less."]
+        case .failed(.outOfMemory, _), .failed(.nodeMemory, _):
+            return ["Reserve what the task needs with \(update("--reserve-memory BYTES")), and limit other tasks."]
+        case .failed(.nodeDisk, _): return ["On node \(node), \(NodePressure.disk.remedy)."]
+        case .failed(.filledDisk, _):
+            return ["Make the application write less, or log to its standard output. Put data to keep into a volume."]
         case .failed(.unhealthy, _): return [Self.healthRemedy]
         case .failed(.image, _):
             return ["Check the image's name and tag. For a private image, run \(update("--with-registry-auth"))."]

@@ -12,6 +12,8 @@ package struct ServiceJudge: Sendable {
         .volumeNode: "the node with its volumes is not available", .awaitsStorage: "its storage has another writer",
         .notReady: "a task is not ready", .quarantined: "a task is quarantined",
         .unhealthy: "a task has failed its health check", .exited: "a task has exited",
+        .nodeOutOfMemory: "a task's node ran out of memory", .nodeDiskFull: "a node has no disk space for its task",
+        .filledDisk: "a task was filling its node's disk",
         .outOfMemory: "a task ran out of memory", .noSuchImage: "the image was not found",
         .imageLookupFailed: "the image could not be looked up", .mountFailed: "a mount has failed",
         .portInUse: "a published port is in use", .commandFailed: "the command cannot start",

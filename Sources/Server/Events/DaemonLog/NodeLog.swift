@@ -16,6 +16,13 @@ enum NodeLog {
             let fields = ["availability": new.spec.availability, "previous": old.spec.availability]
             entries.append(entry(.info, "node.availability", "node's availability changed", new, fields))
         }
+        for kind in NodePressure.allCases where (old.description[kind] == nil) != (new.description[kind] == nil) {
+            let fields = ["resource": kind.rawValue, "reason": new.description[kind]].compactMapValues(\.self)
+            entries.append(
+                new.description[kind] == nil
+                    ? entry(.info, "node.pressure.ended", "node has room again", new, fields)
+                    : entry(.warning, "node.pressure", "node is under pressure", new, fields))
+        }
         switch (old.managerStatus?.reachability, new.managerStatus?.reachability) {
         case ("reachable", "unreachable"):
             entries.append(entry(.warning, "manager.unreachable", "manager is unreachable", new))

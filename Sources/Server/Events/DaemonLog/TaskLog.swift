@@ -23,7 +23,9 @@ enum TaskLog {
         if status.state == .rejected { return ("task.rejected", "task was rejected") }
         guard status.state == .failed else { return nil }
         if status.reason == .unhealthy { return ("task.unhealthy", "task failed its health check") }
-        if status.reason == .outOfMemory { return ("task.oom", "task failed: out of memory") }
+        if status.reason == .outOfMemory || status.reason == .nodeOutOfMemory {
+            return ("task.oom", "task failed: out of memory")
+        }
         return ("task.failed", "task failed")
     }
 

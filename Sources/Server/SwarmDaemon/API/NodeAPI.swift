@@ -179,6 +179,7 @@ extension LocalSwarmState {
         guard let session = driver.session, let machine = driver.machine else {
             if lifecycle.isChanging || lifecycle.state == .interrupted { state = .pending }
             if lifecycle.state == .locked { state = .locked }
+            if let refusal = lifecycle.cloneRefusal { (state, error) = (.error, refusal.message) }
             return
         }
         let record = session.record

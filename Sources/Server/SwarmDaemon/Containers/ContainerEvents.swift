@@ -43,7 +43,7 @@ final class ContainerEvents {
     private nonisolated static func describe(_ event: ContainerEvent) -> (String, String, [String: String])? {
         switch event {
         case .started(let id, _): (id, "start", [:])
-        case .exited(let id, let code, _, _): (id, "die", ["exitCode": String(code)])
+        case .exited(let id, let code, _, _, _): (id, "die", ["exitCode": String(code)])
         case .signalled(let id, let signal): (id, "kill", ["signal": String(signal)])
         case .execEnded(let id, let exec, let code): (id, "exec_die", ["execID": exec, "exitCode": String(code)])
         case .health(let id, let status, _): (id, "health_status: \(status.rawValue)", [:])

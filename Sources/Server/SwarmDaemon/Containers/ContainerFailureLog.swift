@@ -6,7 +6,7 @@ enum ContainerFailureLog {
     static func entry(for event: ContainerEvent, name: String?) -> LogEntry? {
         var entry: LogEntry
         switch event {
-        case .exited(let id, let code, true, _):
+        case .exited(let id, let code, true, _, _):
             let fields = ["container.id": id, "exit_code": "\(code)"]
             entry = LogEntry(.warning, event: "container.oom", "container ran out of memory", fields)
         case .health(let id, .unhealthy, _):

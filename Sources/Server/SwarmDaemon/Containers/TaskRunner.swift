@@ -154,6 +154,7 @@ final class TaskRunner {
 extension SwarmError {
     /// Nil where only the words of runc or of a plugin tell.
     fileprivate func reason(in operation: TaskOperation) -> StatusReason? {
+        if reason == .diskFull || reason == .diskReadOnly { return .nodeDiskFull }
         guard operation == .ensureImage else { return nil }
         if code == .notFound || reason == .noSuchImage { return .noSuchImage }
         return code == .unavailable || code == .deadlineExceeded ? .imageLookupFailed : nil

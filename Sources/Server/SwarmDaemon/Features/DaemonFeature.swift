@@ -1,7 +1,6 @@
 import ContainerdRuntime
 import DockerAPI
 import EngineHTTP
-import HostSystem
 import LinuxNetwork
 import Logging
 import NameService
@@ -100,6 +99,7 @@ struct NodeParts: Sendable {
     let networkUpdater: NetworkUpdater
     let tasks: TaskRunner
     let readiness: ReadinessMonitor
+    let announcer: NodeAnnouncer
 }
 
 /// What a real daemon has beyond the node's ports.
@@ -107,7 +107,6 @@ struct DaemonHost: Sendable {
     let api: NodeAPI
     let kernel: KernelNetwork
     let runtime: ContainerdRuntimeService
-    let disk = DiskBudget()
     /// The names that DNS answered while no daemon ran.
     let inheritedNames: ServiceDirectory
     /// The dashboard's texts, by name.

@@ -23,6 +23,7 @@ enum DaemonFeatures {
         BackupFeature.self,
         VolumeBackupFeature.self,
         DeviceFeature.self,
+        PressureFeature.self,
         LogSearchFeature.self,
         SignInFeature.self,
         DoctorFeature.self,

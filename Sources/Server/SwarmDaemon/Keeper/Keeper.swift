@@ -3,6 +3,7 @@ import ContainerdRuntime
 import DNSServer
 import FoundationEssentials
 import Glibc
+import HostSystem
 import NIOCore
 import NameService
 import SwarmCore
@@ -34,7 +35,7 @@ package final class Keeper {
         _ = signal(SIGPIPE, SIG_IGN)
         NIOSingletons.groupLoopCountSuggestion = min(max(1, System.coreCount / 2), 4)
         // As containerd: the kernel should kill a container first.
-        try? Data("-500".utf8).write(to: URL(filePath: "/proc/self/oom_score_adj"))
+        OOMScore.protectThisProcess()
         do {
             try await Keeper(KeeperFiles(directory: String(program.dropLast(suffix.count)))).run()
             DaemonProcess.exit(code: 0)

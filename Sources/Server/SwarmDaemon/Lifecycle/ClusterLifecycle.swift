@@ -51,6 +51,8 @@ final class ClusterLifecycle {
     var state: LifecycleMachine.State { machine.state }
     var isChanging: Bool { machine.isChanging }
     var wasRemoved: Bool { machine.wasRemoved }
+    /// Why this machine may not run as its node.
+    var cloneRefusal: SwarmError? { state == .interrupted ? opener.clones.refusal : nil }
     var isRestartDue: Bool { machine.isRestartDue(at: context.clock.now()) }
 
     // MARK: Commands
@@ -63,8 +65,12 @@ final class ClusterLifecycle {
         if isLocked {
             context.logger.warning("this manager is locked; its containers keep running. Run 'swarm unlock'")
         }
-        try await run(.resume(isLocked: isLocked)) { () throws(SwarmError) in
-            Plan(credentials: SwarmCredentials(record: record, identity: try store.load()), opening: .stored)
+        do throws(SwarmError) {
+            try await run(.resume(isLocked: isLocked)) { () throws(SwarmError) in
+                Plan(credentials: SwarmCredentials(record: record, identity: try store.load()), opening: .stored)
+            }
+        } catch {
+            guard error.reason == .duplicateNode else { throw error }
         }
     }
 
@@ -164,6 +170,7 @@ final class ClusterLifecycle {
     private typealias Prepare = @NodeLoop () async throws(SwarmError) -> Plan?
 
     private func run(_ command: LifecycleMachine.Command, prepare: Prepare) async throws(SwarmError) {
+        if let cloneRefusal, command != .leave(force: true) { throw cloneRefusal }
         if let error = await run(from: try machine.begin(command), prepare: prepare) { throw error }
     }
 
@@ -243,13 +250,21 @@ final class ClusterLifecycle {
 
     private func open(_ credentials: SwarmCredentials, _ mode: SessionOpener.Mode) async throws(SwarmError) {
         observer?.sessionWillOpen()
-        try await opener.open(credentials, mode)
+        let wasRefused: Bool = cloneRefusal != nil
+        do { try await opener.open(credentials, mode) } catch {
+            guard error.reason == .duplicateNode else { throw error }
+            closed = credentials
+            closed?.record = (try? NodeRecord.load(from: context.paths.record)) ?? credentials.record
+            if !wasRefused { context.logger.error("\(error)") }
+            throw error
+        }
         if mode == .stored { await observer?.sessionResumed() }
     }
 
     private func reopen() async throws(SwarmError) {
         guard let credentials = closed else { throw SwarmError(.unavailable, SwarmText.notMember) }
         do throws(SwarmError) { try await open(credentials, .stored) } catch {
+            guard error.reason != .duplicateNode else { throw error }
             // If the attempt replaced a damaged log, the empty one must not pass for a new swarm's.
             if (try? NodeRecord.load(from: context.paths.record))?.isFounder == false {
                 closed?.record.isFounder = false

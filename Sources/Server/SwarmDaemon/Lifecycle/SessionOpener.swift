@@ -22,6 +22,7 @@ struct SessionOpener {
         case rewritten
     }
 
+    let clones: CloneGuard
     private let calls: ClusterCallServer
     private let context: NodeContext
     private let driver: NodeDriver
@@ -33,7 +34,7 @@ struct SessionOpener {
         calls: ClusterCallServer
     ) {
         (self.context, self.driver, self.standalone, self.tasks) = (context, driver, standalone, tasks)
-        self.calls = calls
+        (self.calls, clones) = (calls, CloneGuard(context, driver))
     }
 
     func open(_ credentials: SwarmCredentials, _ mode: Mode) async throws(SwarmError) {
@@ -41,7 +42,10 @@ struct SessionOpener {
         let (identity, logger) = (credentials.identity, context.logger)
         let ring = identity.storageRing(.secret)
         if mode == .new { try StateDirectory.make(context.paths.directory) }
+        let former: String? =
+            mode == .stored ? (try? NodeRecord.load(from: context.paths.record))?.advertiseAddress : nil
         if mode == .stored { try refresh(&credentials.record, ring) }
+        try await clones.admit(credentials, former: former)
         let gossipKeys = try GossipKeys.ring(
             GossipKeys.opened(credentials.record.sealedGossipKeys, with: ring, of: context.paths.record))
         let generation = driver.nextGeneration()

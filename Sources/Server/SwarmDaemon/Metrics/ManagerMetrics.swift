@@ -25,6 +25,12 @@ struct ManagerMetrics: Sendable {
             page.gauge(
                 "swarmd_node_ready", "1 if the node is ready.", node.status.state == "ready" ? 1 : 0,
                 labels(ofNode: node.id), ["availability": node.spec.availability, "role": node.spec.role])
+            for kind in NodePressure.allCases {
+                page.gauge(
+                    "swarmd_node_pressure", "1 if the node is ready and short of the resource.",
+                    node.status.state == "ready" && node.description[kind] != nil ? 1 : 0, labels(ofNode: node.id),
+                    ["resource": kind.rawValue])
+            }
         }
         var judge = ServiceJudge(store, at: time)
         for service in store.services.sorted { add(service, judge.verdict(of: service), to: &page) }

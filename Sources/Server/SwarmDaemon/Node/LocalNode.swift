@@ -29,6 +29,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     private let autolock: Autolock
     private let gossipKeys: GossipKeyUpdater
     private let repair: SessionRepair
+    private let clones: CloneGuard
     private let networkUpdater: NetworkUpdater
     private let tasks: TaskRunner
     private let readiness: ReadinessMonitor
@@ -54,7 +55,8 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         nodeCalls = NodeCalls(context, driver, calls)
         announcer = NodeAnnouncer(context, driver)
         let issuer = CertificateIssuer(context, driver)
-        lifecycle = ClusterLifecycle(context, driver, SessionOpener(context, driver, standalone, tasks, calls: calls))
+        let opener = SessionOpener(context, driver, standalone, tasks, calls: calls)
+        (lifecycle, clones) = (ClusterLifecycle(context, driver, opener), opener.clones)
         repair = SessionRepair(context, driver, lifecycle)
         certificates = Certificates(context, driver, issuer, announcer, repair)
         rotator = RootRotator(context, driver, certificates)
@@ -63,10 +65,12 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         settings = SwarmSettings(context, driver, autolock)
         let parts = NodeParts(
             context: context, driver: driver, nodeCalls: nodeCalls, lifecycle: lifecycle,
-            networkUpdater: networkUpdater, tasks: tasks, readiness: readiness)
+            networkUpdater: networkUpdater, tasks: tasks, readiness: readiness, announcer: announcer)
         features = DaemonFeatures.all.map { $0.init(parts) }
         JoinCalls.add(to: calls, driver, Enrolment(context, driver, issuer), issuer, certificates)
         logs.addCalls(to: calls)
+        clones.addCalls(to: calls)
+        clones.onClone = { [weak lifecycle, announcer] in if $0 { lifecycle?.restart() } else { announcer.reset() } }
         NodeAccess.addCalls(to: calls)
         CanaryCounts.addCalls(to: calls, context.ports.network)
         NodeLoadExchange.addCalls(to: calls, driver)
@@ -101,7 +105,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         for await event in events {
             let published = containerEvents.publish(event)
             tasks.files.forward(event) { self.driver.step(.agent(.container(event))) }
-            guard case .exited(let id, let code, _, let time) = event else { continue }
+            guard case .exited(let id, let code, _, let time, _) = event else { continue }
             Task {
                 // A container that removes itself has no name to publish afterwards.
                 await published.value
@@ -123,6 +127,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             announcer.announce()
             gossipKeys.check()
             for feature in features { feature.tick() }
+            clones.tick()
             repair.restartIfNeeded()
         }
     }
@@ -132,6 +137,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     // MARK: The driver's events
 
     var isLocked: Bool { lifecycle.state == .locked }
+    var cloneRefusal: SwarmError? { lifecycle.cloneRefusal }
 
     func perform(_ effect: AgentEffect) {
         if case .probe(let change) = effect { return readiness.apply(change) }
@@ -173,6 +179,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     }
 
     func needsManagerCertificate() { certificates.renewSoon() }
+    func identityContested(by host: String) { clones.suspect(host) }
     func wasRemoved() { lifecycle.leaveAfterRemoval() }
 
     func epochChanged() {
@@ -203,6 +210,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
     }
 
     func swarmErased() async {
+        clones.swarmErased()
         for feature in features { feature.swarmErased() }
         // Standalone containers stay, on this node's own networks.
         networkUpdater.clearTaskNetworks()

@@ -19,8 +19,10 @@ final class NodeAnnouncer {
         var volumePlugins: [String]
         var isRuntimeResponsive: Bool
         var devices: [OfferedDevice]
+        var pressures: [NodePressure: String]
     }
 
+    var pressures: [NodePressure: String] = [:]
     private let context: NodeContext
     private let driver: NodeDriver
     private var volumePlugins: [String] = []
@@ -39,11 +41,13 @@ final class NodeAnnouncer {
         let content = Content(
             address: session.record.advertiseAddress,
             serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
-            isRuntimeResponsive: isRuntimeResponsive, devices: context.runtime.deviceInventory.devices)
+            isRuntimeResponsive: isRuntimeResponsive, devices: context.runtime.deviceInventory.devices,
+            pressures: pressures)
         guard content != announced else { return }
         isAnnouncing = true
         var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
         if !isRuntimeResponsive { description.markRuntimeUnresponsive() }
+        for (kind, text) in pressures { description[kind] = text }
         description.offer(content.devices)
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {

@@ -1,3 +1,4 @@
+import HostSystem
 import Logging
 import Monitoring
 import SwarmNode
@@ -14,6 +15,7 @@ final class NodeContext: Sendable {
     let usage: UsageSampler
     let events = EventHub()
     let files = StateFiles()
+    let disk = DiskBudget()
 
     init(
         configuration: DaemonConfiguration, facts: NodeFacts, ports: NodePorts, logger: Logger,

@@ -14,6 +14,7 @@ import Transport
 @NodeLoop
 protocol NodeDriverDelegate: AnyObject, Sendable {
     var isLocked: Bool { get }
+    var cloneRefusal: SwarmError? { get }
     func perform(_ effect: AgentEffect)
     func didStep(attachments: [ContainerAttachment]?)
     func didCommit(_ commit: Commit)
@@ -21,6 +22,8 @@ protocol NodeDriverDelegate: AnyObject, Sendable {
     /// The leader's log is arriving, and only a manager's certificate may answer it.
     func needsManagerCertificate()
     func wasRemoved()
+    /// Gossip has this node at another address too.
+    func identityContested(by host: String)
     /// Another manager forced a new cluster or restored a backup.
     func epochChanged()
 }
@@ -280,6 +283,7 @@ final class NodeDriver {
         guard let session else { return }
         switch effect {
         case .identityContested(let address):
+            delegate?.identityContested(by: address.host)
             context.logger.warning(
                 "gossip lists this node's ID at another address: its address changed, or its disk was copied",
                 metadata: ["peer.address": "\(address)"])
@@ -385,6 +389,7 @@ final class NodeDriver {
     func requireManager() throws(SwarmError) {
         guard !isManager else { return }
         if let damage = session?.damage { throw damage }
+        if let refusal = delegate?.cloneRefusal { throw refusal }
         guard let machine, let session else {
             throw SwarmError(.unavailable, delegate?.isLocked == true ? SwarmText.locked : SwarmText.notManager)
         }

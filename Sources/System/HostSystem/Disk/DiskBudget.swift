@@ -3,7 +3,8 @@ import Synchronization
 
 /// The one owner of a node's free disk space. Whatever is about to write much claims its room here first.
 ///
-/// A claim counts until it is released, so two writers never rely on the same free space.
+/// A claim counts until it is released, so two writers never rely on the same free space. A writer that
+/// cannot know its size runs under a ``ReserveGuard`` instead.
 package actor DiskBudget {
     package struct Claim: Sendable {
         let owner: String
@@ -20,8 +21,8 @@ package actor DiskBudget {
     /// Data of the daemon's own that takes room.
     package struct Occupant: Sendable {
         let name: String
-        let path: String
-        let remove: (@Sendable () async -> Void)?
+        package let path: String
+        package let remove: (@Sendable () async -> Void)?
 
         /// Without `remove`, only a user may delete it, and a refusal names it.
         package init(_ name: String, at path: String, remove: (@Sendable () async -> Void)?) {
@@ -43,6 +44,7 @@ package actor DiskBudget {
     private static let watchInterval: Duration = .milliseconds(100)
     private static let maximumNamed: Int = 3
 
+    package nonisolated let reclaimer = DiskReclaimer()
     private let thread = BlockingThread()
     /// By directory. Measuring blocks the actor, which must not hold up a release or a watch.
     private nonisolated let claims = Mutex<[String: Claim]>([:])
@@ -52,7 +54,7 @@ package actor DiskBudget {
     package init() {}
 
     /// Replaces an earlier claim on the directory. If it does not fit, it waits for other owners' temporary claims, or
-    /// removes expendable occupants in their order, but only if that is enough.
+    /// frees what can be made again. Last it removes expendable occupants in their order, but only if that is enough.
     package func reserve(
         _ claim: Claim, occupants: @Sendable () async -> [Occupant] = { [] }, willWait: @Sendable () -> Void = {}
     ) async throws(SwarmError) {
@@ -78,6 +80,8 @@ package actor DiskBudget {
                 known?.remove(at: index)
                 await all[index].occupant.remove?()
             } else {
+                let need: TreeSize = short.need + short.promised
+                await reclaimer.run(in: claim.directory, through: .taskLogs) { $0.fits(need) }
                 known = await occupants().filter { FreeSpace(at: $0.path)?.device == short.space.device }
                     .map { ($0, TreeSize.of($0.path) ?? TreeSize()) }
             }

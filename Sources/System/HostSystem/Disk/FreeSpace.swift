@@ -1,18 +1,21 @@
 import Glibc
 
 /// The free bytes and inodes of one file system, and the reserve that keeps the node and its tasks writing.
-struct FreeSpace: Sendable {
+package struct FreeSpace: Sendable {
     /// The reserve is a twentieth of the file system, or this much if that is less.
     private static let largestReserve = TreeSize(bytes: 1 << 30, inodes: 10_000)
     /// For a file system without a size or without a number of inodes.
     private static let unlimited: Int64 = 1 << 60
 
-    let device: UInt64
-    let free: TreeSize
-    let reserve: TreeSize
+    package let device: UInt64
+    package let free: TreeSize
+    package let used: TreeSize
+    package let reserve: TreeSize
+    /// With less free, the node is under pressure: a tenth of the file system, and at most five times the reserve.
+    package let lowMark: TreeSize
 
     /// Of the path, or of its nearest parent that exists.
-    init?(at path: String) {
+    package init?(at path: String) {
         var (place, file, system) = (path, stat(), statvfs())
         while unsafe stat(place + "/", &file) != 0 {
             guard let slash = place.lastIndex(of: "/") else { return nil }
@@ -27,10 +30,26 @@ struct FreeSpace: Sendable {
         reserve = TreeSize(
             bytes: min(Int64(clamping: system.f_blocks &* system.f_frsize) / 20, Self.largestReserve.bytes),
             inodes: min(Int64(clamping: system.f_files) / 20, Self.largestReserve.inodes))
+        used = TreeSize(
+            bytes: Int64(clamping: (system.f_blocks &- system.f_bfree) &* system.f_frsize),
+            inodes: Int64(clamping: system.f_files &- system.f_ffree))
+        lowMark = TreeSize(
+            bytes: min(Int64(clamping: system.f_blocks &* system.f_frsize) / 10, 5 * reserve.bytes),
+            inodes: min(Int64(clamping: system.f_files) / 10, 5 * reserve.inodes))
+    }
+
+    package func has(_ size: TreeSize) -> Bool { free.bytes >= size.bytes && free.inodes >= size.inodes }
+
+    /// The pressure ends a little above its start, so that it does not flap.
+    package var recoveryMark: TreeSize { TreeSize(bytes: lowMark.bytes / 4 * 5, inodes: lowMark.inodes / 4 * 5) }
+
+    /// How soon the fastest writer, at 2 GB or 100,000 files a second, could reach the reserve.
+    package var timeToReserve: Duration {
+        .milliseconds(max(min((free.bytes - reserve.bytes) >> 21, (free.inodes - reserve.inodes) / 100), 0))
     }
 
     /// Whether half of the reserve has been used.
-    var isNearlyFull: Bool { free.bytes < reserve.bytes / 2 || free.inodes < reserve.inodes / 2 }
+    package var isNearlyFull: Bool { free.bytes < reserve.bytes / 2 || free.inodes < reserve.inodes / 2 }
 
     func fits(_ need: TreeSize, freeing freed: TreeSize = TreeSize()) -> Bool {
         (need + reserve).beyond(free + freed) == TreeSize()
@@ -44,5 +63,5 @@ struct FreeSpace: Sendable {
             + (promised == TreeSize() ? "" : ", and other copies will take \(text(promised))")
     }
 
-    static func text(_ bytes: Int64) -> String { "\((bytes + 1 << 20 - 1) >> 20) MiB" }
+    package static func text(_ bytes: Int64) -> String { "\((bytes + 1 << 20 - 1) >> 20) MiB" }
 }

@@ -159,6 +159,14 @@ package enum NodeListing {
             ], shown: ["Marked", "Hostname", "Status", "Availability", "ManagerStatus", "EngineVersion"],
             inner: ["Marked"])
         listing.columns.append(Column("Marked", "ID"))
+        listing.columns.append(Column("Pressure", "PRESSURE"))
+        func pressure(_ node: Node) -> String { node.status.state == "down" ? "" : node.description.pressureNames }
+        // Without pressure, the output is exactly Docker's.
+        if nodes.allSatisfy({ pressure($0).isEmpty }) {
+            listing.inner.insert("Pressure")
+        } else {
+            listing.shown.append("Pressure")
+        }
         let sorted = nodes.sorted {
             NaturalOrder.precedes($0.description.hostname ?? "", $1.description.hostname ?? "")
         }
@@ -172,7 +180,7 @@ package enum NodeListing {
                 "Availability": .string(TaskListing.capitalized(node.spec.availability)),
                 "ManagerStatus": .string(TaskListing.capitalized(reachability)),
                 "EngineVersion": .string(engine.swarmdVersion ?? engine.engineVersion ?? ""),
-                "TLSStatus": .string(tlsStatus(node, trust)),
+                "TLSStatus": .string(tlsStatus(node, trust)), "Pressure": .string(pressure(node)),
             ]
         }
         return listing

@@ -21,6 +21,11 @@ package struct SharedImageStore: Sendable {
     ///
     /// An image with a digest from a registry is not offered, so that the registry still decides who may have it.
     package func inventory(for key: ImageKey? = nil) async throws(SwarmError) -> ImageInventory {
+        let newest = try await offered(for: key).prefix(ImageInventory.maximumImages)
+        return ImageInventory(architecture: Self.architecture, images: Array(newest))
+    }
+
+    private func offered(for key: ImageKey?) async throws(SwarmError) -> [SharedImage] {
         let client: ContainerdClient = images.client
         let records: [Containerd_Services_Images_V1_Image] = try await containerd("Images.List") {
             try await client.images.list(.init(), options: ContainerdClient.quick).images
@@ -42,9 +47,7 @@ package struct SharedImageStore: Sendable {
                     size: record.target.size, architecture: image.architecture,
                     namedAt: Timestamp(nanoseconds: namedAt), tagOwner: image.origin.tagOwner))
         }
-        shared.sort { ($1.namedAt, $0.name) < ($0.namedAt, $1.name) }
-        return ImageInventory(
-            architecture: Self.architecture, images: Array(shared.prefix(ImageInventory.maximumImages)))
+        return shared.sorted { ($1.namedAt, $0.name) < ($0.namedAt, $1.name) }
     }
 
     /// What this node has of an image, whether it offers it or not.
@@ -109,7 +112,7 @@ package struct SharedImageStore: Sendable {
     /// For each of these names that the swarm needs on this node, the reason.
     func objections(toRemoving names: Set<String>) async throws(SwarmError) -> [String: String] {
         guard let peers = await images.peers else { return [:] }
-        let offered: [SharedImage] = try await inventory().images
+        let offered: [SharedImage] = try await self.offered(for: nil)
         let removed: [SharedImage] = offered.filter { names.contains($0.name) }
         guard !removed.isEmpty else { return [:] }
         let ids: Set<String> = Set(removed.map(\.id))

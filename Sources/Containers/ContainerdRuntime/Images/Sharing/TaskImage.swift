@@ -46,7 +46,9 @@ struct TaskImage: Sendable {
             try await images.deleteRecord(key.name, ifImageIs: local.id)
         }
         do { try await ensureWithoutPeers() } catch {
-            guard error.reason != .diskFull, error.rpc == nil, !Task.isCancelled else { throw error }
+            guard error.reason != .diskFull, error.reason != .diskReadOnly, error.rpc == nil, !Task.isCancelled else {
+                throw error
+            }
             try await search(after: error)
         }
     }

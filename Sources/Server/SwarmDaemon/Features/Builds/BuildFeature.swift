@@ -1,8 +1,18 @@
 import EngineHTTP
+import ImageBuilding
+import SwarmNode
 
 /// Builds images from Dockerfiles.
 struct BuildFeature: DaemonFeature {
-    init(_ node: NodeParts) {}
+    private let builder: Builder
 
-    func addRoutes(to router: inout Router, _ api: NodeAPI) { BuildRoutes.add(to: &router, api) }
+    init(_ node: NodeParts) {
+        let context: NodeContext = node.context
+        builder = Builder(
+            context.configuration.buildSettings(architecture: context.facts.architecture, disk: context.disk))
+    }
+
+    func start(on host: DaemonHost) async { builder.offerCaches() }
+
+    func addRoutes(to router: inout Router, _ api: NodeAPI) { BuildRoutes.add(to: &router, builder, api) }
 }

@@ -12,8 +12,7 @@ import SwarmNode
 
 /// Docker's classic `POST /build`, the same with secrets.
 enum BuildRoutes {
-    static func add(to router: inout Router, _ api: NodeAPI) {
-        let builder = Builder(api.node.context.configuration.buildSettings(architecture: api.facts.architecture))
+    static func add(to router: inout Router, _ builder: Builder, _ api: NodeAPI) {
         router.on(.POST, "/build", access: .build, stacks: .filtered) {
             try await build($0, hasSecrets: false, builder, api)
         }

@@ -41,8 +41,8 @@ enum DoctorRoute {
         let local = api.localState()
         state.isLocked = node.isLocked
         state.isInSwarm = local.state != .inactive
-        if local.state == .error { state.swarmError = local.error }
         if node.lifecycle.state == .interrupted { state.swarmError = "the daemon failed to restore its swarm state" }
+        if local.state == .error { state.swarmError = local.error }
         state.diskError = driver.diskError?.message
         state.startsContainerd = node.context.configuration.containerdSocket == nil
         state.gossipPort = node.context.configuration.gossipPort

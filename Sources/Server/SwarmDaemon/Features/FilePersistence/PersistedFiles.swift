@@ -91,7 +91,9 @@ final class PersistedFiles {
     /// Calls `report` at once, or for an exit after the last save of the container's file. The replacement starts only
     /// after the exit is reported, so it gets what the task wrote while it stopped.
     func forward(_ event: ContainerEvent, to report: @escaping @NodeLoop () -> Void) {
-        guard case .exited(let id, _, _, _) = event, let watch = watches[id], !watch.hasExited else { return report() }
+        guard case .exited(let id, _, _, _, _) = event, let watch = watches[id], !watch.hasExited else {
+            return report()
+        }
         watch.hasExited = true
         var pending: (@NodeLoop () -> Void)? = report
         let cancelTimeout: CancelTimer = context.clock.schedule(after: Self.exitTimeout) { pending.take()?() }

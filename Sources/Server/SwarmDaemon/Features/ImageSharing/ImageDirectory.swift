@@ -1,4 +1,5 @@
 import Execution
+import HostSystem
 import Store
 import SwarmCore
 import SwarmModel
@@ -58,7 +59,14 @@ final class ImageDirectory {
     /// For each name that the node must keep, the reason.
     func objections(to query: ImageRemovalQuery, on node: ObjectID) async throws(SwarmError) -> [String: String] {
         try driver.requireManager()
-        let store: ObjectStore = driver.store
+        // A manager that is still catching up may not know the latest revisions.
+        let current: ObjectStore? = try? await Deadline.run(within: Self.quickTimeout, "the leader") {
+            [driver] () throws(SwarmError) in try await driver.read()
+        }
+        guard current != nil || query.removed.contains(where: { ImageKey($0.name)?.isTag == true }) else {
+            throw SwarmError(.unavailable, "the leader did not answer")
+        }
+        let store: ObjectStore = current ?? driver.store
         let lost: [ImageKey: String] = await needs.images(in: store, where: query.loses)
         guard !lost.isEmpty, let asker = store.nodes[node] else { return [:] }
         var survey: ImageSurvey = await survey(nil, managersOnly: lost.keys.allSatisfy(\.isTag))

@@ -114,8 +114,11 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     }
 
     func objections(to removal: ImageRemovalQuery) async -> [String: String] {
-        guard let node = driver.machine?.nodeID else { return [:] }
+        guard driver.session != nil || context.paths.hasRecord else { return [:] }
         do throws(SwarmError) {
+            guard let node = driver.machine?.nodeID else {
+                throw SwarmError(.unavailable, "this node is locked or cut off")
+            }
             if driver.isManager { return try await directory.objections(to: removal, on: node) }
             return try await ManagerClient(driver: driver)
                 .call(ImageCalls.removal, removal, timeout: ImageDirectory.thoroughTimeout + Self.margin)

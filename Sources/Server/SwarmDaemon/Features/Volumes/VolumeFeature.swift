@@ -28,7 +28,11 @@ final class VolumeFeature: DaemonFeature {
 
     func start(on host: DaemonHost) async {
         let keeper = LocalVolumeKeeper(host.runtime, node.context)
-        let room = VolumeRoom(host.disk, keeper)
+        let room = VolumeRoom(node.context.disk, keeper)
+        node.context.disk.reclaimer.add(.oldCopies, in: node.context.configuration.dataDirectory + "/volumes") {
+            isEnough in
+            for copy in await keeper.occupants(for: nil) where !isEnough() { await copy.remove?() }
+        }
         let backups = VolumeBackupRunner(node, host, room, stagingDirectory: keeper.copies.backupDirectory)
         await backups.recover()
         let runner = VolumeJobRunner(keeper: keeper, transfer: transfer, backups: backups, room: room)

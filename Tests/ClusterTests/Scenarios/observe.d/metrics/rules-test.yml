@@ -27,6 +27,18 @@ tests:
             exp_annotations: {summary: "Node mute serves no metrics. Check --metrics-addr and the firewall."}
       - {eval_time: 5m, alertname: NoNodesFound}
       - {eval_time: 5m, alertname: NoLeader}
+  - name: a node is under pressure
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_raft_has_leader{instance="a"}', values: 1x30}
+      - {series: 'swarmd_node_pressure{instance="a",node_name="small",resource="disk"}', values: 1x30}
+      - {series: 'swarmd_node_pressure{instance="a",node_name="small",resource="memory"}', values: 0x30}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: NodeUnderPressure
+        exp_alerts:
+          - exp_labels: {severity: warn, node_name: small, resource: disk}
+            exp_annotations: {summary: "Node small is low on disk. `swarmctl explain` shows what takes it."}
   - name: nodes run short of disk, memory and DNS
     interval: 1m
     input_series:

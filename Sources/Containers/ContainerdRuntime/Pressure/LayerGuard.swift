@@ -1,0 +1,110 @@
+import Execution
+import FoundationEssentials
+import Glibc
+package import HostSystem
+import Logging
+import Ports
+import SwarmCore
+import SwarmModel
+
+/// Stops a container that fills the disk through its writable layer, before the others' writes fail.
+///
+/// Quotas would be exact, but the file systems of rented servers are not made with them.
+package actor LayerGuard {
+    /// For one layer. One that takes longer is never blamed.
+    private static let measuringTime: Duration = .seconds(10)
+    /// How long a container stays frozen while other space is freed.
+    private static let longestFreeze: Duration = .seconds(20)
+
+    private let runtime: ContainerdRuntimeService
+    private let reclaimer: DiskReclaimer
+    /// By container.
+    private var directories: [String: String] = [:]
+    private var last: (bytes: LayerGrowth, inodes: LayerGrowth)?
+    private var evicting: Set<String> = []
+
+    package init(_ runtime: ContainerdRuntimeService, _ reclaimer: DiskReclaimer) {
+        (self.runtime, self.reclaimer) = (runtime, reclaimer)
+    }
+
+    /// By the containers' names.
+    package func sizes() async -> [String: TreeSize?] {
+        let names: [String: String] = await runtime.names
+        return Dictionary(await measure().map { (names[$0] ?? $0, $1) }) { $1 }
+    }
+
+    /// Cheap unless the free space has changed much.
+    package func check(_ seen: FreeSpace) async {
+        if let last, !last.bytes.isOutdated(atFree: seen.free.bytes), !last.inodes.isOutdated(atFree: seen.free.inodes)
+        {
+            return
+        }
+        let sizes: [String: TreeSize?] = await measure()
+        let space: FreeSpace = FreeSpace(at: runtime.imageDirectory) ?? seen
+        func growth(_ unit: (TreeSize) -> Int64) -> LayerGrowth {
+            LayerGrowth(free: unit(space.free), reserve: unit(space.reserve), layers: sizes.mapValues { $0.map(unit) })
+        }
+        let now = (bytes: growth(\.bytes), inodes: growth(\.inodes))
+        guard let before = exchange(&last, with: now) else { return }
+        for id in now.bytes.culprits(since: before.bytes) + now.inodes.culprits(since: before.inodes)
+        where evicting.insert(id).inserted {
+            Task {
+                await evict(id)
+                evicting.remove(id)
+            }
+        }
+    }
+
+    private func measure() async -> [String: TreeSize?] {
+        let names: [String: String] = await runtime.names
+        directories = directories.filter { names[$0.key] != nil }
+        for id in names.keys where directories[id] == nil {
+            if let upper = try? await runtime.layers(of: id).upper, !upper.isEmpty { directories[id] = upper }
+        }
+        let sizes = try? await BlockingWork.run { [directories] in
+            names.keys.map { id in (id, directories[id].flatMap { TreeSize.of($0, timeout: Self.measuringTime) }) }
+        }
+        return Dictionary(uniqueKeysWithValues: sizes ?? [])
+    }
+
+    private func evict(_ id: String) async {
+        let (entry, disk): (ContainerEntry, String) = (await runtime.table[id], runtime.imageDirectory)
+        guard let record = entry.record, !entry.isPaused else { return }
+        let freezer: Freezer? = entry.pid.flatMap { ControlGroup(process: $0)?.freezer(of: id) }
+        _ = freezer?.freeze()
+        let watchdog: Watchdog? = freezer.flatMap { try? Freezer.watchdog(for: [$0], limit: Self.longestFreeze * 2) }
+        _ = await Deadline.value(within: Self.longestFreeze) { [reclaimer] in
+            await reclaimer.run(in: disk) { $0.has($0.recoveryMark) }
+        }
+        let hasRoom: Bool = FreeSpace(at: disk).map { $0.has($0.reserve) } != false
+        if !hasRoom, let pid = entry.pid {
+            await runtime.expectExit(of: id, for: .filledDisk)
+            _ = ContainerProcess(pid: pid, containerID: id).signal(SIGKILL)
+            runtime.logger.warning(
+                "killed a container that was filling the disk; give it a volume, or make it write less",
+                metadata: ["container.name": "\(record.name)"])
+        }
+        freezer?.thaw()
+        try? await BlockingWork.run { watchdog?.dismiss() }
+        // A standalone container can start again, so its files are its user's to delete.
+        if !hasRoom, record.standalone == nil { await empty(record) }
+    }
+
+    private func empty(_ record: ContainerRecord) async {
+        let code: Int?? = await Deadline.value(within: .seconds(30)) { [runtime] in
+            try? await runtime.wait(record.id, for: .notRunning)
+        }
+        // What a job has finished may be its result.
+        guard case let code?? = code, code != 0, let upper = directories[record.id] else { return }
+        try? await BlockingWork.run {
+            for name in SystemFile.names(in: upper) { try? FileManager.default.removeItem(atPath: upper + "/" + name) }
+        }
+        runtime.logger.warning(
+            "deleted the writable layer of a failed task that had filled the disk",
+            metadata: ["container.name": "\(record.name)"])
+    }
+}
+
+extension ContainerdRuntimeService {
+    fileprivate var names: [String: String] { table.entries.compactMapValues { $0.record?.name } }
+}

@@ -1,0 +1,106 @@
+import ContainerdRuntime
+import HostSystem
+import Reports
+import SwarmModel
+
+/// Keeps the containers' OOM scores current while memory is short, and reports the pressure.
+actor MemoryWatch {
+    /// The pressure lasts this long after the last low reading, since a leak is killed and starts again.
+    private static let holdTime: Duration = .seconds(30)
+    private static let reportInterval: Duration = .seconds(120)
+    private static let rankInterval: Duration = .seconds(60)
+    /// The node is stalled if it has waited for memory for half of this time.
+    private static let stallWindow: Duration = .seconds(2)
+
+    private let memory: NodeMemory
+    private let parent: ResourceGroup
+    private let containers: ContainerMemory
+    private let evicts: Bool
+    private let report: @Sendable (String?) async -> Void
+    private var ranked: (time: ContinuousClock.Instant, available: Int64)?
+    private var stall: (time: ContinuousClock.Instant, total: Duration)?
+    private var lowAt: ContinuousClock.Instant = .now
+    private var reported: (time: ContinuousClock.Instant, summary: String)?
+
+    init(
+        _ context: NodeContext, _ runtime: ContainerdRuntimeService, evicts: Bool,
+        report: @escaping @Sendable (String?) async -> Void
+    ) {
+        let path: String = context.configuration.cgroupParent
+        (memory, parent, containers) = (NodeMemory(cgroupParent: path), ResourceGroup(path), ContainerMemory(runtime))
+        (self.evicts, self.report) = (evicts, report)
+    }
+
+    func run() async {
+        var (hasLimitedProcesses, previous): (Bool, Int64) = (false, 0)
+        while !Task.isCancelled {
+            var pause: Duration = .seconds(2)
+            if !hasLimitedProcesses { hasLimitedProcesses = ProcessLimits.limit(parent) }
+            if let reading = memory.read() {
+                await rank(reading)
+                if evicts { await endStall(reading) }
+                await describe(reading)
+                if reading.available < 2 << 30 {
+                    pause = .milliseconds(previous - reading.available > reading.total / 200 ? 200 : 1000)
+                }
+                previous = reading.available
+            }
+            try? await Task.sleep(for: pause)
+        }
+    }
+
+    func findings() async -> [Finding] {
+        var findings: [Finding] = []
+        if let reported {
+            let largest: [String] = await containers.usage().prefix(3).map { "\($0.name) \(FreeSpace.text($0.bytes))" }
+            let names: String = largest.isEmpty ? "" : ". The largest now: " + largest.joined(separator: ", ")
+            findings.append(
+                .note(.kernel, "memory pressure: " + reported.summary + names, remedy: NodePressure.memory.remedy))
+        }
+        for name in await containers.atProcessLimit() {
+            findings.append(
+                .note(
+                    .cgroups, "\(name) was refused a process: its default limit is \(ProcessLimits.standard ?? 0)",
+                    remedy: "if it needs more, set --limit-pids for a service, or --pids-limit for a container"))
+        }
+        return findings
+    }
+
+    /// The first ranking covers the containers of earlier releases, and the last one follows the recovery.
+    private func rank(_ reading: NodeMemory.Reading) async {
+        if let ranked {
+            guard min(reading.available, ranked.available) < reading.total / 3 * 2 else { return }
+            let isOld: Bool = .now - ranked.time >= Self.rankInterval && reading.available < reading.total / 4
+            guard isOld || abs(ranked.available - reading.available) > reading.total / 32 else { return }
+        }
+        ranked = (.now, reading.available)
+        await containers.rank(reading)
+    }
+
+    private func endStall(_ reading: NodeMemory.Reading) async {
+        guard reading.isExhausted, let total = NodeMemory.stalledTime else { return stall = nil }
+        guard let start = stall else { return stall = (.now, total) }
+        guard .now - start.time >= Self.stallWindow else { return }
+        if (total - start.total) * 2 > .now - start.time {
+            await containers.rank(reading)
+            await containers.killNextVictim()
+        }
+        stall = nil
+    }
+
+    private func describe(_ reading: NodeMemory.Reading) async {
+        guard reading.available < reading.lowMark else {
+            guard reported != nil, .now - lowAt >= Self.holdTime else { return }
+            reported = nil
+            return await report(nil)
+        }
+        lowAt = .now
+        guard reported.map({ .now - $0.time >= Self.reportInterval }) != false else { return }
+        let used: Int64 = await containers.usage().map(\.bytes).reduce(0, +)
+        let summary: String =
+            "the available memory fell to \(FreeSpace.text(reading.available)) of \(FreeSpace.text(reading.total)); "
+            + "containers used \(FreeSpace.text(used)), and the system and builds the rest"
+        reported = (.now, summary)
+        await report(summary)
+    }
+}

@@ -1,0 +1,40 @@
+/// The memory that a node's containers can have: the machine's, or less under a cgroup's limit.
+package struct NodeMemory: Sendable {
+    package struct Reading: Sendable {
+        package var total: Int64
+        package var available: Int64
+        var freeSwap: Int64 = 0
+
+        /// With less available, the node is under pressure.
+        package var lowMark: Int64 { min(total / 10, 256 << 20) }
+        /// What a build may take.
+        package var spare: Int64 { max(available - lowMark, 64 << 20) }
+        package var isExhausted: Bool { available + freeSwap < lowMark }
+    }
+
+    private let groups: [ResourceGroup]
+
+    package init(cgroupParent: String) { groups = ResourceGroup(cgroupParent).lineage }
+
+    package func read() -> Reading? {
+        let table: String = SystemFile.text("/proc/meminfo")
+        func bytes(_ key: String) -> Int64? { SystemFile.number(after: key, in: table).map { $0 << 10 } }
+        guard let total = bytes("MemTotal:"), let available = bytes("MemAvailable:") else { return nil }
+        var reading = Reading(total: total, available: available, freeSwap: bytes("SwapFree:") ?? 0)
+        for group in groups {
+            guard let limit = group.memoryLimit, limit < total, let used = group.memoryUsed else { continue }
+            reading.total = min(reading.total, limit)
+            reading.available = min(reading.available, max(limit - used, 0))
+        }
+        return reading
+    }
+
+    /// The kernel's kills for lack of memory since the boot, those at a container's own limit included.
+    package static var kills: Int64 { SystemFile.number(after: "oom_kill ", in: SystemFile.text("/proc/vmstat")) ?? 0 }
+
+    /// For how long since the boot all processes have waited for memory at once. Nil on a kernel that does not tell.
+    package static var stalledTime: Duration? {
+        let full: Substring = SystemFile.text("/proc/pressure/memory").split(separator: "\n").last ?? ""
+        return SystemFile.number(after: "total=", in: String(full)).map { .microseconds($0) }
+    }
+}
