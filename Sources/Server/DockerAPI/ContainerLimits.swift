@@ -10,7 +10,7 @@ extension ContainerCreation {
         var limit = ResourceLimit()
         limit.memoryBytes = host.Memory.flatMap { $0 > 0 ? $0 : nil }
         limit.nanoCPUs = host.NanoCpus.flatMap { $0 != 0 ? $0 : nil }
-        limit.pids = host.PidsLimit.flatMap { $0 > 0 ? $0 : nil }
+        limit.pids = host.PidsLimit.flatMap { $0 == 0 ? nil : max($0, -1) }
         return limit == ResourceLimit() ? nil : limit
     }
 

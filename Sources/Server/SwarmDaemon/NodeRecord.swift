@@ -49,6 +49,8 @@ struct NodeRecord: Codable, Sendable, Equatable {
     var askedDataPath: AskedAddress?
     /// The outside endpoints that get traffic from this node. After a restart they do not wait for their probes.
     var servingEndpoints: [String]?
+    /// Roughly when a leader last had this disk as the node. It tells an old clone from the original.
+    var servedUntil: Timestamp?
 
     static func load(from path: String) throws(SwarmError) -> NodeRecord? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }

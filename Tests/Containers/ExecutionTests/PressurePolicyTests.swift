@@ -34,6 +34,9 @@ import Testing
         #expect(culprits(80, ["database": 5000, "a": 40, "b": 40, "c": 40]) == ["a", "b", "c"])
         #expect(culprits(110, ["new": 90]) == [])
         #expect(culprits(0, ["database": 5030, "slow": 900]) == [])
+        let full = LayerGrowth(free: 105, reserve: 100, layers: [:])
+        #expect(LayerGrowth(free: 75, reserve: 100, layers: ["small": 30]).culprits(since: full) == [])
+        #expect(LayerGrowth(free: 45, reserve: 100, layers: ["small": 60]).culprits(since: full) == ["small"])
         #expect(!before.isOutdated(atFree: 151) && before.isOutdated(atFree: 150))
     }
 }

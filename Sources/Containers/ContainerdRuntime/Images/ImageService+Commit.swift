@@ -25,7 +25,9 @@ extension ImageService {
                 of: record.target.digest, record.target.mediaType, image.name, writer)
             var file: ImageFile = try Self.decode(
                 try await writer.read(base.config.digest, limit: Self.configurationBytesMax), "configuration")
-            let (layer, diffID) = try await self.difference(of: containerID, image.topChainID, writer)
+            let (layer, diffID) = try await self.keepingReserve("the commit") { () throws(SwarmError) in
+                try await self.difference(of: containerID, image.topChainID, writer)
+            }
             let now = Timestamp(nanoseconds: Self.wallClock()).description
             (file.created, file.author, file.config) = (now, wish.author, configuration)
             file.parent = base.config.digest
@@ -36,7 +38,9 @@ extension ImageService {
                 .init(created: now, createdBy: command, author: wish.author, comment: wish.comment))
             let layers = base.layers + [layer]
             let target = try await self.storeManifest(file, layers, writer)
-            try await self.unpack(layers, diffIDs: file.rootfs.diffIDs, lease: lease)
+            try await self.keepingReserve("the commit") { [diffIDs = file.rootfs.diffIDs] () throws(SwarmError) in
+                try await self.unpack(layers, diffIDs: diffIDs, lease: lease)
+            }
             try await self.putRecords([name ?? target.id], target.descriptor)
             return target.id
         }

@@ -70,6 +70,7 @@ final class LogFile: Sendable {
         let now = ImageService.wallClock()
         wake { state in
             state.files.refresh()
+            state.files.keepReserve()
             // Each record gets its own nanosecond: a file is identified by its first time, and Loki drops equal lines
             // of equal time. A clock that was set back by more than a second is followed.
             var time = (0..<1_000_000_000).contains(state.lastTime - now) ? state.lastTime + 1 : now

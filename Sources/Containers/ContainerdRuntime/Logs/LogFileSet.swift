@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import LogDrivers
 import Ports
 
@@ -29,6 +30,8 @@ struct LogFileSet: Sendable {
     private var rotated: [Rotated] = []
     private var descriptor: Int32 = -1
     private var isClosed = false
+    /// Written since the last look at the disk.
+    private var uncheckedBytes = 0
     private(set) var size = 0
     /// The time of the current file's first record; 0 while it is empty.
     private(set) var birth: Int64 = 0
@@ -80,17 +83,31 @@ struct LogFileSet: Sendable {
         }
         if size == 0 { birth = firstTime }
         size += records.count
+        uncheckedBytes += records.count
+    }
+
+    /// A large log that grows into the disk's reserve loses its oldest file early, whatever its retention.
+    mutating func keepReserve() {
+        guard uncheckedBytes >= 1 << 20, !isClosed else { return }
+        uncheckedBytes = 0
+        guard let space = FreeSpace(at: path), space.free.bytes < space.reserve.bytes,
+            filesOnDisk().map(\.bytes).reduce(0, +) > space.reserve.bytes / 4
+        else { return }
+        if rotated.isEmpty { rotate() }
+        if !rotated.isEmpty { discardOldest() }
+    }
+
+    private mutating func discardOldest() {
+        let oldest = rotated.removeFirst()
+        unsafe unlink(oldest.path)
+        if oldest.size > 0 { discarded = LogPosition(file: oldest.birth, offset: oldest.size) }
     }
 
     mutating func rotate() {
         guard descriptor >= 0, size > 0 else { return }
         Glibc.close(descriptor)
         rotated.append(Rotated(generation: generation, base: path, age: 0, size: size, birth: birth))
-        while rotated.count >= retention.filesMax {
-            let oldest = rotated.removeFirst()
-            unsafe unlink(oldest.path)
-            if oldest.size > 0 { discarded = LogPosition(file: oldest.birth, offset: oldest.size) }
-        }
+        while rotated.count >= retention.filesMax { discardOldest() }
         for index in rotated.indices where rotated[index].base == path {
             let before = rotated[index].path
             rotated[index].age += 1

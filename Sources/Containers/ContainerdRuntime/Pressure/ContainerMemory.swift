@@ -51,21 +51,30 @@ package struct ContainerMemory: Sendable {
         }
     }
 
-    /// Kills the process that the kernel would kill next, if it is a container's or a build step's.
+    /// Kills the processes that the kernel would kill next, as long as they are of one container or build step.
     ///
     /// Without swap the kernel first drops all programs' code, and the node may stand still for minutes.
-    package func killNextVictim() async {
-        let scores = ProcessTable.all().map { (id: $0, score: Int(SystemFile.text("/proc/\($0)/oom_score")) ?? 0) }
-        guard let victim = scores.max(by: { $0.score < $1.score })?.id else { return }
-        let paths: [String: String] = ControlGroup(process: Int(victim))?.paths ?? [:]
-        let path: String = (paths["memory"] ?? paths[""] ?? "") + "/"
+    package func killNextVictims(freeing bytes: Int64) async {
+        let ranked = ProcessTable.all().map { (id: $0, score: Int(SystemFile.text("/proc/\($0)/oom_score")) ?? 0) }
+            .sorted { $0.score > $1.score }.map(\.id)
+        guard let path = ranked.first.map(Self.group) else { return }
         let owner: ContainerRecord? = await runtime.running.first { path.hasPrefix($0.group.path + "/") }?.record
         guard owner != nil || path.hasPrefix(runtime.configuration.cgroupParent + "/build-") else { return }
         if let owner { await runtime.expectExit(of: owner.id, for: .nodeOutOfMemory) }
-        kill(victim, SIGKILL)
+        var freed: Int64 = 0
+        for victim in ranked.prefix(Self.maximumProcesses) {
+            guard freed < bytes, Self.group(of: victim) == path else { break }
+            freed += Self.residentBytes(of: victim)
+            kill(victim, SIGKILL)
+        }
         runtime.logger.warning(
-            "killed a process, because the node stood still for lack of memory",
-            metadata: ["container.name": "\(owner?.name ?? "a build")", "process.id": "\(victim)"])
+            "killed processes, because the node stood still for lack of memory",
+            metadata: ["container.name": "\(owner?.name ?? "a build")", "freed": "\(FreeSpace.text(freed))"])
+    }
+
+    private static func group(of process: Int32) -> String {
+        let paths: [String: String] = ControlGroup(process: Int(process))?.paths ?? [:]
+        return (paths["memory"] ?? paths[""] ?? "") + "/"
     }
 
     private static func residentBytes(of process: Int32) -> Int64 {

@@ -1,5 +1,4 @@
 import Execution
-import FoundationEssentials
 import Glibc
 package import HostSystem
 import Logging
@@ -11,15 +10,14 @@ import SwarmModel
 ///
 /// Quotas would be exact, but the file systems of rented servers are not made with them.
 package actor LayerGuard {
-    /// For one layer. One that takes longer is never blamed.
-    private static let measuringTime: Duration = .seconds(10)
     /// How long a container stays frozen while other space is freed.
     private static let longestFreeze: Duration = .seconds(20)
 
     private let runtime: ContainerdRuntimeService
     private let reclaimer: DiskReclaimer
     /// By container.
-    private var directories: [String: String] = [:]
+    private var layers: [String: WritableLayer] = [:]
+    private var cleaned: Set<String> = []
     private var last: (bytes: LayerGrowth, inodes: LayerGrowth)?
     private var evicting: Set<String> = []
 
@@ -27,10 +25,9 @@ package actor LayerGuard {
         (self.runtime, self.reclaimer) = (runtime, reclaimer)
     }
 
-    /// By the containers' names.
-    package func sizes() async -> [String: TreeSize?] {
-        let names: [String: String] = await runtime.names
-        return Dictionary(await measure().map { (names[$0] ?? $0, $1) }) { $1 }
+    /// By container.
+    package var names: [String: String] {
+        get async { await runtime.table.entries.compactMapValues { $0.record?.name } }
     }
 
     /// Cheap unless the free space has changed much.
@@ -55,15 +52,32 @@ package actor LayerGuard {
         }
     }
 
-    private func measure() async -> [String: TreeSize?] {
-        let names: [String: String] = await runtime.names
-        directories = directories.filter { names[$0.key] != nil }
-        for id in names.keys where directories[id] == nil {
-            if let upper = try? await runtime.layers(of: id).upper, !upper.isEmpty { directories[id] = upper }
+    /// Of the tasks that have ended, and so cannot start again.
+    package func deleteTemporaryFiles(until isEnough: @Sendable () -> Bool) async {
+        for id in await findLayers() where !isEnough() {
+            let entry: ContainerEntry = await runtime.table[id]
+            guard entry.state == .exited, entry.record?.standalone == nil, let layer = layers[id],
+                cleaned.insert(id).inserted
+            else { continue }
+            try? await BlockingWork.run { layer.deleteTemporaryFiles() }
         }
-        let sizes = try? await BlockingWork.run { [directories] in
-            names.keys.map { id in (id, directories[id].flatMap { TreeSize.of($0, timeout: Self.measuringTime) }) }
+    }
+
+    /// Returns all containers.
+    private func findLayers() async -> [String] {
+        let records: [String: ContainerRecord] = await runtime.table.entries.compactMapValues(\.record)
+        (layers, cleaned) = (layers.filter { records[$0.key] != nil }, cleaned.intersection(records.keys))
+        for (id, record) in records where layers[id] == nil {
+            guard let upper = try? await runtime.layers(of: id).upper, !upper.isEmpty else { continue }
+            layers[id] = WritableLayer(directory: upper, group: await runtime.controlGroup(of: record))
         }
+        return records.values.sorted { $0.createdAt < $1.createdAt }.map(\.id)
+    }
+
+    /// By container.
+    package func measure() async -> [String: TreeSize?] {
+        let ids: [String] = await findLayers()
+        let sizes = try? await BlockingWork.run { [layers] in ids.map { ($0, layers[$0]?.size) } }
         return Dictionary(uniqueKeysWithValues: sizes ?? [])
     }
 
@@ -87,24 +101,18 @@ package actor LayerGuard {
         freezer?.thaw()
         try? await BlockingWork.run { watchdog?.dismiss() }
         // A standalone container can start again, so its files are its user's to delete.
-        if !hasRoom, record.standalone == nil { await empty(record) }
+        if !hasRoom, record.standalone == nil { await clean(record) }
     }
 
-    private func empty(_ record: ContainerRecord) async {
+    private func clean(_ record: ContainerRecord) async {
         let code: Int?? = await Deadline.value(within: .seconds(30)) { [runtime] in
             try? await runtime.wait(record.id, for: .notRunning)
         }
         // What a job has finished may be its result.
-        guard case let code?? = code, code != 0, let upper = directories[record.id] else { return }
-        try? await BlockingWork.run {
-            for name in SystemFile.names(in: upper) { try? FileManager.default.removeItem(atPath: upper + "/" + name) }
-        }
+        guard case let code?? = code, code != 0, let layer = layers[record.id] else { return }
+        try? await BlockingWork.run { layer.deleteRecentFiles() }
         runtime.logger.warning(
-            "deleted the writable layer of a failed task that had filled the disk",
+            "deleted the newest files of a failed task that had filled the disk",
             metadata: ["container.name": "\(record.name)"])
     }
-}
-
-extension ContainerdRuntimeService {
-    fileprivate var names: [String: String] { table.entries.compactMapValues { $0.record?.name } }
 }

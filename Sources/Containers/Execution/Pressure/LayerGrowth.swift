@@ -25,6 +25,10 @@ package struct LayerGrowth: Sendable {
             if let before = earlier.layers[id, default: 0], size - before > lost / 10 { growth[id] = size - before }
         }
         guard growth.values.reduce(0, +) > lost / 2, let most = growth.values.max() else { return [] }
+        // Small layers are the victims of whatever else has filled the disk, until they take the last of it.
+        guard growth.keys.compactMap({ layers[$0] ?? nil }).reduce(0, +) >= reserve || free < reserve / 2 else {
+            return []
+        }
         return growth.filter { $0.value >= most / 2 }.keys.sorted()
     }
 }

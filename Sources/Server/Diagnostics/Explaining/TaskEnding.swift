@@ -149,7 +149,10 @@ enum TaskEnding: Hashable {
             return [
                 limit > 0 ? "It had not reached its own limit of \(Wording.bytes(limit))." : Self.memoryLimit(of: task)
             ]
-        case .filledDisk: return ["It wrote into the disk's reserve, outside its volumes. Those files are not kept."]
+        case .filledDisk:
+            return [
+                "It wrote into the disk's reserve, outside its volumes. The files that it changed last are not kept."
+            ]
         case .image, .mount, .port, .command, .nodeDisk, .other: return ["Error: \(text)"]
         }
     }

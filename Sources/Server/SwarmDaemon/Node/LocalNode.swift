@@ -198,7 +198,10 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         repair.reset()
     }
 
-    func sessionResumed() async { await certificates.renewIfExpired() }
+    func sessionResumed() async {
+        clones.compareClaims()
+        await certificates.renewIfExpired()
+    }
 
     func sessionClosed() {
         clusterLog.sessionClosed()

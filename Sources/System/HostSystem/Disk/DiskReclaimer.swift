@@ -3,7 +3,7 @@ import Synchronization
 /// Frees disk space by asking the owners of data that can be made again, the cheapest first.
 package final class DiskReclaimer: Sendable {
     package enum Stage: Sendable, Comparable {
-        case oldBuildSteps, buildCaches, unusedImages, unpackedImages, taskLogs, oldCopies
+        case oldBuildSteps, buildCaches, unusedImages, unpackedImages, temporaryFiles, taskLogs, oldCopies
     }
 
     /// It should ask `isEnough` before each deletion.

@@ -9,7 +9,8 @@ package struct NodeMemory: Sendable {
         package var lowMark: Int64 { min(total / 10, 256 << 20) }
         /// What a build may take.
         package var spare: Int64 { max(available - lowMark, 64 << 20) }
-        package var isExhausted: Bool { available + freeSwap < lowMark }
+        /// The code of running programs counts as available, so a machine stalls before that reaches zero.
+        package var mayStall: Bool { available + freeSwap < 2 * lowMark }
     }
 
     private let groups: [ResourceGroup]
@@ -31,6 +32,11 @@ package struct NodeMemory: Sendable {
 
     /// The kernel's kills for lack of memory since the boot, those at a container's own limit included.
     package static var kills: Int64 { SystemFile.number(after: "oom_kill ", in: SystemFile.text("/proc/vmstat")) ?? 0 }
+
+    /// Grows while the whole machine is short, and not while a container is at its own limit.
+    package static var scannedPages: Int64 {
+        SystemFile.number(after: "pgscan_kswapd ", in: SystemFile.text("/proc/vmstat")) ?? 0
+    }
 
     /// For how long since the boot all processes have waited for memory at once. Nil on a kernel that does not tell.
     package static var stalledTime: Duration? {

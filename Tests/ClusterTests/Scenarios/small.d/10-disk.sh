@@ -33,10 +33,24 @@ echo "== a task that fills its layer harms only itself"
 on_small bytes busybox:latest sh -c 'while :; do head -c 500000 /dev/zero >>/file; usleep 50000; done'
 eventually 60 "the writer is killed" has_reasons bytes filled-disk
 says "killed for filling the node's disk" ctl explain bytes
+on_small unlinked busybox:latest sh -c 'exec >/file; rm /file; while :; do head -c 500000 /dev/zero; usleep 50000; done'
+eventually 60 "the writer of a nameless file is killed" has_reasons unlinked filled-disk
 # shellcheck disable=SC2016
 on_small files busybox:latest sh -c 'cd /tmp; seq 17000 | xargs touch; n=0; while :; do : >f$((n += 1)); usleep 5000; done'
 eventually 90 "the maker of files is killed" has_reasons files filled-disk
 eventually 30 "their files are gone" has_pressure ""
+
+echo "== a log beyond the disk's size, and the temporary files of ended tasks"
+ctl run --detach --name flood --log-opt max-size=1g busybox:latest sh -c "yes $(printf %0999d 0) | head -c 70000000; echo; echo end" >/dev/null
+has_ended() { [ "$(ctl logs --tail 1 flood)" = end ]; }
+eventually 60 "the log's last line" has_ended
+[ "$(free)" -ge 8 ] || fail "the log has used up the reserve"
+ctl rm --force flood >/dev/null
+leave 30
+on_small job --mode replicated-job busybox:latest sh -c 'head -c 12000000 /dev/zero >/tmp/scratch; echo result >/result'
+has_only_result() { [ "$(ctl diff "$(ctl ps --all --quiet --filter name=job)" | grep -oE 'result|scratch')" = result ]; }
+eventually 30 "the job's temporary file goes" has_only_result
+ctl service rm job unlinked >/dev/null
 
 echo "== the node reports its pressure, and is the last choice"
 leave 16

@@ -32,14 +32,19 @@ cluster ctl 4 swarm leave --force >/dev/null
 cluster kill 4
 is_at 2 || fail "the clone's departure took the original along"
 
+echo "== an old copy that boots just before the original gives up"
+cluster kill 2
+rm "$CLUSTER_DIR/n3/data/swarm/duplicate"
+restart 3
+cluster start 2
+eventually 30 "the old copy gives up" has_state 3 error
+eventually 60 "the original has the node" is_at 2
+
 echo "== a clone can replace the original"
 cluster kill 2
 rm "$CLUSTER_DIR/n3/data/swarm/duplicate"
 restart 3
 eventually 60 "the task on the replacement" has_task 3
-cluster start 2
-has_state 2 error || fail "the former machine was let in beside its replacement"
-cluster kill 2
 ctl service rm database >/dev/null
 
 echo "== a cloned manager is refused"

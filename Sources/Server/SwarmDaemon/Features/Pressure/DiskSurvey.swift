@@ -12,7 +12,10 @@ struct DiskSurvey: Sendable {
     /// A sentence to append, with the largest volumes and containers, or nothing.
     let largest: String
 
-    init(_ space: FreeSpace, data: String, images: String, layers: [String: TreeSize?]) async {
+    init(
+        _ space: FreeSpace, data: String, images: String, layers: [String: TreeSize?],
+        names containers: [String: String]
+    ) async {
         let countsBytes: Bool = space.free.bytes < space.recoveryMark.bytes
         @Sendable func amount(_ size: TreeSize) -> Int64 { countsBytes ? size.bytes : size.inodes }
         func text(_ amount: Int64) -> String { countsBytes ? FreeSpace.text(amount) : "\(amount) inodes" }
@@ -37,18 +40,21 @@ struct DiskSurvey: Sendable {
         let names: [String] = SystemFile.names(in: data + "/volumes")
         let volumes: [Int64?] = await measure(names.map { data + "/volumes/" + $0 })
         let written: [(String, Int64?)] =
-            FreeSpace(at: images)?.device == space.device ? layers.map { ("container " + $0, $1.map(amount)) } : []
+            FreeSpace(at: images)?.device == space.device
+            ? layers.map { ("container " + containers[$0, default: $0], $1.map(amount)) } : []
+        let logs: [Int64?] = await measure(containers.keys.map { data + "/containers/" + $0 })
         let layerTotal: Int64? = sum(written.map(\.1))
         var kinds: [(String, Int64?)] = [
             ("volumes", sum(volumes)), ("containers' files", layerTotal),
             ("images", sum(await measure([images]) + [layerTotal.map { -$0 }])),
             ("builds", sum(await measure([data + "/builds"]))),
-            ("logs", sum(await measure([data + "/containers", data + "/task-logs"]))),
+            ("logs", sum(await measure([data + "/task-logs", data + "/log-buffers"]) + logs)),
         ]
         kinds.append(("other files", sum(kinds.map(\.1)).map { amount(space.used) - $0 }))
         summary = "\(text(amount(space.free))) of the disk are free; used by " + list(kinds).joined(separator: ", ")
         let owned = zip(names, volumes).map { ($0.hasPrefix(".") ? "copies of volumes" : "volume " + $0, $1) }
-        let named: [String] = list((owned + written).filter { $0.1 != nil })
+        let logged = zip(containers.values, logs).map { ("the log of " + $0, $1) }
+        let named: [String] = list((owned + written + logged).filter { $0.1 != nil })
         largest = named.isEmpty ? "" : ". The largest: " + named.prefix(Self.maximumNamed).joined(separator: ", ")
     }
 }

@@ -36,6 +36,9 @@ actor DiskWatch {
         layers = LayerGuard(runtime, context.disk.reclaimer)
         collector = ImageCollector(runtime, policy: context.configuration.registries.collection)
         await collector.join(context.disk, in: runtime.imageDirectory)
+        context.disk.reclaimer.add(.temporaryFiles, in: runtime.imageDirectory) { [layers] in
+            await layers.deleteTemporaryFiles(until: $0)
+        }
         context.disk.reclaimer.add(.taskLogs, in: data) { _ in
             try? await BlockingWork.run { runtime.logArchive.prune() }
         }
@@ -70,13 +73,19 @@ actor DiskWatch {
         directories.first { FreeSpace(at: $0).map { $0.has(reported == nil ? $0.lowMark : $0.recoveryMark) } == false }
     }
 
+    /// Whether the reported figures are no longer near the truth.
+    private var hasDrifted: Bool {
+        guard let reported, let space = lowDirectory.flatMap(FreeSpace.init) else { return false }
+        return .now - reported.time > .seconds(10) && abs(reported.free - space.free.bytes) >= space.reserve.bytes / 2
+    }
+
     private func review() async {
         let isLow: Bool = lowDirectory != nil
         if !isLow, reported != nil {
             (reported, findings) = (nil, [])
             await report(nil)
         }
-        if !isLow { lastPass?.wasLow = false }
+        if !isLow || hasDrifted { lastPass?.wasLow = false }
         guard isLow || collector.isAboveHighThreshold else { return lastPass = nil }
         guard pass == nil, lastPass.map({ .now - $0.time >= Self.retryInterval || isLow && !$0.wasLow }) != false else {
             return
@@ -103,13 +112,10 @@ actor DiskWatch {
 
     private func describe() async {
         guard let directory = lowDirectory, let space = FreeSpace(at: directory) else { return }
-        if let reported, .now - reported.time < Self.reportInterval,
-            abs(reported.free - space.free.bytes) < space.reserve.bytes / 2
-        {
-            return
-        }
+        if let reported, .now - reported.time < Self.reportInterval, !hasDrifted { return }
         let survey: DiskSurvey = await DiskSurvey(
-            space, data: context.configuration.dataDirectory, images: directories[0], layers: layers.sizes())
+            space, data: context.configuration.dataDirectory, images: directories[0], layers: layers.measure(),
+            names: layers.names)
         let message: String = "disk pressure: " + survey.summary + survey.largest
         if reported == nil {
             context.logger.warning(

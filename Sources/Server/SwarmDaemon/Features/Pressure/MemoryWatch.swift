@@ -9,7 +9,7 @@ actor MemoryWatch {
     private static let holdTime: Duration = .seconds(30)
     private static let reportInterval: Duration = .seconds(120)
     private static let rankInterval: Duration = .seconds(60)
-    /// The node is stalled if it has waited for memory for half of this time.
+    /// The node is stalled if it has waited for memory for two fifths of this time.
     private static let stallWindow: Duration = .seconds(2)
 
     private let memory: NodeMemory
@@ -18,7 +18,7 @@ actor MemoryWatch {
     private let evicts: Bool
     private let report: @Sendable (String?) async -> Void
     private var ranked: (time: ContinuousClock.Instant, available: Int64)?
-    private var stall: (time: ContinuousClock.Instant, total: Duration)?
+    private var stall: (time: ContinuousClock.Instant, total: Duration, scanned: Int64)?
     private var lowAt: ContinuousClock.Instant = .now
     private var reported: (time: ContinuousClock.Instant, summary: String)?
 
@@ -78,13 +78,17 @@ actor MemoryWatch {
     }
 
     private func endStall(_ reading: NodeMemory.Reading) async {
-        guard reading.isExhausted, let total = NodeMemory.stalledTime else { return stall = nil }
-        guard let start = stall else { return stall = (.now, total) }
-        guard .now - start.time >= Self.stallWindow else { return }
-        if (total - start.total) * 2 > .now - start.time {
-            await containers.rank(reading)
-            await containers.killNextVictim()
-        }
+        guard reading.mayStall, let total = NodeMemory.stalledTime else { return stall = nil }
+        if let stall, .now - stall.time < Self.stallWindow { return }
+        // Reading that file is costly, and a small server may be this full all day.
+        let scanned: Int64 = stall.flatMap { $0.total == total ? $0.scanned : nil } ?? NodeMemory.scannedPages
+        guard let start = exchange(&stall, with: (.now, total, scanned)), scanned > start.scanned,
+            (total - start.total) * 5 > (.now - start.time) * 2
+        else { return }
+        await containers.rank(reading)
+        await containers.killNextVictims(freeing: reading.lowMark)
+        // The survivors need a moment to read their code again, and the victims to give their memory back.
+        try? await Task.sleep(for: .seconds(1))
         stall = nil
     }
 

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import Dispatching
 import HostSystem
 import Logging
 import Ports
@@ -11,8 +12,10 @@ import SwarmNode
 /// A refusal is stored. Otherwise the copy would take over, with its old data, when the other machine next restarts.
 @NodeLoop
 final class CloneGuard {
-    /// Between two searches of a running node, and before the first.
-    private static let interval: Duration = .seconds(3)
+    /// Between two searches of a running node.
+    private static let interval: Duration = .seconds(1)
+    /// Between two updates of the record's `servedUntil`.
+    private static let noteInterval: Duration = .seconds(600)
 
     /// Runs when another machine has been found. It may have announced its own address for the node.
     var onClone: (_ hasYielded: Bool) -> Void = { _ in }
@@ -25,7 +28,9 @@ final class CloneGuard {
     /// The hosts for the next search; nil if none is due.
     private var suspects: Set<String>?
     /// Nil during a search.
-    private var searchedAt: Instant?
+    private var nextSearch: Instant?
+    private var hasServed: Bool = false
+    private var notedAt: Instant?
 
     private var file: String { context.paths.directory + "/duplicate" }
 
@@ -34,7 +39,13 @@ final class CloneGuard {
     func addCalls(to calls: ClusterCallServer) {
         calls.on(CloneSearch.addresses) { node, _ in await self.addresses(of: node) }
         calls.on(CloneSearch.claim) { isRunning, caller throws(SwarmError) in
-            if isRunning { await self.suspect(HostAndPort.host(of: caller.address)) }
+            let host: String = HostAndPort.host(of: caller.address)
+            if isRunning {
+                await self.suspect(host)
+            } else {
+                self.context.logger.warning(
+                    "a machine is starting that may be a clone of this node", metadata: ["peer.address": "\(host)"])
+            }
             guard let claim = await self.claim else { throw SwarmError(.unavailable, SwarmText.notMember) }
             return claim
         }
@@ -44,41 +55,62 @@ final class CloneGuard {
     func admit(_ credentials: SwarmCredentials, former: String?) async throws(SwarmError) {
         let record: NodeRecord = credentials.record
         let tasks = try await context.runtime.containers().filter { $0.request?.standalone == nil && $0.pid != nil }
+        let own = IdentityClaim(
+            since: tasks.compactMap(\.startedAt).min() ?? context.clock.timestamp(), servedUntil: record.servedUntil,
+            hasMoved: record.askedAdvertise?.host != HostAndPort.host(of: record.advertiseAddress),
+            number: .random(in: 0...(1 << 52)))
+        // Two machines that start at the same moment do not see each other yet.
+        suspects = former.map { [HostAndPort.host(of: $0)] }
         // Where only the daemon has restarted, the tasks give this machine the better claim.
-        if let former, otherMachine == nil, tasks.isEmpty || former != record.advertiseAddress,
-            let clone = await CloneSearch(context: context, credentials: credentials, isRunning: false).run(at: [former]
-            )
-        {
-            yield(to: clone)
+        if let former, otherMachine == nil, tasks.isEmpty || former != record.advertiseAddress {
+            let search = CloneSearch(context: context, credentials: credentials, isRunning: false)
+            if let clone = await search.run(at: [former]) {
+                suspects = [HostAndPort.host(of: clone.address)]
+                if clone.claim?.hasOlderDisk(than: own) != true { yield(to: clone) }
+            }
         }
         refusal = otherMachine.map { refusal(of: record.nodeID, beside: $0) }
         if let refusal {
             for task in tasks { Task { try? await context.runtime.stop(task.id, signal: nil, gracePeriod: nil) } }
             throw refusal
         }
-        claim = IdentityClaim(
-            since: tasks.compactMap(\.startedAt).min() ?? context.clock.timestamp(),
-            hasMoved: record.askedAdvertise?.host != HostAndPort.host(of: record.advertiseAddress),
-            number: .random(in: 0...(1 << 52)))
-        // Two machines that start at the same moment have not seen each other.
-        (suspects, searchedAt) = (former.map { [HostAndPort.host(of: $0)] }, context.clock.now())
+        (claim, hasServed, notedAt, nextSearch) = (own, !tasks.isEmpty, nil, context.clock.now())
     }
 
-    func suspect(_ host: String) { suspects = Set([host] + (suspects ?? []).prefix(3)) }
+    func suspect(_ host: String) {
+        suspects = Set([host] + (suspects ?? []).prefix(3))
+        compareClaims()
+    }
+
     func swarmErased() { (refusal, unsaved, claim, suspects) = (nil, nil, nil, nil) }
 
-    /// Compares claims with a machine that runs at the same time.
     func tick() {
-        guard let hosts = suspects, let last = searchedAt, context.clock.now() - last >= Self.interval,
+        guard let session = driver.session else { return }
+        if driver.machine?.session.session != nil {
+            hasServed = true
+            if notedAt.map({ context.clock.now() - $0 >= Self.noteInterval }) != false {
+                notedAt = context.clock.now()
+                session.updateRecord { $0.servedUntil = context.clock.timestamp() }
+            }
+        } else if !hasServed {
+            // Time without a leader earns no claim.
+            claim?.since = context.clock.timestamp()
+        }
+        compareClaims()
+    }
+
+    /// With a machine that runs at the same time.
+    func compareClaims() {
+        guard let hosts = suspects, let due = nextSearch, context.clock.now() >= due,
             let session = driver.session, let port = try? HostAndPort.port(of: session.record.advertiseAddress)
         else { return }
-        (suspects, searchedAt) = (nil, nil)
+        (suspects, nextSearch) = (nil, nil)
         Task {
             let search = CloneSearch(context: context, credentials: session.credentials, isRunning: true)
             let clone: CloneSearch.Clone? = await search.run(at: hosts.map { "\($0):\(port)" })
-            searchedAt = context.clock.now()
+            nextSearch = context.clock.now() + Self.interval
             guard session === driver.session, let claim else { return }
-            guard let clone, let other = clone.claim, other != claim else {
+            guard let clone, let other = clone.claim, other.number != claim.number else {
                 // The other machine may have given up already.
                 if hosts != [HostAndPort.host(of: session.record.advertiseAddress)] { onClone(false) }
                 return
@@ -109,7 +141,8 @@ final class CloneGuard {
             .unavailable,
             "this machine runs no tasks, because the one at \(host) was running as the same node, \(node): one is a "
                 + "clone of the other. To make this one a new node, run \"swarmctl swarm leave --force\" here, and "
-                + "join again. To let it replace the other, shut that one down for good, and delete \(file) here",
+                + "join again. To let it replace the other, shut that one down for good, delete "
+                + "\(file) here, and restart swarmd",
             reason: .duplicateNode)
     }
 }
