@@ -38,9 +38,9 @@ package struct NodeMemory: Sendable {
         SystemFile.number(after: "pgscan_kswapd ", in: SystemFile.text("/proc/vmstat")) ?? 0
     }
 
-    /// For how long since the boot all processes have waited for memory at once. Nil on a kernel that does not tell.
+    /// For how long since the boot some process has waited for memory. Nil on a kernel that does not tell.
     package static var stalledTime: Duration? {
-        let full: Substring = SystemFile.text("/proc/pressure/memory").split(separator: "\n").last ?? ""
-        return SystemFile.number(after: "total=", in: String(full)).map { .microseconds($0) }
+        let some: Substring = SystemFile.text("/proc/pressure/memory").split(separator: "\n").first ?? ""
+        return SystemFile.number(after: "total=", in: String(some)).map { .microseconds($0) }
     }
 }

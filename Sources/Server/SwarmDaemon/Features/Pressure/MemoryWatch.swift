@@ -9,7 +9,7 @@ actor MemoryWatch {
     private static let holdTime: Duration = .seconds(30)
     private static let reportInterval: Duration = .seconds(120)
     private static let rankInterval: Duration = .seconds(60)
-    /// The node is stalled if it has waited for memory for two fifths of this time.
+    /// The node is stalled if it has waited for memory for most of this time.
     private static let stallWindow: Duration = .seconds(2)
 
     private let memory: NodeMemory
@@ -83,7 +83,7 @@ actor MemoryWatch {
         // Reading that file is costly, and a small server may be this full all day.
         let scanned: Int64 = stall.flatMap { $0.total == total ? $0.scanned : nil } ?? NodeMemory.scannedPages
         guard let start = exchange(&stall, with: (.now, total, scanned)), scanned > start.scanned,
-            (total - start.total) * 5 > (.now - start.time) * 2
+            (total - start.total) / (.now - start.time) > (reading.available < reading.lowMark ? 0.6 : 0.9)
         else { return }
         await containers.rank(reading)
         await containers.killNextVictims(freeing: reading.lowMark)
