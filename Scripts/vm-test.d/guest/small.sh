@@ -88,9 +88,9 @@ step_small_layer() {
   still_writes
 }
 
+is_at_limit() { grep -qs '^max [1-9]' /sys/fs/cgroup/swarmd/*/pids.events && echo yes; }
 step_small_forks() {
   once forks 'bomb() { bomb & bomb & exec sleep 999; }; bomb 2>/dev/null'
-  is_at_limit() { grep -qs '^max [1-9]' /sys/fs/cgroup/swarmd/*/pids.events && echo yes; }
   becomes 400 "the bomb reaches its limit" yes is_at_limit
   still_writes
   swarmctl doctor | grep 'refused a process' || true
