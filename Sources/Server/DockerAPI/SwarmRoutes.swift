@@ -73,7 +73,7 @@ extension EngineRoutes {
             return Response(.ok)
         }
         router.on(.DELETE, "/nodes/{id}", access: .admin, mayBlock: false) { request in
-            // Here a shared name stays ambiguous: whoever removes it may well mean the node that has left.
+            // Here a shared name stays ambiguous: the user may well mean the node that has left.
             let nodes = try await managed().nodes
             let found = try Lookup.find(request.capture("id"), "node", in: nodes) { $0.description.hostname }
             _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")), as: request.principal)

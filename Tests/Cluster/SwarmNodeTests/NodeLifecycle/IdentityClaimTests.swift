@@ -5,7 +5,8 @@ import Testing
 @Suite struct IdentityClaimTests {
     private func claim(_ seconds: Int, moved: Bool, _ number: UInt64, served: Int = -500) -> IdentityClaim {
         IdentityClaim(
-            since: Timestamp.zero + .seconds(seconds), servedUntil: Timestamp.zero + .seconds(served), hasMoved: moved,
+            since: Timestamp(nanoseconds: 0) + .seconds(seconds),
+            servedUntil: Timestamp(nanoseconds: 0) + .seconds(served), hasMoved: moved,
             number: number)
     }
 

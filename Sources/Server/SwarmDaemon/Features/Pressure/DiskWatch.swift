@@ -97,7 +97,7 @@ actor DiskWatch {
         }
     }
 
-    /// Above the low mark, whole caches stay: a disk may be 85% full for years, and each build would start anew.
+    /// Above the low mark, whole caches stay: a disk may be 85% full for years, and no build would have a cache.
     private func free() async {
         let (reclaimer, startsCollection) = (context.disk.reclaimer, collector.isAboveHighThreshold)
         for directory in directories where FreeSpace(at: directory).map({ $0.has($0.lowMark) }) == false {
