@@ -78,7 +78,10 @@ struct Subprocess: Sendable {
 
     private var command: [String] {
         // It shares the daemon's cgroup, where only its priority keeps it from taking the daemon's time.
-        var words = ["-c", OOMScore.expendableShell + "; exec nice \"$@\"", "sh", "setpriv", "--pdeathsig", "KILL"]
+        // A lower one would starve it while the daemon writes a flood of log lines.
+        var words = [
+            "-c", OOMScore.expendableShell + "; exec nice -n 3 \"$@\"", "sh", "setpriv", "--pdeathsig", "KILL",
+        ]
         if let mountsOf { words += ["nsenter", "--mount=/proc/\(mountsOf)/ns/mnt"] }
         guard isIsolated else { return words + arguments }
         if let network { words += ["nsenter", "--net=" + network.namespace] }
