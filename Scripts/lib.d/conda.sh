@@ -1,4 +1,4 @@
-# Programs that Debian lacks, for Scripts/test and the scenarios. Call it only if `micromamba` is installed.
+# Programs that Debian lacks, for lint and the tests. Call it only if `micromamba` is installed.
 
 # conda_program NAME [PACKAGE]: prints the path of a program from conda-forge, which is installed on first use.
 conda_program() {
