@@ -13,6 +13,10 @@ package_files() {
   install -m 755 Scripts/package.d/{postinst,prerm,postrm} "$tree/DEBIAN"
   install -m 644 Scripts/package.d/triggers "$tree/DEBIAN"
   install -D -m 755 -t "$tree/usr/lib/swarmd" Scripts/package.d/{docker,docker-command}
+  # The trees of earlier releases lack this file.
+  [ -e Scripts/package.d/needrestart.conf ] || return 0
+  install -D -m 644 Scripts/package.d/needrestart.conf "$tree/etc/needrestart/conf.d/swarmd.conf"
+  echo /etc/needrestart/conf.d/swarmd.conf >"$tree/DEBIAN/conffiles"
 }
 
 # package_version TREE gitTIME.COMMIT: writes the version into swarmd and the control file, and prints it.
