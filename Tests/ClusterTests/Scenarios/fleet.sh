@@ -34,7 +34,13 @@ step() {
   # shellcheck disable=SC2016
   client bash -ec '[ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1"
 }
+# As at a first boot, another program has apt's lists (docker/docker-install#366), here until the installation waits.
+on_server 1 systemd-run --quiet /usr/bin/python3 -c 'import fcntl, os
+fcntl.lockf(os.open("/var/lib/apt/lists/lock", os.O_RDWR | os.O_CREAT), fcntl.LOCK_EX)
+os.system("touch /run/locked; until grep -qs ^Waiting /var/lib/swarmd-install/log; do sleep 0.5; done")'
+eventually 30 "the lock on apt's lists" on_server 1 test -e /run/locked
 step 1 | tee "$home/added"
+on_server 1 grep -q '^Waiting.*lists/lock' /var/lib/swarmd-install/log || fail "node add did not wait for apt's lists"
 finds 'server1: apt: Setting up swarmd' "$home/added" || fail "node add showed no progress of apt"
 is "the managers" "Leader Reachable Reachable" "$(ctl node ls --format '{{.ManagerStatus}}' | sort | xargs)"
 node_count=3

@@ -21,7 +21,7 @@ package struct DebianPackage: Sendable {
 
     init(_ invocation: Invocation) throws(SwarmError) {
         guard let path = invocation.flag("package"), !path.isEmpty else {
-            throw SwarmError(.invalidArgument, "--package is required: name the .deb file that Scripts/package built")
+            throw SwarmError(.invalidArgument, "--package is required: name a downloaded or built .deb file of swarmd")
         }
         guard LocalFile.isPlain(path) == true else {
             throw SwarmError(.notFound, "the package \(path) does not exist or is not a file")

@@ -48,23 +48,39 @@ enum ServerScripts {
         cd \(directory)
         exec >log 2>&1
         export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
+        # A new server updates itself, and apt can wait for only one of its locks. All waits share ten minutes.
+        waits=0
+        patiently() {
+          until "$@" 2>errors; do
+            grep -E 'Could not get lock|locked by another process' errors >holder && [ $((waits += 1)) -le 120 ] ||
+              { cat errors; return 1; }
+            echo "Waiting for cache lock: $(sed 's/^E: //; q' holder)"
+            sleep 5
+          done
+          cat errors
+        }
         add() {
-          apt-get install --yes --quiet --no-remove -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 \\
+          [ $# = 0 ] || patiently apt-get install --yes --quiet --no-remove -o Dpkg::Use-Pty=0 \\
             -o Dpkg::Options::=--force-confold -o APT::Keep-Downloaded-Packages=false --no-install-recommends "$@"
         }
-        dpkg --force-confold --configure --pending
-        timeout 300 apt-get update --quiet
-        # Our own recommendations, as far as the server's sources have them, and none of theirs.
-        wanted=$(for name in $(dpkg-deb --field swarmd.deb Recommends | tr , ' '); do
-          dpkg-query --show --showformat '${db:Status-Status}' $name 2>/dev/null | grep -qx installed && continue
-          apt-cache policy $name | grep -q 'Candidate: [0-9]' && echo $name || echo "W: $name is not available" >&2
-        done)
-        [ -z "$wanted" ] || add $wanted
+        # Prints the packages that the server lacks and its sources have.
+        wanted() {
+          for name; do
+            dpkg-query --show --showformat '${db:Status-Status}' $name 2>/dev/null | grep -qx installed && continue
+            apt-cache policy $name | grep -q 'Candidate: [0-9]' && echo $name ||
+              echo "W: $name is not available$hint" >&2
+          done
+        }
+        ! grep -qx ID=ubuntu /etc/os-release || hint=". Check that apt's sources include universe"
+        patiently dpkg --force-confold --configure --pending
+        patiently timeout 300 apt-get update --quiet
+        # Our own recommendations, and none of theirs.
+        add $(wanted $(dpkg-deb --field swarmd.deb Recommends | tr , ' '))
         if add --reinstall ./swarmd.deb; then
-          ! \(addsManagerPrograms) || add --no-upgrade \(managerPrograms) netavark
+          ! \(addsManagerPrograms) || add $(wanted \(managerPrograms) netavark)
           systemctl start swarmd && touch succeeded
         fi
-        rm swarmd.deb
+        rm -f swarmd.deb errors holder
         END
         systemd-run --quiet --collect --unit \(unit) /bin/sh \(directory)/install
         """

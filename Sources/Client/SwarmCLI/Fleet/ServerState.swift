@@ -26,10 +26,12 @@ package struct ServerState: Sendable {
 
     /// Why the package cannot be installed, or nil if it can.
     package func obstacle(to package: DebianPackage) -> String? {
-        guard let architecture = values["architecture"] else { return "it has no apt. Use Debian 12 or 13." }
+        guard let architecture = values["architecture"] else {
+            return "it has no apt. Use Debian 12 or 13, or Ubuntu 24.04."
+        }
         if architecture != package.architecture {
             return "its architecture is \(architecture), but the package is for \(package.architecture). "
-                + "Build a package on an \(architecture) machine."
+                + "Use the package for \(architecture)."
         }
         if values["systemd"] == nil { return "it does not run systemd, which starts swarmd. Install swarmd by hand." }
         if values["unpackaged"] != nil {

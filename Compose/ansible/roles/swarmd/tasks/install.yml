@@ -26,9 +26,11 @@
     mode: "0644"
   register: swarmd_package_file
 
+# A new server may still be updating itself.
 - name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
+    lock_timeout: 600
   when: swarmd_package_file is changed
 
 # An upgrade restarts the daemon. One host at a time keeps the managers' quorum.
@@ -37,6 +39,10 @@
     deb: /var/cache/swarmd/swarmd.deb
   throttle: 1
   register: swarmd_installation
+  # lock_timeout does not cover a package file.
+  until: swarmd_installation.stderr | default('') is not search('Could not get lock|locked by another process')
+  retries: 60
+  delay: 10
   when: not (ansible_check_mode and swarmd_package_file is changed)
 
 - name: Run the daemon with its settings
