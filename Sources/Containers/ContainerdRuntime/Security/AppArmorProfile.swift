@@ -5,6 +5,9 @@ enum AppArmorProfile {
     /// Not `docker-default`: a dockerd on the same host replaces that profile whenever it starts.
     static let defaultName = "swarmd-default"
     static let unconfined = "unconfined"
+    /// The default profile, alone or in a stack, whose names are sorted. With AppArmor 4, crun adds its own profile
+    /// under `no-new-privileges`, and Ubuntu's newer kernels may add `unconfined`.
+    private static let peers: String = "{,**//&}\(defaultName){,//&**}"
 
     /// The profile for a container on a host that has AppArmor.
     static func name(for requested: SecurityProfile?, isPrivileged: Bool) -> String {
@@ -31,9 +34,9 @@ enum AppArmorProfile {
           # A container may signal and trace containers only. A sender needs permission in its own profile.
           signal (receive),
           signal (send) set=(exists),
-          signal (send) peer=\(defaultName),
+          signal (send) peer="\(peers)",
           ptrace (readby, tracedby),
-          ptrace (read, trace) peer=\(defaultName),
+          ptrace (read, trace) peer="\(peers)",
 
           deny mount,
           # seccomp cannot see the address family when a 32-bit program uses socketcall(2).
