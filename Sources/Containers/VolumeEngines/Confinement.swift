@@ -15,6 +15,7 @@ package struct Confinement: Sendable {
     ///
     /// The shell stays as the leader of the process group, and kills the group when the daemon dies. A PID namespace
     /// would do that too, but restic recognizes a stale lock by its process ID. An older `mount` ignores `nosymfollow`.
+    /// Where `env` cannot reset signals, as in early Rust coreutils, a program ignores SIGINT until it sets a handler.
     private static let script: String = """
         \(OOMScore.expendableShell)
         trap 'kill -KILL 0' TERM
@@ -28,7 +29,8 @@ package struct Confinement: Sendable {
         done
         shift
         exec 3<&0
-        env --default-signal "$@" <&3 &
+        env --default-signal true 2>/dev/null && set -- env --default-signal "$@"
+        "$@" <&3 &
         wait $!
         """
 
