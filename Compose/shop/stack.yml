@@ -19,7 +19,7 @@ x-application: &application
 
 services:
   proxy:
-    image: nginx:1.27-alpine
+    image: nginx:1.30-alpine
     ports: ["${SHOP_PORT:-8080}:80"]
     networks: [front]
     configs:
@@ -75,7 +75,8 @@ services:
     networks: [back]
     volumes: ["db:/var/lib/postgresql/data"]
     healthcheck:
-      test: ["CMD", "pg_isready", "-U", "postgres"]
+      # Over TCP, because the server that creates the database at the first start has only a Unix socket.
+      test: ["CMD", "pg_isready", "-h", "127.0.0.1", "-U", "postgres"]
       interval: 2s
       retries: 15
     deploy:
