@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -194,6 +195,6 @@ enum ProtectedRecord {
     }
 
     private static func failure(_ path: String) -> SwarmError {
-        SwarmError(.resourceExhausted, "cannot write \(path): errno \(errno)")
+        SwarmError(.resourceExhausted, "cannot write \(path): \(SystemError(errno))")
     }
 }

@@ -3,6 +3,7 @@ import ContainerdAPI
 import FoundationEssentials
 import GRPCCore
 import Glibc
+import HostSystem
 package import Ports
 package import SwarmCore
 import SwarmModel
@@ -54,7 +55,7 @@ extension ContainerdRuntimeService {
                 let failure = errno
                 unmountTree(root)
                 throw SwarmError(
-                    .internal, "cannot mount the file system of container \(record.id): errno \(failure)")
+                    .internal, "cannot mount the file system of container \(record.id): \(SystemError(failure))")
             }
         }
         let tree = ContainerTree(root: root)

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 package import SwarmCore
 
 /// `docker export`: a container's file system as it stands, whether it runs or not.
@@ -16,7 +17,7 @@ extension ContainerdRuntimeService {
             let failure = errno
             unmountTree(root)
             throw SwarmError(
-                .internal, "cannot mount the file system of container \(containerID): errno \(failure)")
+                .internal, "cannot mount the file system of container \(containerID): \(SystemError(failure))")
         }
         defer { unmountTree(root) }
         do {

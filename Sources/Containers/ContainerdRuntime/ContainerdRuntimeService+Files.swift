@@ -2,6 +2,7 @@ import ContainerdAPI
 import FoundationEssentials
 import GRPCCore
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -97,7 +98,7 @@ extension ContainerdRuntimeService {
         let flags = UInt(MS_NOSUID | MS_NODEV)
         guard unsafe mount("tmpfs", place, "tmpfs", flags, "mode=0755") == 0 else {
             throw SwarmError(
-                .internal, "cannot mount a tmpfs for secrets and configs on \(place): errno \(errno)")
+                .internal, "cannot mount a tmpfs for secrets and configs on \(place): \(SystemError(errno))")
         }
         for (index, file) in request.files.enumerated() {
             let path = "\(place)/\(index)"
@@ -108,7 +109,7 @@ extension ContainerdRuntimeService {
             }
             guard unsafe chown(path, file.uid, file.gid) == 0, unsafe chmod(path, file.mode & 0o7777) == 0
             else {
-                throw SwarmError(.internal, "cannot set owner and mode of \(file.path): errno \(errno)")
+                throw SwarmError(.internal, "cannot set owner and mode of \(file.path): \(SystemError(errno))")
             }
         }
     }

@@ -127,17 +127,6 @@ package struct RelayConnection: Sendable {
     }
 
     static func unavailable(_ error: any Error) -> SwarmError {
-        switch error {
-        case let error as SwarmError: error
-        case let error as IOError:
-            SwarmError(.unavailable, unsafe String(cString: strerror(error.errnoCode)).lowercased())
-        case let error as NIOConnectionError:
-            error.connectionErrors.first.map { unavailable($0.error) }
-                ?? SwarmError(.unavailable, "the name \(error.host) has no address")
-        case ChannelError.connectTimeout: SwarmError(.unavailable, "no answer in time")
-        case is ChannelError, NIOSSLError.uncleanShutdown: SwarmError(.unavailable, "the connection was closed")
-        case NIOSSLError.handshakeFailed: SwarmError(.unavailable, "the TLS handshake failed")
-        default: SwarmError(.unavailable, "\(error)")
-        }
+        error as? SwarmError ?? SwarmError(.unavailable, "\(error)")
     }
 }

@@ -129,15 +129,12 @@ struct ExternalSigner: Sendable {
                 .cancelled, .connectTimeout, .getConnectionFromPoolTimeout, .tlsHandshakeTimeout,
             ]
             return delays.contains(error) ? late : error.shortDescription
-        case let error as NIOConnectionError:
-            return error.connectionErrors.first.map { "\($0.error)" } ?? "the name \(error.host) has no address"
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return "its TLS certificate does not match the host name in the URL"
         case is NIOTooManyBytesError: return "its response is larger than \(answerBytesMax) bytes"
-        default:
-            let text = "\(error)"
-            return text.contains("CERTIFICATE_VERIFY_FAILED")
-                ? "its TLS certificate is not signed by the swarm's root CA" : text
+        case let error as NIOSSLError where TLSFailure(error) == .untrusted:
+            return "its TLS certificate is not signed by the swarm's root CA"
+        default: return "\(error)"
         }
     }
 }

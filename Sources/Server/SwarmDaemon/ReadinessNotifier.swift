@@ -1,6 +1,7 @@
 import Logging
 import NIOCore
 import NIOPosix
+import SwarmCore
 
 /// Notifies systemd, as sd_notify(3) describes, so that `systemctl start` returns only when clients can connect.
 struct ReadinessNotifier {

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 
@@ -40,13 +41,13 @@ actor ExecSession {
 
     private static func pipe(_ path: String, _ flags: Int32) throws(SwarmError) -> Int32 {
         guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
-            throw SwarmError(.resourceExhausted, "cannot create the pipe \(path): errno \(errno)")
+            throw SwarmError(.resourceExhausted, "cannot create the pipe \(path): \(SystemError(errno))")
         }
         let descriptor = unsafe open(path, flags | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {
             let failure = errno
             unsafe unlink(path)
-            throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): errno \(failure)")
+            throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): \(SystemError(failure))")
         }
         return descriptor
     }
@@ -118,7 +119,7 @@ actor ExecSession {
                 try Task.checkCancellation()
                 _ = await poller.wait(for: .writable, on: [input])
             } else if errno != EINTR {
-                throw SwarmError(.unavailable, "cannot write to the process: errno \(errno)")
+                throw SwarmError(.unavailable, "cannot write to the process: \(SystemError(errno))")
             }
         }
     }

@@ -33,7 +33,7 @@ extension ContainerdRuntimeService {
         program.hasOwnSession = true
         let child: ChildProcess
         do { child = try program.start() } catch {
-            throw SwarmError(.unavailable, "cannot start \(path): errno \(error.code)")
+            throw SwarmError(.unavailable, "cannot start \(path): \(SystemError(error.code))")
         }
         let outcome = await withTaskCancellationHandler {
             try? await BlockingWork.run { child.wait(timeout: Self.listingPatience, output: .keepFirst(.max)) }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import LogDrivers
 import Logging
 import Ports
@@ -59,7 +60,7 @@ package final class LogArchive: Sendable {
                 guard log.bytes + bytes <= allowed else { break }
                 let target = logPath(log.container) + ".\(index + 1)" + (path.hasSuffix(".gz") ? ".gz" : "")
                 guard unsafe link(path, target) == 0 else {
-                    throw SwarmError(.internal, "cannot link \(path) to \(target): errno \(errno)")
+                    throw SwarmError(.internal, "cannot link \(path) to \(target): \(SystemError(errno))")
                 }
                 log.bytes += bytes
             }

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 
@@ -26,11 +27,11 @@ struct OutputPipes {
 
     private static func openPipe(_ path: String) throws(SwarmError) -> Int32 {
         guard unsafe mkfifo(path, 0o600) == 0 || errno == EEXIST else {
-            throw SwarmError(.internal, "cannot create the pipe \(path): errno \(errno)")
+            throw SwarmError(.internal, "cannot create the pipe \(path): \(SystemError(errno))")
         }
         let descriptor = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): errno \(errno)")
+            throw SwarmError(.resourceExhausted, "cannot open the pipe \(path): \(SystemError(errno))")
         }
         return descriptor
     }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Logging
 import SwarmCore
 
@@ -33,7 +34,7 @@ struct ContainerRecordFiles: Sendable {
     /// Gives the staged file on disk its name, which marks the container as complete.
     func commit(_ id: String) throws(SwarmError) {
         guard unsafe rename(file(of: id) + ".staged", file(of: id)) == 0 else {
-            throw SwarmError(.resourceExhausted, "cannot write \(file(of: id)): errno \(errno)")
+            throw SwarmError(.resourceExhausted, "cannot write \(file(of: id)): \(SystemError(errno))")
         }
     }
 
@@ -59,11 +60,11 @@ struct ContainerRecordFiles: Sendable {
         if FileIdentity(privateDirectory)?.device == FileIdentity(configuration.runDirectory)?.device {
             let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)
             guard unsafe mount("tmpfs", privateDirectory, "tmpfs", flags, "mode=0700") == 0 else {
-                throw SwarmError(.internal, "cannot mount a tmpfs on \(privateDirectory): errno \(errno)")
+                throw SwarmError(.internal, "cannot mount a tmpfs on \(privateDirectory): \(SystemError(errno))")
             }
         }
         guard unsafe chmod(privateDirectory, 0o700) == 0 else {
-            throw SwarmError(.internal, "cannot set the mode of \(privateDirectory): errno \(errno)")
+            throw SwarmError(.internal, "cannot set the mode of \(privateDirectory): \(SystemError(errno))")
         }
     }
 

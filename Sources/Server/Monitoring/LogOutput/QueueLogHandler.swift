@@ -1,5 +1,6 @@
 package import Events
 package import Logging
+import SwarmCore
 
 /// Passes swift-log's events to a ``LogQueue``.
 package struct QueueLogHandler: LogHandler {

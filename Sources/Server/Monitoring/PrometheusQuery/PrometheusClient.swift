@@ -81,7 +81,6 @@ package final class PrometheusClient: Sendable {
         switch error {
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { describe($0.error) } ?? "its name does not resolve"
-        case let error as IOError: unsafe String(cString: strerror(error.errnoCode)).lowercased()
         case is NIOSSLError, is NIOSSLExtraError: "the TLS handshake failed; check swarmd's --prometheus-ca"
         default: "\(error)"
         }

@@ -44,15 +44,9 @@ final class CollectorClient: Sendable {
             return .answered(
                 status: response.status.code, retryAfter: retryAfter, body: answer.map { Array(buffer: $0) } ?? [])
         } catch let error as NIOConnectionError {
-            let cause = error.connectionErrors.first.map { Self.describe($0.error) }
+            let cause = error.connectionErrors.first.map { "\($0.error)" }
             return .unreachable(cause ?? "cannot resolve \(error.host)")
-        } catch { return .unreachable(Self.describe(error)) }
-    }
-
-    /// Only the system's text, such as "connection refused": NIO's description adds its own internals.
-    private static func describe(_ error: any Error) -> String {
-        guard let error = error as? IOError else { return "\(error)" }
-        return unsafe String(cString: strerror(error.errnoCode)).lowercased()
+        } catch { return .unreachable("\(error)") }
     }
 
     private static func tls(_ settings: TraceSettings) throws(SwarmError) -> TLSConfiguration {

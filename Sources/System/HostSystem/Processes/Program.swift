@@ -66,7 +66,7 @@ package struct Program: Sendable {
         var program: Program = self
         (program.output, program.hasOwnSession) = (.appended(toFile: logFile), true)
         do { return try program.start() } catch {
-            throw SwarmError(.unavailable, "cannot start \(path): errno \(error.code)")
+            throw SwarmError(.unavailable, "cannot start \(path): \(SystemError(error.code))")
         }
     }
 

@@ -16,7 +16,7 @@ package final class Watchdog: Sendable {
     ) throws(SwarmError) {
         var ends: [Int32] = [-1, -1]
         guard unsafe clinux_pipe(&ends) == 0 else {
-            throw SwarmError(.resourceExhausted, "cannot create a pipe for a watchdog: errno \(errno)")
+            throw SwarmError(.resourceExhausted, "cannot create a pipe for a watchdog: \(SystemError(errno))")
         }
         let wait: String =
             limit.map { "[ -n \"$(timeout -s KILL \($0.components.seconds + 1) head -c 1)\" ]" } ?? "read -r line"
