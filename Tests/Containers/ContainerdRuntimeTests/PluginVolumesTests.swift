@@ -31,7 +31,8 @@ private actor FakePlugin: PluginTransport {
         guard !isDown else { throw SwarmError(.unavailable, "connection refused") }
         let request = try? JSONDecoder().decode(Body.self, from: Data(body))
         let (name, id, verb) = (request?.name ?? "", request?.id ?? "", String(method.split(separator: ".")[1]))
-        var answer = "{}"
+        // As Go's encoding/json writes nil.
+        var answer = verb == "Create" ? "null\n" : "{}"
         switch verb {
         case _ where refused.contains(verb): return (500, Array(#"{"Err": "hunter2 is wrong"}"#.utf8))
         case "Activate": answer = #"{"implements": ["VolumeDriver"]}"#

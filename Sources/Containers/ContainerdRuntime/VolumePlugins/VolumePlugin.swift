@@ -39,7 +39,7 @@ package struct VolumePlugin: Sendable {
     }
 
     package func list() async throws(SwarmError) -> [Volume] {
-        try await call("VolumeDriver.List", Request(), Self.queryTimeout).volumes ?? []
+        try await call("VolumeDriver.List", Request(), Self.queryTimeout).volumes?.compactMap(\.self) ?? []
     }
 
     /// Returns nil if the plugin does not have the volume. The protocol does not tell that apart from other refusals.
@@ -84,7 +84,10 @@ package struct VolumePlugin: Sendable {
         let decoder = JSONDecoder()
         // Go matches field names without regard to case, and plugins rely on that.
         decoder.keyDecodingStrategy = .custom { LowercaseKey(stringValue: $0.last?.stringValue ?? "") }
-        let response = answer.body.isEmpty ? Response() : try? decoder.decode(Response.self, from: Data(answer.body))
+        // Go encodes a nil answer as null.
+        let isEmpty = answer.body.allSatisfy { $0 <= 0x20 }
+        let response: Response? =
+            isEmpty ? Response() : try? decoder.decode(Response?.self, from: Data(answer.body)) ?? Response()
         if let response, answer.status == 200, response.err?.isEmpty != false { return response }
         var reason = response?.err ?? String(decoding: answer.body.prefix(1024), as: UTF8.self)
         if reason.isEmpty { reason = "status \(answer.status)" }
@@ -121,7 +124,7 @@ private struct Response: Decodable {
     var capabilities: Capabilities?
     var mountpoint: String?
     var volume: VolumePlugin.Volume?
-    var volumes: [VolumePlugin.Volume]?
+    var volumes: [VolumePlugin.Volume?]?
 }
 
 private struct LowercaseKey: CodingKey {
