@@ -64,7 +64,10 @@ eventually 10 "node 3 to be active with the new key" active 3
 
 # A demoted manager's keys are in the clear again; so are all when autolock ends; the key of a locked one may be lost.
 docker node demote node3 >/dev/null
-eventually 15 "a worker's keys to be in the clear" clear 3
+# A copy, so that the certificate and the keys are those of one moment.
+has_worker_file() { cp "$(file 3)" "$CLUSTER_DIR/seen.pem"; openssl x509 -noout -subject -in "$CLUSTER_DIR/seen.pem" | finds swarm-worker; }
+eventually 15 "a worker's certificate" has_worker_file
+finds 'PRIVATE KEY' "$CLUSTER_DIR/seen.pem" && clear 3 || fail "a worker's keys are locked"
 docker node promote node3 >/dev/null
 eventually 15 "a new manager's keys to be sealed" sealed 3
 cluster stop 3; cluster start 3

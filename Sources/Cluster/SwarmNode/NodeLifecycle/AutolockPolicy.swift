@@ -11,7 +11,7 @@ package enum AutolockPolicy {
 
     /// The lock to write, or nil if the one on disk stays. `swarm` is what the node's store says, if it has one.
     package static func change(onDisk: Lock, swarm: Lock?, isManager: Bool, hasManagerCertificate: Bool) -> Lock? {
-        if isManager, let swarm {
+        if isManager, hasManagerCertificate, let swarm {
             // After a restart the store is older than the disk until the log has caught up.
             return swarm.version >= onDisk.version && swarm.key != onDisk.key ? swarm : nil
         }

@@ -58,8 +58,10 @@ final class SwarmSession {
 
     /// Saves the identity before any peer sees it, although that blocks the loop.
     func replaceIdentity(_ identity: NodeIdentity) throws(SwarmError) {
-        try IdentityStore(directory: context.paths.certificates).save(identity, unlockKey: unlockKey)
-        self.identity = identity
+        // In the same write as its certificate, so that no crash leaves a locked worker.
+        let key: UnlockKey? = identity.principal.role == .manager ? unlockKey : nil
+        try IdentityStore(directory: context.paths.certificates).save(identity, unlockKey: key)
+        (self.identity, unlockKey) = (identity, key)
         links.replaceIdentity(identity)
     }
 
