@@ -310,6 +310,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var secretGeneration: UInt64?
     /// True if a rotation, and no change of the spec, started the latest update.
     package var isRotationUpdate: Bool?
+    /// True if its tasks have their own networks before `ingress`, and their default route on one of them.
+    package var isIngressLast: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -344,7 +346,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             placementState = "PlacementState",
             scalingDecisions = "ScalingDecisions",
             volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
-            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate"
+            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate", isIngressLast = "IngressLast"
     }
 
     package var uniqueName: String? { spec.name }

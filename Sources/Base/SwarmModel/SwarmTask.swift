@@ -73,6 +73,11 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     /// Whether the task runs, but only until its container has stopped.
     package var isWithdrawn: Bool { state == .running && err != nil && reason == .unhealthy }
 
+    /// Nil while a starting task has a container, but no process yet.
+    package var startedContainer: ContainerStatus? {
+        state == .starting && containerStatus?.pid ?? 0 == 0 ? nil : containerStatus
+    }
+
     /// Whether the task was taken from a node that no longer suits it, which is no failure of its own.
     package var isNodeUnsuitable: Bool { err != nil && reason == .nodeUnsuitable }
     /// Whether its node rejected the task for the node's own condition, and the leader tries another node.
@@ -191,6 +196,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var imageRule: ImageRule?
     /// As ``Service/isRestricted`` when the task was created.
     package var isRestricted: Bool?
+    /// See ``Service/isIngressLast``.
+    package var isIngressLast: Bool?
     /// As ``Service/secretGeneration`` when the task was created.
     package var secretGeneration: UInt64?
     /// The node that had the slot's named local volumes when the task was created.
@@ -255,7 +262,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
             missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
             move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
-            imageRule = "ImageRule",
+            imageRule = "ImageRule", isIngressLast = "IngressLast",
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
             secretGeneration = "SecretGeneration",
             volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",

@@ -146,7 +146,9 @@ extension KernelNetwork {
         let ethernet = "eth\(port.index)"
         try sandbox.createPair(
             name, mtu: attachment.network.mtu, master: bridge,
-            peer: .init(name: ethernet, mtu: attachment.network.mtu, mac: interface.mac, namespace: path))
+            peer: .init(name: ethernet, mtu: attachment.network.mtu, mac: interface.mac, namespace: path),
+            // Older kernels list links by the lowest byte of their index.
+            indexes: attachment.isListedLast ? (1 << 30 | Int32(nextPort & 0x3fff_ffff), 250) : (0, 0))
         do throws(SwarmError) {
             let outer = try sandbox.index(of: name)
             try sandbox.configureLink(outer, alias: port.description, isHairpin: true)

@@ -41,6 +41,8 @@ extension KernelNetwork {
         let (links, addresses, routes) = (try socket.links(), try socket.addresses(), try socket.routes())
         observed.linkMTUs = linkMTUs(links, addresses)
         observed.vlans = Set(links.filter { $0.alias == vlanMark }.map(\.name))
+        observed.hostGateways = Set(
+            routes.filter { $0 == .hostGateway($0.destination.address) }.map(\.destination.address))
         let uplinks = links.filter { isDoor($0.name) }
         for id in Array(observed.networks.keys) {
             guard let link = uplinks.first(where: { $0.alias == id }) else {
@@ -178,6 +180,7 @@ extension KernelNetwork {
         sandbox.defaultGateway = routes.first { $0.destination.prefixLength == 0 && $0.table == 254 }?.gateway
         // With one interface, such a table is not ours, or does no harm.
         if sandbox.interfaces.count > 1 { sandbox.returnPath = Self.returnPath(routes, addresses) }
+        sandbox.returnPath?.datagramPorts = try PortRules(socket: socket).ports()
         return sandbox
     }
 

@@ -20,6 +20,9 @@ extension KernelNetwork {
         case .openUplink(let network, let uplink, let mac): try openUplink(network, uplink, mac: mac)
         case .addHostRoute(let id, let subnet): try setHostRoutes(id, [subnet])
         case .removeHostRoute(let network): try removeHostRoute(network)
+        case .setHostGateway(let address, let isPresent):
+            try startedHost().netlink.setRoute(.hostGateway(address), isPresent: isPresent)
+            if isPresent { observed.hostGateways.insert(address) } else { observed.hostGateways.remove(address) }
         case .setGateway(let id, let table): try setGateway(id, table)
         case .setLinkForwarding(let links, let isOn): try setLinkForwarding(links, isOn: isOn)
         case .createSandbox(let sandbox): try createSandbox(sandbox)

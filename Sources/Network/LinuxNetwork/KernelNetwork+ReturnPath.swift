@@ -3,7 +3,7 @@ import Glibc
 import Overlay
 import SwarmCore
 
-/// How a container that is on a LAN by itself answers whoever came in by a port of the node.
+/// How a container with several interfaces answers whoever came in by a port of the node.
 extension KernelNetwork {
     /// In a container's own namespace, whose programs may have tables, too: a number that nobody takes by habit.
     static let returnTable: UInt8 = 217
@@ -15,7 +15,9 @@ extension KernelNetwork {
         let namespace = namespacePath(of: id)
         let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in try NetlinkSocket() }
         let table = UInt32(Self.returnTable)
+        let formerPorts = observed.sandboxes[id]?.returnPath?.datagramPorts ?? []
         observed.sandboxes[id]?.returnPath = nil
+        if case let ports = path?.datagramPorts ?? [], ports != formerPorts { try PortRules(socket: socket).set(ports) }
         // While the table is empty the main one is asked.
         try socket.setRule(Self.returnTable, from: path?.address)
         for route in try socket.routes() where route.table == table { try socket.setRoute(route, isPresent: false) }

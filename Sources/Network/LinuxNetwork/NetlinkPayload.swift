@@ -47,8 +47,8 @@ struct NetlinkPayload {
         return payload
     }
 
-    /// An empty `struct ifinfomsg` inside a message, for the peer of a pair.
-    mutating func appendLinkHeader() { bytes += [UInt8](repeating: 0, count: 16) }
+    /// A `struct ifinfomsg` inside a message, for the peer of a pair.
+    mutating func appendLinkHeader(index: Int32 = 0) { bytes += Self.link(index: index).bytes }
 
     /// `struct ifaddrmsg`.
     static func address(prefixLength: Int, index: Int32) -> NetlinkPayload {

@@ -28,12 +28,14 @@ extension NetlinkSocket {
     /// Makes a veth pair; this end is up, the other must be raised by its own namespace.
     /// - Throws: `.conflict` when the name is taken, as it is while an old link dies.
     func createPair(
-        _ name: String, mtu: Int, mac: MACAddress? = nil, master: Int32? = nil, peer: Peer
+        _ name: String, mtu: Int, mac: MACAddress? = nil, master: Int32? = nil, peer: Peer,
+        indexes: (own: Int32, peer: Int32) = (0, 0)
     ) throws(SwarmError) {
         let descriptor = unsafe open(peer.namespace, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw systemError("open network namespace \(peer.namespace)") }
         defer { close(descriptor) }
-        var payload = NetlinkPayload.link(flags: Self.up, change: Self.up)
+        // The kernel takes the peer's index only together with this end's.
+        var payload = NetlinkPayload.link(index: indexes.own, flags: Self.up, change: Self.up)
         payload.put(IFLA_IFNAME, name)
         payload.put(IFLA_MTU, UInt32(mtu))
         if let mac { payload.put(IFLA_ADDRESS, mac.bytes) }
@@ -42,7 +44,7 @@ extension NetlinkSocket {
             info.put(IFLA_INFO_KIND, "veth")
             info.nest(IFLA_INFO_DATA) { data in
                 data.nest(Int(VETH_INFO_PEER)) { inner in
-                    inner.appendLinkHeader()
+                    inner.appendLinkHeader(index: indexes.peer)
                     inner.put(IFLA_IFNAME, peer.name)
                     inner.put(IFLA_MTU, UInt32(peer.mtu))
                     if let mac = peer.mac { inner.put(IFLA_ADDRESS, mac.bytes) }
@@ -128,6 +130,7 @@ extension NetlinkSocket {
         if route.destination.prefixLength > 0 { payload.put(Int(RTA_DST.rawValue), route.destination.address) }
         if let gateway = route.gateway { payload.put(Int(RTA_GATEWAY.rawValue), gateway) }
         if route.index > 0 { payload.put(Int(RTA_OIF.rawValue), UInt32(route.index)) }
+        if route.metric > 0 { payload.put(Int(RTA_PRIORITY.rawValue), route.metric) }
         let words = route.destination.description
         if isPresent {
             let flags = Int32(NLM_F_CREATE | (replaces ? NLM_F_REPLACE : NLM_F_EXCL))
@@ -139,6 +142,13 @@ extension NetlinkSocket {
 }
 
 extension NetlinkSocket.Route {
+    /// Makes the address the host's own without listing it on a link. The metric marks the route as swarmd's.
+    static func hostGateway(_ address: IPv4Address) -> Self {
+        .init(
+            destination: IPv4Subnet(address, prefixLength: 32), table: 255, type: RouteType.local, gateway: nil,
+            index: 1, metric: 217)
+    }
+
     /// - Parameter index: the link, or 0 to let the kernel find it by the gateway.
     static func defaultRoute(_ gateway: IPv4Address, _ index: Int32) -> Self {
         .init(

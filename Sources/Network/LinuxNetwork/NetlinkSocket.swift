@@ -118,12 +118,13 @@ import SwarmCore
         var index: Int32
         var subnet: IPv4Subnet
     }
-    struct Route: Sendable {
+    struct Route: Sendable, Equatable {
         var destination: IPv4Subnet
         var table: UInt32
         var type: UInt8
         var gateway: IPv4Address?
         var index: Int32
+        var metric: UInt32 = 0
     }
 
     func links() throws(SwarmError) -> [Link] {
@@ -167,7 +168,7 @@ import SwarmCore
             return unsafe Route(
                 destination: IPv4Subnet(network, prefixLength: length), table: rtnl_route_get_table(object),
                 type: rtnl_route_get_type(object), gateway: gateway,
-                index: hop.map { unsafe rtnl_route_nh_get_ifindex($0) } ?? 0)
+                index: hop.map { unsafe rtnl_route_nh_get_ifindex($0) } ?? 0, metric: rtnl_route_get_priority(object))
         }
     }
 

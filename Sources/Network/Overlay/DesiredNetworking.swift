@@ -16,6 +16,8 @@ package struct DesiredNetworking: Sendable, Equatable {
     /// Containers of which nobody has said yet whether they stay. Their processes may be in their namespaces already:
     /// one that is made anew would be another.
     package var untouched: Set<String> = []
+    /// The gateway of the predefined `bridge`, with its prefix length. It leads to the host also without containers.
+    package var bridgeGateway: IPv4Subnet?
     package var policy = DesiredPolicy()
     package var daemonPorts = DaemonPorts()
 
@@ -97,8 +99,9 @@ package struct DesiredSandbox: Sendable, Equatable {
     package var id: String
     /// In order: the first becomes `eth0`.
     package var interfaces: [DesiredInterface]
-    /// The network whose gateway is the default route; nil leaves no way out.
+    /// The network of its published ports and, without `egress`, of its default route; nil leaves no way out.
     package var defaultNetwork: String?
+    package var egress: DesiredEgress?
     /// Kernel settings of the namespace, by their path under /proc/sys.
     package var sysctls: [String: String] = [:]
 

@@ -50,6 +50,16 @@ package enum PolicyIdentity: Sendable, Hashable, CustomStringConvertible {
         self = .service(isPrefixed ? String(name.dropFirst(stack.count + 1)) : name, stack: stack)
     }
 
+    /// The identity of a standalone container, or of a build, which counts as the service `build` of its stack.
+    package init(containerNamed name: String) {
+        self = name.lastIndex(of: "/").map { .service("build", stack: String(name[..<$0])) } ?? .container(name)
+    }
+
+    /// No user can give a container a name with a slash.
+    package static func containerName(ofBuild id: String, stack: String?) -> String {
+        (stack.map { $0 + "/" } ?? "") + "build-\(id.prefix(12))"
+    }
+
     /// The stack that a service belongs to; nil for all other cases.
     package var enclosingStack: PolicyIdentity? {
         guard case .service(_, let stack) = self else { return nil }

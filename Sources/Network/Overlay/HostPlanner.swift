@@ -9,6 +9,11 @@ struct HostPlanner {
 
     /// `members` has, by network, the addresses of this node's containers.
     func plan(members: [String: Set<IPv4Address>], _ plan: inout NetworkPlanner.Plan) {
+        // Before the ports, which may be bound to these addresses.
+        let gateways: Set<IPv4Address> = hostGateways
+        plan.operations += gateways.symmetricDifference(observed.hostGateways).sorted().map {
+            .setHostGateway($0, isPresent: gateways.contains($0))
+        }
         let ports: [PublishedPort] = usablePorts(members, &plan)
         let wanted: Set<PublishedPort.Key> = Set(ports.lazy.map(\.key))
         // Released first: the same port may now be wanted on another address.
@@ -33,6 +38,9 @@ struct HostPlanner {
                 uplink: connection.uplink, translatesEgress: !connection.isRouted,
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
             table.ipv6 = network.ipv6
+            if network.vni == nil, !network.isIngress {
+                table.hostPath = HostPath(gateway: network.gateway, isHostAddress: connection.isRouted)
+            }
             if network.isIngress { table.ingressRules = IngressFilter.forwardRules(of: network) }
             if connection.hasStaleRoute {
                 // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
@@ -58,6 +66,15 @@ struct HostPlanner {
         plan.operations += afterwards
     }
 
+    /// Never an address of a subnet that the host reaches in another way.
+    private var hostGateways: Set<IPv4Address> {
+        var gateways: Set<IPv4Address> = Set(connections.filter(\.isRouted).map(\.network.gateway))
+        if let bridge = desired.bridgeGateway, !observed.host.conflicts(with: bridge.canonical) {
+            gateways.insert(bridge.address)
+        }
+        return gateways
+    }
+
     /// Clients and replies may arrive on any link. On a router, the administrator decides which links forward.
     private var forwardingLinks: [ObservedHost.Link] {
         guard !connections.isEmpty, !observed.host.isRouter else { return [] }
@@ -78,6 +95,7 @@ struct HostPlanner {
         ruleset.routedSubnets = connections.filter(\.isRouted).map(\.network.subnet.canonical)
         ruleset.subnets = desired.networks.filter { $0.value.parent == nil }.sorted { $0.key < $1.key }
             .map(\.value.subnet.canonical)
+        ruleset.subnets += hostGateways.sorted().map { IPv4Subnet($0, prefixLength: 32) }
         ruleset.restrictedLinks = forwardingLinks.map { .init(name: $0.name, isBridge: $0.isBridge) }
         ruleset.dockerBridges = observed.host.links.filter(\.isDockerBridge).map(\.name)
         return ruleset

@@ -58,8 +58,8 @@ package struct IPv6HostRuleset: Sendable, Equatable {
 
     private var closed: RuleMap<PublishedPort.Key, String> {
         let elements: [PublishedPort.Key: String] = Dictionary(
-            uniqueKeysWithValues: closedPorts.map { ($0, String($0.port)) })
-        return Self.map("closed", "inet_proto . inet_service : inet_service", elements)
+            uniqueKeysWithValues: closedPorts.map { ($0, "0") })
+        return Self.map("closed", "inet_proto . inet_service : mark", elements)
     }
 
     /// Addresses and ports are in separate maps, because old versions of nftables mishandle concatenated values.
@@ -86,7 +86,8 @@ package struct IPv6HostRuleset: Sendable, Equatable {
 
     /// The same chains in the same order, as long as `isForwarding` stays.
     private func chains(_ prefix: String) -> [RuleChain] {
-        let isClosed: String = "\(RuleText.port) @closed ct state new"
+        // Linux 6.1 refuses a lookup in a map whose result goes nowhere.
+        let isClosed: String = "ct state new meta mark set \(RuleText.port) map @closed"
         let refusal: RuleChain = RuleChain(
             name: "refuse", hook: "filter hook input priority raw",
             rules: ["\(isClosed) meta l4proto tcp reject with tcp reset", "\(isClosed) reject"])

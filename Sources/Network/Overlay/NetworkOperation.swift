@@ -20,6 +20,8 @@ package enum NetworkOperation: Sendable, Equatable {
     case addHostRoute(networkID: String, IPv4Subnet)
     /// Removes the host's route to the network's subnet.
     case removeHostRoute(DesiredNetwork)
+    /// Makes a bridge network's gateway an address of the host.
+    case setHostGateway(IPv4Address, isPresent: Bool)
     case setGateway(networkID: String, GatewayTable)
     /// Sets IPv4 forwarding on links of the host.
     case setLinkForwarding([String], isOn: Bool)
@@ -60,7 +62,7 @@ package enum NetworkOperation: Sendable, Equatable {
             .removeNetwork(let id):
             .network(id)
         case .reservePort(let key), .releasePort(let key): .port(key)
-        case .setHostRuleset, .removeVLAN, .setLinkForwarding: .host
+        case .setHostRuleset, .removeVLAN, .setLinkForwarding, .setHostGateway: .host
         }
     }
 
@@ -78,6 +80,8 @@ package enum NetworkOperation: Sendable, Equatable {
         case .openUplink(let network, _, _): "created the link between network \(network.name) and the host"
         case .addHostRoute(_, let subnet): "added the host's route to \(subnet)"
         case .removeHostRoute(let network): "removed the host's route to \(network.subnet.canonical)"
+        case .setHostGateway(let address, let isPresent):
+            "\(isPresent ? "added" : "removed") the host's gateway address \(address)"
         case .setGateway(let id, _): "loaded the NAT rules of network \(id)"
         case .setLinkForwarding(let links, let isOn):
             "\(isOn ? "enabled" : "disabled") forwarding on \(links.joined(separator: ", "))"
@@ -107,6 +111,8 @@ package struct ReturnPath: Sendable, Hashable {
     /// What leaves with this address, the container's own on its default network, goes back over that network.
     package var address: IPv4Address
     package var gateway: IPv4Address
+    /// As ``DesiredEgress/datagramPorts``.
+    package var datagramPorts: [ClosedRange<UInt16>] = []
 
     package init(address: IPv4Address, gateway: IPv4Address) { (self.address, self.gateway) = (address, gateway) }
 }
@@ -122,4 +128,6 @@ package struct Attachment: Sendable, Equatable {
     package var port: PortID
     package var network: Network
     package var interface: DesiredInterface
+    /// It is created first but gets the highest index. Java lists interfaces from the newest, and others by index.
+    package var isListedLast = false
 }

@@ -157,7 +157,11 @@ package enum NetworkPlanner {
     ) {
         let found = observed.sandboxes[sandbox.id]
         if found == nil { plan.operations.append(.createSandbox(sandbox)) }
-        for (index, interface) in sandbox.interfaces.enumerated() {
+        func isListedLast(_ index: Int) -> Bool {
+            index > 0 && usable[sandbox.interfaces[index].networkID]?.isIngress == true
+        }
+        for index in sandbox.interfaces.indices.sorted(by: { isListedLast($0) && !isListedLast($1) }) {
+            let interface = sandbox.interfaces[index]
             guard let network = usable[interface.networkID] else {
                 plan.refusals[.sandbox(sandbox.id)] =
                     refusals[.network(interface.networkID)]
@@ -177,13 +181,14 @@ package enum NetworkPlanner {
                         port: port,
                         network: .init(
                             id: network.id, name: network.name, mtu: network.mtu, parent: network.parent),
-                        interface: interface)))
+                        interface: interface, isListedLast: isListedLast(index))))
         }
         let gateway = sandbox.defaultNetwork.flatMap { desired.networks[$0] }.flatMap { network in
             network.isInternal && !network.isIngress ? nil : network.gateway
         }
-        if found?.defaultGateway != gateway || (gateway != nil && plan.touches(sandbox.id)) {
-            plan.operations.append(.setDefaultRoute(sandboxID: sandbox.id, gateway: gateway))
+        let egress = sandbox.egress.flatMap { desired.networks[$0.networkID]?.gateway } ?? gateway
+        if found?.defaultGateway != egress || (egress != nil && plan.touches(sandbox.id)) {
+            plan.operations.append(.setDefaultRoute(sandboxID: sandbox.id, gateway: egress))
         }
         let path = gateway.flatMap { returnPath(sandbox, usable, $0) }
         if found?.returnPath != path || (path != nil && plan.touches(sandbox.id)) {
@@ -200,7 +205,9 @@ package enum NetworkPlanner {
             let own = sandbox.interfaces.first(where: { $0.networkID == sandbox.defaultNetwork }),
             let network = usable[own.networkID], network.parent == nil
         else { return nil }
-        return ReturnPath(address: own.address, gateway: gateway)
+        var path = ReturnPath(address: own.address, gateway: gateway)
+        path.datagramPorts = sandbox.egress?.datagramPorts ?? []
+        return path
     }
 
     private static func planServices(

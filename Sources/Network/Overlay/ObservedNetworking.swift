@@ -12,6 +12,8 @@ package struct ObservedNetworking: Sendable, Equatable {
     package var linkMTUs: [IPv4Address: Int] = [:]
     /// The names of the links that were made for networks on a VLAN.
     package var vlans: Set<String> = []
+    /// The gateways of bridge networks that swarmd has made addresses of the host.
+    package var hostGateways: Set<IPv4Address> = []
     package var host: ObservedHost = ObservedHost()
     /// A UDP port that the host's firewall is known to treat the same without connection tracking.
     package var statelessPort: UInt16?

@@ -2,8 +2,7 @@ import Ports
 
 /// `--add-host name:host-gateway`: a name for this machine, whatever its address is.
 ///
-/// Docker gives it its bridge's gateway, which is the machine itself. Ours are in namespaces of their own, where
-/// nothing listens: a container reaches the machine by the address that other nodes know.
+/// Docker gives it its bridge's gateway. Here it is the address that other nodes know, on which servers may be bound.
 enum HostGateway {
     private static let word = "host-gateway "
 

@@ -38,7 +38,9 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         other: String, isOnLink: Bool, isRouted: Bool
     ) {
         observed.host.routes = [.init(destination: subnet(other), isOnLink: isOnLink)]
+        desired.bridgeGateway = subnet("172.17.0.1/16")
         #expect(operations.contains(route) == isRouted)
+        #expect(operations.contains(.setHostGateway(ip("172.17.0.1"), isPresent: true)) == isRouted)
         #expect(ruleset?.routedSubnets.isEmpty == !isRouted)
     }
 

@@ -175,7 +175,8 @@ extension AgentMachine {
         let hasWayOut = attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
         entry.scope = ResolverScope(
             networks: attached.map(\.id), forwardsUpstream: hasWayOut,
-            options: task.spec.containerSpec?.dnsConfig?.options ?? [])
+            options: task.spec.containerSpec?.dnsConfig?.options ?? [],
+            search: task.spec.containerSpec?.dnsConfig?.search ?? [])
         entry.scope?.stack = task.serviceID.flatMap { assignment?.services[id: $0]?.stack }
         if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
             entry.upstreams = servers
@@ -203,7 +204,16 @@ extension AgentMachine {
                     prefixLength: facts.localSubnet.prefixLength, mac: MACAddress(derivedFrom: address)))
             defaultNetwork = Self.localNetworkID
         }
-        return DesiredSandbox(id: containerID, interfaces: interfaces, defaultNetwork: defaultNetwork)
+        var sandbox = DesiredSandbox(id: containerID, interfaces: interfaces, defaultNetwork: defaultNetwork)
+        guard task.isIngressLast == true, let ingress = attachments.first(where: { $0.spec.ingress == true })?.id
+        else { return sandbox }
+        sandbox.interfaces.sort { $0.networkID != ingress && $1.networkID == ingress }
+        let own = attachments.first { $0.id != ingress && $0.spec.isOverlay && $0.spec.isInternal != true }
+        let ports = (task.endpoint?.spec.ports ?? []).filter { $0.effectiveProtocol != "tcp" }
+        sandbox.egress = own.map {
+            DesiredEgress(networkID: $0.id, datagramPorts: ports.compactMap { UInt16(exactly: $0.targetPort ?? 0) })
+        }
+        return sandbox
     }
 
     /// One entry for each port: while a task replaces another one, both ask for it, and it is the serving one's.

@@ -15,6 +15,7 @@ package struct StandaloneNetworking: Sendable, Equatable {
     package var upstreams: [String: [String]] = [:]
     /// As ``DesiredNetworking/parents``.
     package var parents: Set<String> = []
+    package var bridgeGateway: IPv4Subnet?
 
     /// This node's networking as a whole: tasks' and standalone containers'.
     ///
@@ -26,6 +27,7 @@ package struct StandaloneNetworking: Sendable, Equatable {
         all.networks.merge(networks) { first, _ in first }
         all.sandboxes.merge(sandboxes) { first, _ in first }
         all.parents.formUnion(parents)
+        all.bridgeGateway = bridgeGateway
         let own = PortClaims(ports.map(\.key))
         all.publishedPorts = desired.publishedPorts.filter { !own.conflicts(with: $0.key) } + ports
         names.directory.networks.merge(zones) { first, _ in first }
@@ -399,6 +401,7 @@ extension StandaloneMachine {
 
     package var networking: StandaloneNetworking {
         var result = StandaloneNetworking()
+        result.bridgeGateway = IPv4Subnet(bridge.gateway, prefixLength: bridge.subnet.prefixLength)
         result.parents = Set(networks.compactMap { $0.parent?.link })
         let local = Dictionary(
             ([bridge] + networks).map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
@@ -456,7 +459,8 @@ extension StandaloneMachine {
         result.sandboxes[member.id] = DesiredSandbox(
             id: member.id, interfaces: interfaces, defaultNetwork: defaultNetwork)
         result.scopes[member.id] = ResolverScope(
-            networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links, options: member.dnsOptions)
+            networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links, options: member.dnsOptions,
+            search: member.dnsSearch)
         if !member.nameservers.isEmpty { result.upstreams[member.id] = member.nameservers }
         for port in member.wishes.ports {
             guard let key = port.key, let address = defaultAddress else { continue }

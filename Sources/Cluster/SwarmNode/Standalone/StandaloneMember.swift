@@ -31,6 +31,8 @@ package struct StandaloneMember: Sendable, Equatable {
     let nameservers: [String]
     /// `--dns-option`.
     let dnsOptions: [String]
+    /// `--dns-search`.
+    let dnsSearch: [String]
     /// An older swarmd made it without a network: only its process knows its namespace, and nothing can be added to it.
     let isSealed: Bool
     /// Who waits for its start.
@@ -70,6 +72,7 @@ package struct StandaloneMember: Sendable, Equatable {
         hostname = spec?.hostname ?? String(info.id.prefix(12))
         extraHosts = spec?.hosts ?? []
         nameservers = spec?.dnsConfig?.nameservers ?? []
+        dnsSearch = spec?.dnsConfig?.search ?? []
         dnsOptions = spec?.dnsConfig?.options ?? []
         isSealed = wishes.networkMode == "none" && info.request?.network == ContainerRequest.NetworkMode.none
         lastExit = info.finishedAt

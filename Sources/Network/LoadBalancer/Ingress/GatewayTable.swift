@@ -30,6 +30,8 @@ package struct GatewayTable: Sendable, Equatable {
     package var ipv6: IPv6Mapping?
     /// The forward rules of ``IngressFilter``; empty on other networks.
     package var ingressRules: [String] = []
+    /// Set for the whole life of a bridge network, and nil for an overlay.
+    package var hostPath: HostPath?
     /// By the port on the uplink's address: the key of its pool.
     package private(set) var ports: [PublishedPort.Key: PublishedPort.Key] = [:]
     /// By the first port that uses the pool.
@@ -67,7 +69,7 @@ package struct GatewayTable: Sendable, Equatable {
     package func replacement() -> WholeTable {
         let content: String =
             targetMap.declaration + objects(of: Array(pools.keys)).declaration + portMap.declaration
-            + baseChains.map(\.declaration).joined()
+            + (hostPath == nil ? "" : HostPath.declaration) + baseChains.map(\.declaration).joined()
         return WholeTable(name: Self.tableName, content: content)
     }
 
@@ -117,14 +119,15 @@ package struct GatewayTable: Sendable, Equatable {
             let node: String? = nodeAddress.map { ipv6.address(for: $0).description }
             families.append((.ip6, "\(uplink.networkAddress6)", "\(uplink.hostAddress6)", node))
         }
-        var (pre, post): ([String], [String]) = ([], [])
+        let path: HostPath.Rules? = hostPath?.rules(on: uplink)
+        var (pre, post): ([String], [String]) = (path?.pre ?? [], path?.post ?? [])
         for (family, own, host, node) in families {
             pre.append("iifname \(link) \(family) daddr \(own) \(RuleText.port) vmap @ports")
             // First, because a port may lead to an endpoint outside the swarm.
             if translatesEgress { post.append("oifname \(link) \(family.condition) snat \(family) to \(own)") }
             if let node { post.append("\(family) saddr \(host) ct status dnat snat \(family) to \(node)") }
         }
-        return [
+        let chains: [RuleChain] = [
             RuleChain(name: "pre", hook: "nat hook prerouting priority dstnat", rules: pre),
             RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: post),
             // NAT skips invalid packets, which would leave with a task's address.
@@ -132,6 +135,11 @@ package struct GatewayTable: Sendable, Equatable {
                 name: "forward", hook: "filter hook forward priority filter",
                 rules: (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
                     + RuleText.segmentClamps(on: link) + ingressRules),
+        ]
+        guard let path else { return chains }
+        return chains + [
+            RuleChain(name: "from_host", hook: "filter hook prerouting priority raw", rules: path.arriving),
+            RuleChain(name: "to_host", hook: "filter hook postrouting priority srcnat + 1", rules: path.leaving),
         ]
     }
 }

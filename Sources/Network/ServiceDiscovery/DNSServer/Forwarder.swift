@@ -57,13 +57,40 @@ final class Forwarder: Sendable {
             send(response)
         }
         let route = UpstreamRoute(view, host: host.recent())
-        let key = UpstreamCache.Key(query, servers: route.servers.map(\.address), scope: route.cacheScope)
         let limit = ServiceResolver.limit(query, isStream: isStream)
         let waiter: Waiter = { answer in
             guard let answer else { return reply(ServiceResolver.respond(query, .serverFailure)) }
             let own = UpstreamCache.addressed(answer, to: query)
             reply(UpstreamCache.fitting(own, query, limit: limit))
         }
+        guard let search = DomainSearch(query, domains: route.searchDomains) else {
+            return ask(bytes, query, route, at: now, waiter)
+        }
+        run(search, .ask(bytes, query), route, waiter)
+    }
+
+    private func run(
+        _ search: DomainSearch, _ step: DomainSearch.Step, _ route: UpstreamRoute, _ waiter: @escaping Waiter
+    ) {
+        switch step {
+        case .respond(let response): waiter(response)
+        case .ask(let bytes, let query):
+            ask(bytes, query, route, at: .now()) { response in
+                // A removed container's cancelled query must not open another socket in its namespace.
+                guard response != nil || self.state.withLock({ $0.upstreams[route.containerID] != nil }) else {
+                    return waiter(nil)
+                }
+                var search = search
+                let next = search.receive(response)
+                self.run(search, next, route, waiter)
+            }
+        }
+    }
+
+    private func ask(
+        _ bytes: [UInt8], _ query: Message, _ route: UpstreamRoute, at now: Instant, _ waiter: @escaping Waiter
+    ) {
+        let key = UpstreamCache.Key(query, servers: route.servers.map(\.address), scope: route.cacheScope)
         enum Turn {
             case answer([UInt8])
             case ask(UpstreamQuery)
@@ -92,7 +119,7 @@ final class Forwarder: Sendable {
         case .wait: break
         case .refuse:
             counters.add(refused: 1)
-            reply(ServiceResolver.respond(query, .refused))
+            waiter(ServiceResolver.respond(query, .refused))
         case .ask(let upstream): upstream.start()
         }
     }

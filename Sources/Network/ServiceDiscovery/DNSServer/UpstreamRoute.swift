@@ -39,6 +39,7 @@ struct UpstreamRoute: Sendable {
     let containerID: String?
     let servers: [UpstreamServer]
     let options: ForwardingOptions
+    let searchDomains: [String]
     /// Routes with different scopes do not share cached responses.
     let cacheScope: String
 
@@ -47,6 +48,7 @@ struct UpstreamRoute: Sendable {
         let all = view.upstreams?.servers ?? host.nameservers.map { UpstreamServer(address: $0) }
         servers = Array(all.prefix(Self.maximumServers))
         options = ForwardingOptions(view.scope.options.isEmpty ? host.options : view.scope.options)
+        searchDomains = view.scope.search ?? host.search
         // Behind a local stub resolver, a VPN changes the search list but not the server's address.
         cacheScope = containerID ?? "host " + host.search.joined(separator: " ")
     }

@@ -10,6 +10,8 @@ package struct ResolverScope: Sendable, Equatable, Codable {
     package var ndots: Int
     /// The container's own `--dns-option` values. If there are none, the host's options apply.
     package var options: [String]
+    /// The container's own search domains; nil takes the host's.
+    package var search: [String]?
     /// The stack of the container's service. Its names hide equal names of other stacks.
     package var stack: String?
     /// Names that only this container uses, with those that they stand for.
@@ -18,9 +20,9 @@ package struct ResolverScope: Sendable, Equatable, Codable {
     /// - Parameter links: names of others by those that only this container uses; what is no domain name is left out.
     package init(
         networks: [String], forwardsUpstream: Bool = true, ndots: Int = 0, links: [String: String] = [:],
-        options: [String] = []
+        options: [String] = [], search: [String] = []
     ) {
-        self.options = options
+        (self.options, self.search) = (options, search.isEmpty ? nil : search)
         (self.networks, self.forwardsUpstream, self.ndots) = (networks, forwardsUpstream, ndots)
         for (alias, target) in links.sorted(by: { $0.key < $1.key }) {
             guard let alias = Name(alias)?.lowercased, let target = Name(target)?.lowercased else { continue }

@@ -22,6 +22,7 @@ package struct Question: Sendable, Hashable {
     package var recordClass: UInt16
 
     package static let a: UInt16 = 1
+    package static let cname: UInt16 = 5
     package static let soa: UInt16 = 6
     package static let ptr: UInt16 = 12
     package static let aaaa: UInt16 = 28

@@ -47,6 +47,11 @@ package struct MessageReader: Sendable {
         }
     }
 
+    mutating func name(at start: Int) throws(MessageError) -> Name {
+        offset = start
+        return try name()
+    }
+
     private mutating func record() throws(MessageError) -> Record {
         _ = try name()
         let type = try word()

@@ -48,9 +48,11 @@ package struct MessageWriter: Sendable {
         bytes.append(UInt8(value & 255))
     }
 
-    /// Adds an answer for the question's name; false, with TC set, when it does not fit.
-    package mutating func answer(type: UInt16, timeToLive: UInt32, data: [UInt8]) -> Bool {
-        guard record(ownerAt: Message.headerLength, type: type, timeToLive: timeToLive, data: data) else {
+    /// Adds an answer, by default for the question's name; false, with TC set, when it does not fit.
+    package mutating func answer(
+        ownerAt offset: Int = Message.headerLength, type: UInt16, timeToLive: UInt32, data: [UInt8]
+    ) -> Bool {
+        guard record(ownerAt: offset, type: type, timeToLive: timeToLive, data: data) else {
             bytes[2] |= 2
             return false
         }
