@@ -17,7 +17,7 @@ package enum NameClaim: Int, Sendable, Codable {
         guard !isQuarantined, !status.state.isTerminal, !status.isServing(desired: desired, isQuarantined: false)
         else { return nil }
         // Not the state `starting`: every task passes through it, which would cost all nodes one more update.
-        let hasProcess: Bool = status.state >= .running || status.containerStatus != nil
+        let hasProcess: Bool = status.state >= .running || status.startedContainer != nil
         if desired > .complete || status.isWithdrawn {
             guard hasProcess else { return nil }
             self = .stopping

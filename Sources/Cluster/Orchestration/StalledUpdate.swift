@@ -97,7 +97,7 @@ extension Workspace {
     func fallbackVersion(after task: SwarmTask, in slot: Slot, of service: Service) -> Service? {
         guard service.updateStatus?.isPaused == true, task.status.state == .rejected,
             isCurrentVersion(task, of: service),
-            let old = slot.tasks.last(where: { $0.runningSince != nil || $0.status.containerStatus != nil }),
+            let old = slot.tasks.last(where: { $0.runningSince != nil || $0.status.startedContainer != nil }),
             old.runningSince != nil, !isCurrentVersion(old, of: service), hasFiles(of: old)
         else { return nil }
         return service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)

@@ -330,6 +330,7 @@ package struct TaskMachine: Sendable, Equatable {
             return end(.rejected, "preparing", error: networkFailure ?? reason, networkReason ?? code, at: time)
         case .startContainer:
             guard step == .starting else { return [] }
+            status.containerStatus = status.startedContainer
             return end(.failed, "starting", error: reason, code, at: time)
         case .withdraw: return receive(.withdrawn, at: time)
         case .stopContainer, .detachNetwork: return []
@@ -423,6 +424,7 @@ package struct TaskMachine: Sendable, Equatable {
             report(.ready, "prepared", at: time)
             guard desired >= .running, isStorageFree else { return [] }
             step = .starting
+            status.containerStatus = ContainerStatus(containerID: containerID)
             report(.starting, "starting", at: time)
             return [.startContainer]
         case .running:

@@ -28,6 +28,7 @@ import Testing
         #expect(machine.receive(.networkAttached, at: Self.time) == [])
         #expect(machine.receive(.imageReady, at: Self.time) == [.createContainer])
         #expect(machine.receive(.created, at: Self.time) == [.startContainer])
+        #expect(machine.status.containerStatus?.containerID == "container" && machine.status.startedContainer == nil)
         #expect(!machine.isServing)
         #expect(machine.receive(.started(pid: 7), at: Self.time) == [])
         #expect(machine.status.state == .running)

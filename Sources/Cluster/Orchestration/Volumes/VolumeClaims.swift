@@ -137,5 +137,5 @@ extension Workspace {
 
 extension SwarmTask {
     /// A container that ran while its daemon was down has only an exit code.
-    fileprivate var hasStarted: Bool { runningSince != nil || status.containerStatus != nil }
+    fileprivate var hasStarted: Bool { runningSince != nil || status.startedContainer != nil }
 }

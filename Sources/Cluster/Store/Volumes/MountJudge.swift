@@ -34,7 +34,7 @@ package struct MountJudge {
     private var reportedImageVolumes: [String] {
         var newest: SwarmTask?
         store.forEachTask(ofService: service.id) { task in
-            guard task.status.containerStatus != nil else { return }
+            guard task.status.startedContainer != nil else { return }
             if newest.map({ ($0.createdAt, $0.id) < (task.createdAt, task.id) }) ?? true { newest = task }
         }
         return newest?.status.imageVolumes ?? []

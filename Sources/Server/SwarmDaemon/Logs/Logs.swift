@@ -59,7 +59,7 @@ final class Logs {
         case nil: (tasks, isGone) = ([], true)
         }
         let places = tasks.compactMap { task -> LogPlace? in
-            guard let node = task.nodeID, let container = task.status.containerStatus?.containerID,
+            guard let node = task.nodeID, let container = task.status.startedContainer?.containerID,
                 !container.isEmpty, !task.isAttachment
             else { return nil }
             return LogPlace(

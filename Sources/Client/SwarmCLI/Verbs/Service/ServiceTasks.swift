@@ -50,7 +50,7 @@ package struct ServiceTasks: Sendable {
         let hosts = Dictionary(nodes.map { ($0.id, $0) }) { first, _ in first }
         var ranked: [(rank: [Int], task: RunningTask)] = []
         for task in tasks where task.status.state == .running || task.status.state == .starting {
-            guard let container = task.status.containerStatus?.containerID, !container.isEmpty else { continue }
+            guard let container = task.status.startedContainer?.containerID, !container.isEmpty else { continue }
             let nodeID = task.nodeID ?? ""
             let (isDown, isStopping) = (hosts[nodeID]?.status.state == "down", task.desiredState != .running)
             // A lost node's tasks keep the last state that it reported.
