@@ -7,7 +7,20 @@ package struct BuildOptions: Sendable, Hashable {
     /// The name in the archive of a Dockerfile that is not part of the context. It is removed before the build.
     package static let addedDockerfile = ".swarmctl.Dockerfile"
 
-    package enum Network: String, Sendable { case bridge, host, none }
+    package enum Network: Sendable, Hashable {
+        case bridge, host, none
+        /// A network of the node, or an attachable one of the swarm.
+        case named(String)
+
+        package var name: String {
+            switch self {
+            case .bridge: "bridge"
+            case .host: "host"
+            case .none: "none"
+            case .named(let name): name
+            }
+        }
+    }
 
     /// `NAME[:TAG]` each.
     package var names: [String] = []
@@ -34,9 +47,11 @@ package struct BuildOptions: Sendable, Hashable {
     package init() {}
 
     package static func network(named name: String) throws(SwarmError) -> Network {
-        if let network = ["", "default"].contains(name) ? .bridge : Network(rawValue: name) { return network }
-        throw SwarmError(
-            .invalidArgument, "a build cannot use the network \(name.debugDescription): use default, host or none")
+        guard !name.contains(":") else {
+            throw .invalid("a build cannot use the network \(name.debugDescription): name a network, host or none")
+        }
+        if ["", "default"].contains(name) { return .bridge }
+        return [Network.bridge, .host, .none].first { $0.name == name } ?? .named(name)
     }
 
     /// The lines that `extraHosts` add to a step's /etc/hosts.

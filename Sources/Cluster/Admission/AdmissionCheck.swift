@@ -140,6 +140,15 @@ package struct AdmissionCheck {
 
     // MARK: Networks, secrets and configs
 
+    package func verdict(onBuildOf stack: String?, joining network: NetworkSpec) -> Verdict {
+        var verdict = Verdict(subject: "the build")
+        let isolation = IsolationCheck(store: store, known: known, rule: OwnershipRule(stack: stack, in: store))
+        if let violation = isolation.violation(ofJoining: network) {
+            verdict.add(violation, policies.policy(of: stack).mode(of: violation.rule, isCallerLimited: isLimited))
+        }
+        return verdict
+    }
+
     package func verdict(onNew network: NetworkSpec) -> Verdict {
         var verdict = verdictWithoutUsage(onNew: network)
         verdict.refusals += pools(of: stackName(in: network.labels))?.violations(ofNew: [network]) ?? []

@@ -56,14 +56,18 @@ struct IsolationCheck {
 
     // MARK: Networks
 
+    func violation(ofJoining network: NetworkSpec) -> Violation? {
+        let isOwn = stackName(in: network.labels) == stack
+        if isOwn && network.isOverlay || rule.allows(.network, network.name, heldBy: .other) { return nil }
+        guard isOwn else { return rule.refusal(.network, network.name) }
+        let problem = "joins the \(network.driverName) network \(quoted(network.name))"
+        return Violation(.networkDriver, problem, rule.remedy(.network, network.name))
+    }
+
     private func violations(of attachment: NetworkAttachmentConfig, in spec: ServiceSpec) -> [Violation] {
         guard let network = store.networks[attachment.target ?? ""]?.spec else { return [] }
         if network.isOverlay, stackName(in: network.labels) == stack { return [] }
-        guard rule.allows(.network, network.name, heldBy: .other) else {
-            guard stackName(in: network.labels) == stack else { return [rule.refusal(.network, network.name)] }
-            let problem = "joins the \(network.driverName) network \(quoted(network.name))"
-            return [Violation(.networkDriver, problem, rule.remedy(.network, network.name))]
-        }
+        if let violation = violation(ofJoining: network) { return [violation] }
         // A task's host name is a DNS record on each of its networks, too.
         let hostname = spec.taskTemplate.containerSpec?.hostname.map { [Self.expanded($0, for: spec)] } ?? []
         return ((attachment.aliases ?? []) + hostname).filter { mayShadow($0, spec) }.map { name in

@@ -11,7 +11,7 @@ package protocol BuildNode: Sendable {
     func baseImage(_ name: String, pulls: Bool) async throws -> String
     /// Nil if the build may use every image of the node.
     func rule(forImage reference: String) -> ImageRule?
-    /// Creates a network namespace on the default bridge, or with no link at all.
+    /// Creates a network namespace on the build's network, or with no link at all.
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     func closeNetwork(id: String) async
     /// Sends progress to the client.

@@ -128,7 +128,7 @@ package actor Builder {
         do {
             var network: BuildNetwork?
             if job.options.network != .host {
-                let opened = try await node.openNetwork(id: job.id, isConnected: job.options.network == .bridge)
+                let opened = try await node.openNetwork(id: job.id, isConnected: job.options.network != .none)
                 network = BuildNetwork(namespace: opened.namespace, resolverFile: job.folder + "/resolv.conf")
                 try Files.write(opened.resolvConf.utf8, to: job.folder + "/resolv.conf", mode: 0o644)
             }

@@ -76,6 +76,9 @@ extension Project {
             }
             var build = StackBuild(entry.key, value, variables, &findings)
             (build.options.names, build.options.stack, build.options.movesTags) = ([image], stack, false)
+            if case .named(let key) = build.options.network, let network = document["networks"]?[key] {
+                build.options.network = .named(network["name"]?.string ?? "\(stack)_\(key)")
+            }
             addSecrets(value["secrets"], to: &build, from: files, variableBytes, &findings)
             builds.append(build)
         }

@@ -129,7 +129,7 @@ struct BuildClient {
             "dockerfile": options.dockerfile, "remote": options.remote, "target": options.target,
             "buildargs": json(options.arguments), "labels": json(options.labels),
             "nocache": options.usesCache ? nil : "1", "pull": options.pulls ? "1" : nil,
-            "networkmode": options.network.rawValue, "memory": options.memoryBytes?.description,
+            "networkmode": options.network.name, "memory": options.memoryBytes?.description,
             "shmsize": options.sharedMemoryBytes?.description, "swarmd-stack": options.stack,
             "swarmd-builder": options.builderImage, "swarmd-digest-only": options.movesTags ? nil : "1",
         ]

@@ -15,7 +15,7 @@ enum BuildVerb {
                 .files),
             Flag("label", .list(), "Set a label on the image"),
             Flag("memory", short: "m", .string, "Memory limit of RUN steps"),
-            Flag("network", .string, "Network of RUN steps: \"default\", \"host\" or \"none\""),
+            Flag("network", .string, "Network of RUN steps: a network's name, \"default\", \"host\" or \"none\""),
             Flag("no-cache", .bool, "Do not use the layer cache"),
             Flag("pull", .bool, "Pull the base images even if the node has them"),
             Flag("quiet", short: "q", .bool, "Print only the image's ID, and the output of a build that fails"),

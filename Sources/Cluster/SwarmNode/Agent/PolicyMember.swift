@@ -22,7 +22,9 @@ struct PolicyMember: Sendable, Equatable {
         let first = service.endpoints.first
         // A removed service has lost its name. Its tasks keep their access until they have stopped.
         let name = service.name.isEmpty ? String(first?.taskName.prefix { $0 != "." } ?? "") : service.name
-        identity = first?.taskID == service.id ? .container(name) : PolicyIdentity(service: name, stack: service.stack)
+        identity =
+            first?.taskID == service.id
+            ? PolicyIdentity(containerNamed: name) : PolicyIdentity(service: name, stack: service.stack)
         rules = service.optionLabels?[AllowRule.label].map { Rules(text: $0, stack: service.stack ?? "") }
         for network in service.networks + service.virtualIPs.keys where overlays.contains(network) {
             addresses[network] = []

@@ -126,10 +126,9 @@ final class StandaloneDriver {
         if let info { events.publish("destroy", info) }
     }
 
-    func openSandbox(_ id: String, isConnected: Bool) async throws(SwarmError) {
+    func openSandbox(_ id: String, on network: String?, stack: String?) async throws(SwarmError) {
         sandboxes.insert(id)
-        let bridge = isConnected ? machine.bridge : nil
-        step(.created(BuildSandbox.container(id: id, on: bridge, at: context.clock.timestamp())))
+        step(.created(BuildSandbox.container(id: id, on: network, stack: stack, at: context.clock.timestamp())))
         try await request { .start(containerID: id, ticket: $0) }
     }
 

@@ -39,6 +39,7 @@ enum BuildRoutes {
         var policy = try store.map { try self.policy(of: options.stack, for: request.principal, in: $0) }
         policy?.takenNames = options.names.filter { ownership?.isTaken($0) == true }
         let permit = try BuildPermit(options, for: request.principal, under: policy ?? .init())
+        let network = try await BuildSandbox.admit(options, for: request.principal, in: store, api)
         guard let runtime = api.runtime as? ContainerdRuntimeService else {
             throw SwarmError(.unimplemented, "cannot build: this node does not use containerd")
         }
@@ -57,11 +58,12 @@ enum BuildRoutes {
             .ok, headers: Response.jsonHeaders,
             body: .stream { writer in
                 let node = NodeBuild(
-                    api: api, permit: permit, stack: job.options.stack, requirements: requirements,
+                    api: api, permit: permit, stack: job.options.stack, networkID: network.networkID,
+                    requirements: requirements,
                     ownership: request.principal.stacks == nil ? nil : ownership, logins: logins,
                     writer: isQuiet ? nil : writer)
                 do {
-                    for warning in warnings { try await node.report("Warning: \(warning)\n") }
+                    for warning in warnings + network.warnings { try await node.report("Warning: \(warning)\n") }
                     let image = try await builder.run(job, images: BuildImageStore(runtime), on: node)
                     try await announce(image, job.options, isQuiet: isQuiet, to: writer, api)
                 } catch let error as SwarmError {

@@ -1,21 +1,50 @@
+import Admission
+import BuildPlanning
+import Overlay
 import Ports
+import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
 
 /// A build's network, described as a standalone container that has no process.
 ///
-/// It so gets what a container on the default bridge gets: an address, DNS and a route out. It is never saved, so its
+/// It so gets what a container on that network gets: an address, DNS and a route out. It is never saved, so its
 /// namespace goes when the daemon restarts.
 enum BuildSandbox {
-    static func container(id: String, on bridge: LocalNetwork?, at time: Timestamp) -> ContainerInfo {
+    static func container(id: String, on network: String?, stack: String?, at time: Timestamp) -> ContainerInfo {
         var settings = StandaloneContainer()
-        settings.endpoints = bridge.map { [.init(networkID: $0.id, networkName: $0.name, isOverlay: false)] } ?? []
-        let name = "build-\(id.prefix(12))"
+        settings.endpoints = network.map { [.init(networkID: $0, networkName: $0, isOverlay: false)] } ?? []
+        let name = PolicyIdentity.containerName(ofBuild: id, stack: stack)
         var info = ContainerInfo(
             id: id, name: name, image: "", imageID: "", labels: [:], state: .created, createdAt: time)
         info.request = ContainerRequest(id: id, name: name, image: "", spec: ContainerSpec())
         info.request?.standalone = settings
         return info
+    }
+
+    /// Finds a build's named network, and admits the build to it as a task of its stack.
+    static func admit(
+        _ options: BuildOptions, for principal: Principal, in store: ObjectStore?, _ api: NodeAPI
+    ) async throws(SwarmError) -> (networkID: String?, warnings: [String]) {
+        guard case .named(let name) = options.network else { return (nil, []) }
+        let local: LocalNetwork? = await api.node.standalone.machine.localNetwork(name)
+        // Only an admin builds on a worker, and the leader checks the attachment.
+        guard let store else { return (local?.id ?? name, []) }
+        let matches: [Network] = name.count < 12 ? [] : store.networks.sorted.filter { $0.id.hasPrefix(name) }
+        let shared: Network? = local == nil ? store.networks.named(name) ?? matches.first : nil
+        guard let id = local?.id ?? shared?.id else {
+            throw SwarmError(.notFound, "cannot build: network \(name) not found. It must exist before the build")
+        }
+        var spec: NetworkSpec = shared?.spec ?? NetworkSpec(name: local?.name ?? name)
+        if let local { spec.driverConfiguration = Driver(name: local.driver ?? "bridge") }
+        let verdict = AdmissionCheck(store: store, principal: principal).verdict(
+            onBuildOf: options.stack, joining: spec)
+        if let error = verdict.error { throw error }
+        guard shared == nil || spec.attachable == true else {
+            throw SwarmError(
+                .permissionDenied, "cannot build: network \(name) is not attachable. Create it with --attachable")
+        }
+        return (id, verdict.warningLines)
     }
 }

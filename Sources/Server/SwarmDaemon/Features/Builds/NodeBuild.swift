@@ -14,6 +14,8 @@ struct NodeBuild: BuildNode {
     let api: NodeAPI
     let permit: BuildPermit
     let stack: String?
+    /// Nil for the default bridge.
+    let networkID: String?
     /// Nil on a node that is no manager.
     let requirements: ImageRequirements?
     /// Nil for a caller without a stack limit.
@@ -53,7 +55,7 @@ struct NodeBuild: BuildNode {
 
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     {
-        try await api.node.standalone.openSandbox(id, isConnected: isConnected)
+        try await api.node.standalone.openSandbox(id, on: isConnected ? networkID ?? "bridge" : nil, stack: stack)
         let search = api.node.context.ports.network.hostResolver().search
         return (
             api.facts.namespaceDirectory + "/" + id, DNSConfig().resolverFile(isOnOverlay: true, searchDomains: search)
