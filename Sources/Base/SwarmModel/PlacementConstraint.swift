@@ -97,9 +97,8 @@ extension Node {
 
     private func supports(_ platform: Platform) -> Bool {
         let (os, architecture) = (platform.os ?? "", platform.architecture ?? "")
-        let own = Platform.normalized(architecture: description.platform.architecture ?? "")
         return (os.isEmpty || os.lowercased() == (description.platform.os ?? "").lowercased())
-            && (architecture.isEmpty || Platform.normalized(architecture: architecture) == own)
+            && description.platform.runs(architecture)
     }
 }
 
@@ -143,5 +142,11 @@ extension Platform {
     /// The variant of a platform that names none.
     package static func baselineVariant(of architecture: String) -> String? {
         ["amd64": "v1", "arm64": "v8", "arm": "v7"][normalized(architecture: architecture)]
+    }
+
+    /// Whether a node of this platform is given tasks of that architecture. Not every arm64 processor has 32 bits.
+    package func runs(_ wanted: String) -> Bool {
+        let own = Self.normalized(architecture: architecture ?? "")
+        return wanted.isEmpty || Self.normalized(architecture: wanted) == own || own == "amd64" && wanted == "386"
     }
 }

@@ -96,7 +96,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.edgePorts = RouteLabels.ports(of: service.spec)
         task.quarantine = service.quarantine?.inherited
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
-        task.registryAuth = service.registryAuth
+        task.registryAuth = LoginScope.login(service.registryAuth, for: service.spec)
+        task.isIngressLast = service.isIngressLast == true && task.canHaveIngressLast ? true : nil
         task.secretGeneration = service.secretGeneration
         task.imageRule = service.imageRule
         (task.volumeRule, task.isRestricted) = (service.volumeRule, service.isRestricted)

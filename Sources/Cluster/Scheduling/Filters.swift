@@ -49,11 +49,9 @@ struct PlatformFilter: NodeFilter {
     func accepts(_ node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Bool {
         guard !platforms.isEmpty else { return true }
         let offered = ledger.nodes[node].description.platform
-        let own = Platform.normalized(architecture: offered.architecture ?? "")
         return platforms.contains { platform in
             let (os, architecture) = (platform.os ?? "", platform.architecture ?? "")
-            return (os.isEmpty || os == offered.os)
-                && (architecture.isEmpty || Platform.normalized(architecture: architecture) == own)
+            return (os.isEmpty || os == offered.os) && offered.runs(architecture)
         }
     }
 }

@@ -36,7 +36,8 @@ package struct ServiceHistory {
             throw SwarmError(.failedPrecondition, "service \(service.spec.name) is at revision \(number) already")
         }
         var options: ServiceUpdateOptions = ServiceUpdateOptions()
-        (options.revision, options.registryAuth) = (number, log.registryAuth(ofRevision: number, of: service))
+        options.revision = number
+        options.registryAuth = LoginScope.bind(log.registryAuth(ofRevision: number, of: service), to: service.spec)
         let spec: ServiceSpec = StandingPolicy.restoring(
             revision.spec, before: revisions.filter { $0.number > number }.map(\.spec))
         return .updateService(id: service.id, version: service.version.index, spec, options)

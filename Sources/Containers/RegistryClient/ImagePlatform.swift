@@ -1,4 +1,4 @@
-package import SwarmCore
+import HostSystem
 import SwarmModel
 
 /// An operating system and processor as indexes name them, such as `linux/arm/v7`.
@@ -12,37 +12,36 @@ package struct ImagePlatform: Sendable, Hashable, Codable, CustomStringConvertib
     }
 
     /// What this program runs on.
-    package static var host: ImagePlatform { ImagePlatform(os: "linux", architecture: MachineArchitecture.imageName) }
+    package static let host = ImagePlatform(
+        os: "linux", architecture: MachineArchitecture.imageName,
+        variant: ProcessorLevel.host > 1 ? "v\(ProcessorLevel.host)" : nil)
 
     package var description: String {
         variant.flatMap { $0.isEmpty ? nil : "\(os)/\(architecture)/\($0)" } ?? "\(os)/\(architecture)"
     }
 
-    /// The image of `index` that runs on this platform: its own variant before older ones, the first among equals.
-    package func choose(from index: ImageIndex, name: String) throws(SwarmError) -> BlobDescriptor {
-        var best: (level: Int, descriptor: BlobDescriptor)?
-        for candidate in index.manifests {
-            // An index of one image need not name the platform.
-            guard let platform = candidate.platform else {
-                if index.manifests.count == 1 { return candidate }
-                continue
-            }
-            guard let level = level(of: platform), level > best?.level ?? -1 else { continue }
-            best = (level, candidate)
+    package func runs(_ image: ImagePlatform) -> Bool { level(of: image) != nil }
+
+    /// The entries of `index` that may run on this platform: the highest level first, and the first among equals.
+    package func candidates(in index: ImageIndex) -> [BlobDescriptor] {
+        let ranked = index.manifests.compactMap { entry -> (level: Int, entry: BlobDescriptor)? in
+            if let platform = entry.platform { return level(of: platform).map { ($0, entry) } }
+            // Neither an inner index nor an only image needs to name a platform.
+            let images = index.manifests.count { $0.platform?.os != "unknown" }
+            return MediaType.isIndex(entry.mediaType) || images == 1 ? (Self.nativeLevel - 1, entry) : nil
         }
-        guard let best else {
-            throw SwarmError(
-                .failedPrecondition, "no matching manifest for \(self) in the manifest list entries of \(name)")
-        }
-        return best.descriptor
+        return ranked.sorted { $0.level > $1.level }.map(\.entry)
     }
+
+    private static let nativeLevel = 100
 
     /// How well an image for `other` runs here: nil when it does not run, more is better.
     private func level(of other: ImagePlatform) -> Int? {
         let (here, there) = (normalized, other.normalized)
-        guard here.os == there.os, here.architecture == there.architecture else { return nil }
         let (mine, theirs) = (Self.number(here.variant), Self.number(there.variant))
-        return theirs <= mine ? theirs : nil
+        guard here.os == there.os, theirs <= mine else { return nil }
+        if here.architecture == there.architecture { return Self.nativeLevel + theirs }
+        return ["amd64": "386", "arm64": "arm"][here.architecture] == there.architecture ? theirs : nil
     }
 
     /// One spelling for each processor; a variant that is the architecture's baseline is spelled out.
@@ -61,9 +60,8 @@ package struct ImagePlatform: Sendable, Hashable, Codable, CustomStringConvertib
         return result
     }
 
-    /// 7 for `v7`; a variant without a number is beyond every processor.
+    /// 7 for `v7` and `7`; a variant without a number is beyond every processor.
     private static func number(_ variant: String?) -> Int {
-        guard let variant, variant.hasPrefix("v") else { return Int.max }
-        return Int(variant.dropFirst().prefix { $0.isNumber }) ?? Int.max
+        Int((variant ?? "").trimmingPrefix("v").prefix { $0.isNumber }) ?? Int.max
     }
 }

@@ -6,11 +6,14 @@ package import SwarmModel
 package struct ImageSource: Sendable {
     package let reference: ImageReference
     private let credentials: RegistryCredentials?
+    /// The server of a login that was given, but is for another registry.
+    private let withheld: String?
     private let settings: RegistrySettings
 
     /// `credentials` are those of the request or the task. They are sent to the image's registry, never to a mirror.
     package init(_ reference: ImageReference, credentials: RegistryCredentials?, settings: RegistrySettings) {
-        (self.reference, self.credentials, self.settings) = (reference, credentials, settings)
+        withheld = credentials?.fits(reference.domain) == false ? credentials?.server : nil
+        (self.reference, self.credentials, self.settings) = (reference, withheld == nil ? credentials : nil, settings)
     }
 
     /// Runs `body` with each mirror, and then with the registry, until it succeeds.
@@ -33,6 +36,7 @@ package struct ImageSource: Sendable {
         do {
             return try await readRegistry(body)
         } catch {
+            if let withheld, Self.isRefusal(error) { failures.append("the login for \(withheld) was not sent there") }
             guard !failures.isEmpty else { throw error }
             var failure = error
             failure.cause = ([error.cause].compactMap(\.self) + failures).joined(separator: "; ")

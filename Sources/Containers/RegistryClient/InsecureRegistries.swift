@@ -29,9 +29,11 @@ package struct InsecureRegistries: Sendable, Equatable {
         }
     }
 
-    package func contains(_ address: RegistryAddress) -> Bool {
+    package func contains(_ address: RegistryAddress) -> Bool { address.isLoopback || isListed(address) }
+
+    /// Whether the operator has named it.
+    func isListed(_ address: RegistryAddress) -> Bool {
         let host = address.host.lowercased()
-        if address.isLoopback { return true }
         if hosts.contains(host) || hosts.contains(address.description.lowercased()) { return true }
         guard let ip = IPv4Address(host) else { return false }
         return subnets.contains { $0.contains(ip) }

@@ -65,7 +65,7 @@ package enum MediaType {
     /// All that a pull understands, as an Accept header names it.
     package static let manifests = [dockerManifest, dockerIndex, ociManifest, ociIndex]
 
-    static func isIndex(_ type: String) -> Bool { type == dockerIndex || type == ociIndex }
+    package static func isIndex(_ type: String) -> Bool { type == dockerIndex || type == ociIndex }
 
     /// What unpacks a layer: nothing, gzip or zstd; nil for what is no file system layer.
     package enum Compression: String, Sendable { case none, gzip, zstd }

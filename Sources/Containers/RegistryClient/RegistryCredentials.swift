@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import SwarmCore
+import SwarmModel
 
 /// What a user proves their identity with, as the `X-Registry-Auth` header carries it.
 package struct RegistryCredentials: Sendable, Equatable {
@@ -9,8 +10,12 @@ package struct RegistryCredentials: Sendable, Equatable {
     package var identityToken = ""
     /// An access token, sent as it is.
     package var registryToken = ""
+    /// The only registry that may see them; nil if the client named none.
+    package private(set) var server: String?
 
     package init() {}
+
+    package func fits(_ registry: String) -> Bool { server.map { LoginScope.isSameRegistry($0, registry) } ?? true }
 
     package init(username: String, password: String) { (self.username, self.password) = (username, password) }
 
@@ -49,6 +54,7 @@ package struct RegistryCredentials: Sendable, Equatable {
             if halves.count == 2 { (username, password) = (String(halves[0]), String(halves[1])) }
         }
         if isEmpty { return nil }
+        server = LoginScope.server(of: header)
     }
 
     /// Both alphabets, with and without padding: clients differ.

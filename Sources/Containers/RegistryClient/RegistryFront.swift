@@ -68,9 +68,9 @@ package struct RegistryFront: Sendable {
         guard let address = RegistryAddress(host), !word.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(term)")
         }
-        let exchange = settings.exchange
+        let exchange = settings.exchange(with: address)
         var headers: HTTPHeaders = [:]
-        if let credentials, credentials.isBasic {
+        if let credentials, credentials.isBasic, credentials.fits(host) {
             headers.add(name: "authorization", value: credentials.basicAuthorization)
         }
         let query = Repository.encode([("q", word), ("n", String(limit))])

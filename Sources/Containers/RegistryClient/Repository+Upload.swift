@@ -6,6 +6,10 @@ package import SwarmCore
 
 /// What a push sends.
 extension Repository {
+    package func reach() async throws(SwarmError) {
+        _ = try await repeating { () async throws(TransferFailure) in try await connect() }
+    }
+
     /// Sends a blob, unless the registry has it.
     /// - Parameter read: called anew for each attempt.
     /// - Returns: whether it was sent.

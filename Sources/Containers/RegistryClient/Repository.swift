@@ -21,7 +21,13 @@ package struct RegistrySettings: Sendable {
         (self.insecure, self.trust) = (insecure, trust)
     }
 
-    var exchange: HTTPExchange { HTTPExchange(trust: trust, proxy: proxy) { [insecure] in insecure.contains($0) } }
+    /// As in Docker, what the operator has set for a registry also applies to its token server and its storage.
+    func exchange(with registry: RegistryAddress, isPlainMirror: Bool = false) -> HTTPExchange {
+        let isListed = isPlainMirror || insecure.isListed(registry)
+        return HTTPExchange(trust: trust, proxy: proxy, registry: registry) { [insecure] in
+            isListed || insecure.contains($0)
+        }
+    }
 }
 
 /// One image's repository in its registry (OCI distribution specification), for the time of one pull or push.
@@ -68,7 +74,7 @@ package actor Repository {
         (self.reference, self.purpose, self.mirror) = (reference, purpose, mirror)
         self.address = address
         self.credentials = credentials
-        exchange = settings.exchange
+        exchange = settings.exchange(with: address, isPlainMirror: mirror?.scheme == "http")
     }
 
     // MARK: Manifests
@@ -154,7 +160,7 @@ package actor Repository {
     func request(
         _ method: HTTPMethod, at url: String, _ headers: [(String, String)], content: RequestContent?
     ) async throws(TransferFailure) -> HTTPClientResponse {
-        let isOwn = url.hasPrefix(try await connect() + "/")
+        let isOwn = HTTPExchange.isSameOrigin(url, try await connect())
         for attempt in 0...1 {
             var fields = HTTPHeaders(headers)
             if isOwn, let authorization = try await authorization() {
@@ -180,7 +186,7 @@ package actor Repository {
             let candidate = "\(scheme)://\(address)\(mirror?.path ?? "")"
             let response: HTTPClientResponse
             do throws(TransferFailure) {
-                response = try await exchange.send(.GET, "\(candidate)/v2/", headers: [:])
+                response = try await exchange.send(.GET, "\(candidate)/v2/", headers: [:], delegates: true)
             } catch {
                 // A refused connection is no reason to try again: whoever asked will.
                 failure = TransferFailure(error.error, mayRetry: false)
@@ -225,19 +231,17 @@ package actor Repository {
     private func fetchToken(
         _ challenge: Challenge, scope: String?
     ) async throws(TransferFailure) -> AccessToken {
-        guard let realm = challenge.parameters["realm"], let url = URL(string: realm), let scheme = url.scheme,
-            let host = url.host()
-        else {
+        guard let realm = challenge.parameters["realm"], URL(string: realm)?.host() != nil else {
             throw TransferFailure(
                 SwarmError(.unauthenticated, "\(address) requires a token but names no token server"),
                 mayRetry: false)
         }
-        let realmAddress = RegistryAddress(host)
-        let isGuarded = scheme == "https" || realmAddress.map { exchange.isInsecure($0) } ?? false
-        guard isGuarded || credentials == nil else {
+        guard exchange.protects(realm) || credentials == nil else {
             throw TransferFailure(
                 SwarmError(
-                    .permissionDenied, "\(address) asks for credentials at \(realm), which is not protected by TLS"),
+                    .permissionDenied,
+                    "\(address) asks for credentials at \(realm), which is not protected by TLS: correct the "
+                        + "registry's external URL, or allow it with --insecure-registry \(address)"),
                 mayRetry: false)
         }
         var scopes: [Substring] = []

@@ -1,5 +1,6 @@
 package import EngineHTTP
 import FoundationEssentials
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import Ports
@@ -257,8 +258,9 @@ extension EngineRoutes {
         var parts = platform.lowercased().split(separator: "/").map(String.init)
         if parts.first == "linux" { parts.removeFirst() }
         guard let architecture = parts.first else { return true }
-        let baseline = Platform.baselineVariant(of: architecture)
-        return normal(architecture) == normal(node.facts.architecture) && (parts.count == 1 || parts[1] == baseline)
+        let levels = [Platform.baselineVariant(of: architecture)] + (1..<ProcessorLevel.host).map { "v\($0 + 1)" }
+        return normal(architecture) == normal(node.facts.architecture)
+            && (parts.count == 1 || levels.contains(parts[1]))
     }
 
     private func pull(_ image: String, _ tag: String, _ auth: String?) -> Response {

@@ -89,7 +89,7 @@ import Testing
     }
 
     private static func choice(_ here: ImagePlatform, _ platforms: [ImagePlatform?]) -> String? {
-        try? here.choose(from: index(platforms), name: "x").digest
+        here.candidates(in: index(platforms)).first?.digest
     }
 
     @Test func `the platform's own image is chosen`() {
@@ -106,6 +106,10 @@ import Testing
         let version3 = ImagePlatform(os: "linux", architecture: "amd64", variant: "v3")
         #expect(Self.choice(amd64, [version3, amd64]) == "1")
         #expect(Self.choice(amd64, [version3]) == nil)
+        let narrow = ImagePlatform(os: "linux", architecture: "386")
+        #expect(Self.choice(version3, [narrow, amd64, version3]) == "2")
+        #expect(Self.choice(version3, [narrow, amd64]) == "1")
+        #expect(Self.choice(version3, others + [narrow]) == "3")
     }
 
     @Test func `an older variant runs, a newer one does not`() {
@@ -116,8 +120,6 @@ import Testing
         #expect(Self.choice(arm("v6"), [arm("v7")]) == nil)
         let arm64 = ImagePlatform(os: "linux", architecture: "arm64")
         #expect(Self.choice(arm64, [ImagePlatform(os: "linux", architecture: "aarch64", variant: "v8")]) == "0")
-        let error = #expect(throws: SwarmError.self) { try arm64.choose(from: Self.index([]), name: "busybox") }
-        #expect(error?.message == "no matching manifest for linux/arm64 in the manifest list entries of busybox")
     }
 
     // MARK: Manifests

@@ -55,7 +55,8 @@ package struct VolumeDispatch {
             id: operation.id, spec: service.spec.taskTemplate, serviceID: service.id, slot: settings.slot,
             nodeID: operation.node)
         (task.serviceName, task.serviceLabels) = (service.spec.name, service.spec.labels)
-        (task.registryAuth, task.imageRule) = (service.registryAuth, service.imageRule)
+        task.registryAuth = LoginScope.login(service.registryAuth, for: service.spec)
+        task.imageRule = service.imageRule
         task.isRestricted = service.isRestricted
         return VerificationSubject(
             task: task, secrets: (task.spec.containerSpec?.secrets ?? []).compactMap { store.secrets[$0.secretID] },

@@ -110,6 +110,38 @@ struct ContentWriter: Sendable {
         return found == true
     }
 
+    /// The label by which an index keeps the one entry that this node has of it.
+    static let choiceLabel = "containerd.io/gc.ref.content.m.0"
+
+    /// Finds this node's manifest in `source`, or else in the store.
+    func path(
+        from top: BlobDescriptor, name: String, in source: (any ImageContentSource)? = nil
+    ) async throws(SwarmError) -> ManifestPath {
+        var search = ManifestPath.Search(name: name) { entry throws(SwarmError) in
+            if let source { return try await source.readManifest(entry) }
+            return try await read(entry.digest, limit: ManifestDocument.bytesMax)
+        }
+        search.isPartial = !(source is RegistryContent)
+        search.earlierChoice = { digest throws(SwarmError) in try await labels(of: digest)[Self.choiceLabel] }
+        return try await search.run(from: top)
+    }
+
+    private func labels(of digest: String) async throws(SwarmError) -> [String: String] {
+        do {
+            return try await containerd("Content.Info") {
+                try await client.content.info(.with { $0.digest = digest }, options: ContainerdClient.quick).info.labels
+            }
+        } catch where error.code == .notFound {
+            return [:]
+        }
+    }
+
+    func prefix(of blob: BlobDescriptor, count: Int64) async throws(SwarmError) -> [UInt8] {
+        let prefix = ByteCollector()
+        try await stream(blob.digest, size: min(count, blob.size)) { _ = await prefix.add($0) }
+        return await prefix.bytes
+    }
+
     func relabel(_ digest: String, _ labels: [String: String]) async throws(SwarmError) {
         guard !labels.isEmpty, !digest.isEmpty else { return }
         try await containerd("Content.Update") {

@@ -35,10 +35,13 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
         /// How many of its names a build has given it. These are never tags.
         var buildNames: Int = 0
         var created: Timestamp = .zero
+        var digestsBeforePush: Set<String> = []
 
         var isUntaggedBuild: Bool { buildNames == names.count }
 
-        var references: [ImageReference] { names.filter { $0 != id }.compactMap { ImageReference($0) } }
+        var references: [ImageReference] {
+            names.filter { $0 != id && !digestsBeforePush.contains($0) }.compactMap { ImageReference($0) }
+        }
     }
 
     package init() {}

@@ -74,6 +74,7 @@ package struct ImageCollector: Sendable {
                         try await image.isCopy || image.isUntaggedBuild
                         ? isSpare(image) : canPullAgain(image, &unreachable)
                     guard isSafe else { continue }
+                    if !image.digestsBeforePush.isEmpty, try await !isSpare(image) { continue }
                     if try await remove(image, unusedSince: start) { count += 1 }
                 }
             }
@@ -89,11 +90,13 @@ package struct ImageCollector: Sendable {
         let used = try await imagesInUse()
         var inventory: [ImageCollectionPolicy.Image] = []
         for (id, records) in byID {
+            let earlier = records.digestsBeforePush
             inventory.append(
                 ImageCollectionPolicy.Image(
                     id: id, names: records.map(\.name), hasContainer: used.contains(id),
                     unusedFor: await images.usage.unusedFor(id, at: time), isCopy: records.allSatisfy(\.origin.isPeer),
-                    buildNames: records.count { $0.origin == .build }, created: records[0].created))
+                    buildNames: records.count { $0.origin == .build && !earlier.contains($0.name) },
+                    created: records[0].created, digestsBeforePush: earlier))
         }
         return inventory
     }

@@ -1,4 +1,5 @@
 import ContainerdAPI
+import SwarmModel
 
 /// Where a name of an image came from. It is kept in the labels of containerd's record.
 enum ImageOrigin: Sendable, Equatable {
@@ -34,4 +35,14 @@ enum ImageOrigin: Sendable, Equatable {
 
     var isPeer: Bool { if case .peer = self { true } else { false } }
     var tagOwner: String? { if case .peer(let owner) = self { owner } else { nil } }
+}
+
+extension [ResolvedImage] {
+    /// Of one image's names: the digests from before a push compressed it. Services may be pinned to them, but the
+    /// registry does not have them.
+    var digestsBeforePush: Set<String> {
+        let pushed: [String] = filter { $0.origin == .registry }.compactMap { ImageReference($0.name)?.repository }
+        let own: [ResolvedImage] = filter { $0.origin == .build || $0.origin == .local && SharedImageStore.isBuilt($0) }
+        return Set(own.map(\.name).filter { name in pushed.contains { name.hasPrefix($0 + "@") } })
+    }
 }

@@ -124,6 +124,8 @@ enum Compressions {
     static func suffix(_ prefix: [UInt8]) -> String {
         if prefix.starts(with: [0x1f, 0x8b]) { return "+gzip" }
         if prefix.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) { return "+zstd" }
+        // A skippable frame.
+        if prefix.dropFirst().starts(with: [0x2a, 0x4d, 0x18]), prefix[0] >> 4 == 5 { return "+zstd" }
         return ""
     }
 }

@@ -169,7 +169,12 @@ extension ImageService {
             throw SwarmError(.invalidArgument, "the archive's index.json is not an image index")
         }
         var loaded: [String] = []
-        for entry in index.manifests where Self.runsHere(entry) {
+        let ranked = ImagePlatform.host.candidates(in: index)
+        // Of the platforms under one name, only the best.
+        for entry in index.manifests
+        where entry.platform == nil
+            || ranked.first(where: { $0.annotations == entry.annotations })?.platform == entry.platform
+        {
             let id = try await loadImage(entry, contents, writer)
             let given =
                 entry.annotations?["io.containerd.image.name"]
@@ -188,12 +193,6 @@ extension ImageService {
         return loaded
     }
 
-    private static func runsHere(_ entry: BlobDescriptor) -> Bool {
-        guard entry.platform != nil else { return true }
-        let alone = ImageIndex(mediaType: "", manifests: [entry])
-        return (try? ImagePlatform.host.choose(from: alone, name: "")) != nil
-    }
-
     /// Binds the blobs of one image together and unpacks it.
     /// - Returns: its id.
     private func loadImage(
@@ -201,21 +200,15 @@ extension ImageService {
     ) async throws(SwarmError) -> String {
         let name = top.annotations?["org.opencontainers.image.ref.name"] ?? top.digest
         guard contents.digests[top.digest] != nil else { throw Self.lacks(top.digest) }
-        let document = try ManifestDocument(
-            parsing: try await writer.read(top.digest, limit: ManifestDocument.bytesMax),
-            mediaType: top.mediaType,
-            name: name)
-        let manifest: ImageManifest
-        switch document {
-        case .image(let image):
-            manifest = image
-            try await writer.relabel(top.digest, Self.manifestLabels(image))
-        case .index(let index):
-            let chosen = try ImagePlatform.host.choose(from: index, name: name)
-            guard contents.digests[chosen.digest] != nil else { throw Self.lacks(chosen.digest) }
-            manifest = try await self.manifest(of: chosen.digest, chosen.mediaType, name, writer)
-            try await writer.relabel(chosen.digest, Self.manifestLabels(manifest))
-            try await writer.relabel(top.digest, ["containerd.io/gc.ref.content.m.0": chosen.digest])
+        let path: ManifestPath
+        do { path = try await writer.path(from: top, name: name) } catch {
+            throw error.code == .notFound ? Self.lacks("the manifest for \(ImagePlatform.host)") : error
+        }
+        let (manifest, chosen) = (path.manifest, path.document.descriptor.digest)
+        guard contents.digests[chosen] != nil else { throw Self.lacks(chosen) }
+        try await writer.relabel(chosen, Self.manifestLabels(manifest))
+        for (index, choice) in path.indexes {
+            try await writer.relabel(index.descriptor.digest, [ContentWriter.choiceLabel: choice])
         }
         for blob in [manifest.config] + manifest.layers where contents.digests[blob.digest] != blob.size {
             throw Self.lacks("\(blob.digest) of \(blob.size) bytes")
@@ -242,13 +235,9 @@ extension ImageService {
             guard let record = try await record(named: image.name) else { throw Self.lacks(image.name) }
             var target = BlobDescriptor(
                 mediaType: record.target.mediaType, digest: record.target.digest, size: record.target.size)
-            let bytes = try await content.read(target.digest)
-            if case .index(let list) = try ManifestDocument(
-                parsing: bytes, mediaType: target.mediaType, name: image.name)
-            {
-                target = try ImagePlatform.host.choose(from: list, name: image.name)
-            }
-            let manifest = try await manifest(of: target.digest, target.mediaType, image.name, content)
+            let path = try await content.path(from: target, name: image.name)
+            let manifest = path.manifest
+            target = path.document.descriptor
             let tag = ImageReference(image.name).flatMap { $0.digest == nil ? $0 : nil }
             if let tag {
                 target.annotations = [

@@ -106,7 +106,7 @@ extension ImageService {
             parsing: try await repository.manifest(top), mediaType: top.mediaType, name: repository.reference.familiar)
         let platforms: [ImagePlatform]
         switch document {
-        case .index(let index): platforms = index.manifests.compactMap(\.platform).filter { $0.os != "unknown" }
+        case .index(let index): platforms = try await Self.platforms(of: index, in: repository)
         case .image(let manifest):
             let file: ImageFile = try Self.decode(
                 try await repository.fetch(manifest.config, limit: Self.configurationBytesMax), "configuration")
@@ -115,6 +115,20 @@ extension ImageService {
         return DistributionInfo(
             mediaType: top.mediaType, digest: top.digest, sizeBytes: top.size,
             platforms: platforms.map { Platform(architecture: $0.architecture, os: $0.os) })
+    }
+
+    private static func platforms(
+        of index: ImageIndex, in repository: Repository
+    ) async throws(SwarmError) -> [ImagePlatform] {
+        var entries = index.manifests
+        for _ in 0..<ManifestPath.Search.documentsMax {
+            guard let next = entries.firstIndex(where: { $0.platform == nil && MediaType.isIndex($0.mediaType) })
+            else { break }
+            let bytes = try await repository.manifest(entries.remove(at: next))
+            let document = try ManifestDocument(parsing: bytes, mediaType: "", name: repository.reference.familiar)
+            if case .index(let inner) = document { entries += inner.manifests }
+        }
+        return entries.compactMap(\.platform).filter { $0.os != "unknown" }
     }
 
     package nonisolated func logIn(_ server: String, _ login: RegistryIdentity) async throws(SwarmError) {
@@ -196,22 +210,13 @@ struct ImagePull: Sendable {
 
     /// Returns the image's ID.
     func run(_ top: BlobDescriptor) async throws(SwarmError) -> String {
-        let bytes = try await source.readManifest(top)
-        switch try ManifestDocument(parsing: bytes, mediaType: top.mediaType, name: name) {
-        case .image(let manifest):
-            try await image(manifest, bytes, top)
-            return manifest.config.digest
-        case .index(let index):
-            let chosen = try ImagePlatform.host.choose(from: index, name: name)
-            let inner = try await source.readManifest(chosen)
-            guard case .image(let manifest) = try ManifestDocument(
-                parsing: inner, mediaType: chosen.mediaType, name: name)
-            else { throw SwarmError(.invalidArgument, "the index of \(name) names another index") }
-            try await image(manifest, inner, chosen)
+        let path = try await writer.path(from: top, name: name, in: source)
+        try await image(path.manifest, path.document.bytes, path.document.descriptor)
+        for (index, choice) in path.indexes {
             _ = try await writer.write(
-                bytes, mediaType: top.mediaType, labels: ["containerd.io/gc.ref.content.m.0": chosen.digest])
-            return manifest.config.digest
+                index.bytes, mediaType: index.descriptor.mediaType, labels: [ContentWriter.choiceLabel: choice])
         }
+        return path.manifest.config.digest
     }
 
     private func image(
@@ -225,9 +230,7 @@ struct ImagePull: Sendable {
                 .invalidArgument, "\(name) names \(diffIDs.count) layers but has \(manifest.layers.count)")
         }
         let platform = ImagePlatform(os: file.os, architecture: file.architecture, variant: file.variant)
-        let alone = ImageIndex(
-            mediaType: "", manifests: [BlobDescriptor(mediaType: "", digest: "", size: 0, platform: platform)])
-        guard (try? ImagePlatform.host.choose(from: alone, name: name)) != nil else {
+        guard ImagePlatform.host.runs(platform) else {
             throw SwarmError(
                 .failedPrecondition, "\(name) is an image for \(platform); this node is \(ImagePlatform.host)")
         }

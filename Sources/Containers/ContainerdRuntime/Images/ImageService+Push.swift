@@ -7,7 +7,7 @@ import SwarmModel
 extension ImageService {
     /// Sends an image to its registry, or without a tag all images of its repository.
     ///
-    /// Layers go as they are kept, so that the image has there the digest that it has here. Of an index only this
+    /// Plain layers are compressed first, so that the tag has one digest here and there. Of an index only this
     /// machine's image is here, and that is what its tag then names. Whoever stops reading stops the push.
     package nonisolated func push(
         _ reference: String, registryAuth: String?
@@ -16,8 +16,8 @@ extension ImageService {
             guard let parsed = ImageReference(reference), parsed.digest == nil else {
                 throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
             }
-            let repository = try Repository(
-                parsed, for: .push, credentials: try RegistryCredentials(header: registryAuth), settings: settings)
+            let login = try RegistryCredentials(header: registryAuth).flatMap { $0.fits(parsed.domain) ? $0 : nil }
+            let repository = try Repository(parsed, for: .push, credentials: login, settings: settings)
             // Another user's push is another one: who may do it is for the registry to say.
             let user = ContentWriter.digest(of: Array((registryAuth ?? "").utf8))
             return flights.join("push \(reference) \(user)") { report throws(SwarmError) in
@@ -64,11 +64,10 @@ private struct ImagePush: Sendable {
 
     /// - Returns: the manifest that the tag names in the registry.
     func run(as tag: String) async throws(SwarmError) -> BlobDescriptor {
-        var (descriptor, bytes, manifest) = try await find()
-        if manifest.mixesFormats {
-            try await repair(manifest)
-            (descriptor, bytes, manifest) = try await find()
-        }
+        // A registry that cannot be reached fails before the work.
+        try await repository.reach()
+        try await repair(find().2)
+        let (descriptor, bytes, manifest) = try await find()
         // Docker's names for layers on their way: of what they unpack to, the topmost first.
         let layers = zip(manifest.layers, image.diffIDs).map { ($0, String($1.dropFirst(7).prefix(12))) }
         for (_, id) in layers.reversed() { await report(ImageProgress(status: "Preparing", id: id)) }
@@ -92,11 +91,29 @@ private struct ImagePush: Sendable {
         return descriptor
     }
 
-    /// Gives the tag a manifest that other tools can pull. The image's ID stays, and so does a built image's digest.
+    /// Gives the tag a manifest of one format with compressed layers. The image's ID stays, and so does a built image's
+    /// digest.
     private func repair(_ manifest: ImageManifest) async throws(SwarmError) {
+        do { try await rewrite(manifest, compresses: true) } catch {
+            guard error.reason == .diskFull else { throw error }
+            await report(ImageProgress(status: "Warning: the disk has no room to compress the layers"))
+            if manifest.mixesFormats { try await rewrite(manifest, compresses: false) }
+        }
+    }
+
+    private func rewrite(_ manifest: ImageManifest, compresses: Bool) async throws(SwarmError) {
         try await service.withLease { @Sendable lease throws(SwarmError) in
             let writer = ContentWriter(client: service.client, lease: lease)
-            let target = try await service.storeManifest(of: manifest.config, manifest.layers, writer)
+            var layers = manifest.layers
+            for (index, layer) in layers.enumerated() where compresses {
+                layers[index] = try await service.keepingReserve("the push of \(image.name)") { () throws(SwarmError) in
+                    try await LayerCompressor(writer: writer, report: report).compress(layer)
+                }
+            }
+            guard manifest.mixesFormats || layers != manifest.layers else { return }
+            let target = try await service.storeManifest(of: manifest.config, layers, writer)
+            // The tag may have moved meanwhile, and must not move back.
+            guard try await service.record(named: image.name)?.target.digest == image.targetDigest else { return }
             try await service.putRecords([image.name], target, origin: image.origin)
         }
     }
@@ -106,18 +123,10 @@ private struct ImagePush: Sendable {
         guard let record = try await service.record(named: image.name) else {
             throw SwarmError(.notFound, "No such image: \(image.name)")
         }
-        var descriptor = BlobDescriptor(
+        let top = BlobDescriptor(
             mediaType: record.target.mediaType, digest: record.target.digest, size: record.target.size)
-        for _ in 0...1 {
-            let bytes = try await content.read(descriptor.digest, limit: ManifestDocument.bytesMax)
-            let document = try ManifestDocument(
-                parsing: bytes, mediaType: descriptor.mediaType, name: image.name)
-            switch document {
-            case .image(let manifest): return (descriptor, bytes, manifest)
-            case .index(let index): descriptor = try ImagePlatform.host.choose(from: index, name: image.name)
-            }
-        }
-        throw SwarmError(.invalidArgument, "the index of \(image.name) names another index")
+        let path = try await content.path(from: top, name: image.name)
+        return (path.document.descriptor, path.document.bytes, path.manifest)
     }
 
     private func send(_ layer: BlobDescriptor, _ id: String) async throws(SwarmError) {

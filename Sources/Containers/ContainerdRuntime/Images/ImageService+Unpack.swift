@@ -84,17 +84,12 @@ extension ImageService {
     func apply(
         _ layer: BlobDescriptor, _ mounts: [Containerd_Types_Mount], _ metadata: Metadata
     ) async throws(SwarmError) -> String {
-        // containerd 1.6 knows zstd by its OCI name only.
-        let suffix =
-            switch MediaType.compression(ofLayer: layer.mediaType) {
-            case .gzip?: "+gzip"
-            case .zstd?: "+zstd"
-            case .some(.none), nil: ""
-            }
+        // Some tools label layers wrongly, and containerd 1.6 knows zstd by its OCI name only.
+        let start = try await ContentWriter(client: client, lease: "").prefix(of: layer, count: 4)
         return try await containerd("Diff.Apply") {
             try await client.diff.apply(
                 .with {
-                    $0.diff.mediaType = MediaType.ociLayer + suffix
+                    $0.diff.mediaType = MediaType.ociLayer + Compressions.suffix(start)
                     $0.diff.digest = layer.digest
                     $0.diff.size = layer.size
                     $0.mounts = mounts

@@ -226,17 +226,7 @@ package actor ImageService {
     func manifest(
         of digest: String, _ mediaType: String, _ name: String, _ content: ContentWriter
     ) async throws(SwarmError) -> ImageManifest {
-        let top = try ManifestDocument(parsing: try await content.read(digest), mediaType: mediaType, name: name)
-        switch top {
-        case .image(let manifest): return manifest
-        case .index(let index):
-            let chosen = try ImagePlatform.host.choose(from: index, name: name)
-            let bytes = try await content.read(chosen.digest)
-            guard case .image(let manifest) = try ManifestDocument(
-                parsing: bytes, mediaType: chosen.mediaType, name: name)
-            else { throw SwarmError(.invalidArgument, "the index of \(name) names another index") }
-            return manifest
-        }
+        try await content.path(from: BlobDescriptor(mediaType: mediaType, digest: digest, size: 0), name: name).manifest
     }
 
     private func snapshotSize(_ key: String) async throws(SwarmError) -> Int64 {

@@ -43,7 +43,8 @@ package struct LocalImageStore: ImageStore {
         guard let first = images.first else { return nil }
         var info = describe(first)
         if let parent = first.parentID, known.contains(parent) { info.parentID = parent }
-        for image in images {
+        let hidden = images.digestsBeforePush
+        for image in images where !hidden.contains(image.name) {
             // An image without a name is stored under its ID.
             guard !image.name.hasPrefix("sha256:"), let parsed = ImageReference(image.name) else { continue }
             if let digest = parsed.digest {

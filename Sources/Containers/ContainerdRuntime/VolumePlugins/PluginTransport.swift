@@ -58,7 +58,7 @@ package struct HTTPPluginTransport: PluginTransport {
     }
 
     private static func configuration(_ files: PluginAddress.TLS) throws(SwarmError) -> TLSConfiguration {
-        var tls = TLSConfiguration.client(minimumVersion: .tlsv1, verifies: files.skipsVerification != true)
+        var tls = TLSConfiguration.client(verifies: files.skipsVerification != true)
         if let authority = files.authority, !authority.isEmpty {
             do { try tls.trust(only: authority) } catch {
                 guard !SystemFile.names(in: authority).isEmpty else {

@@ -59,7 +59,7 @@ struct ScannerClient: Sendable {
     /// Returns the body of a response with status 200. Errors contain neither the token nor the URL's query.
     private func post(_ json: [UInt8]) async throws(SwarmError) -> [UInt8] {
         // A list of insecure registries must not turn off certificate checks for other servers.
-        let exchange = HTTPExchange(trust: settings.trust, proxy: settings.proxy)
+        let exchange = HTTPExchange(trust: settings.trust, proxy: settings.proxy) { $0.isLoopback }
         var headers: HTTPHeaders = ["accept": "application/json"]
         if let token = scanner.token { headers.add(name: "authorization", value: "Bearer \(token)") }
         let operation = HTTPExchange.shown(.POST, scanner.url)

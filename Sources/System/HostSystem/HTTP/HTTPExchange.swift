@@ -54,24 +54,29 @@ package struct HTTPExchange: Sendable {
 
     private let trust: TrustStore
     private let proxy: ProxySettings
+    private let registry: RegistryAddress?
     package let isInsecure: @Sendable (RegistryAddress) -> Bool
 
-    /// `isInsecure` tells whether a server needs no trusted certificate, nor TLS at all.
+    /// `isInsecure` tells whether a server needs no trusted certificate, nor TLS at all. The certificates of a
+    /// `registry` also apply to the servers that it names.
     package init(
-        trust: TrustStore = TrustStore(), proxy: ProxySettings,
-        isInsecure: @escaping @Sendable (RegistryAddress) -> Bool = { $0.isLoopback }
+        trust: TrustStore = TrustStore(), proxy: ProxySettings, registry: RegistryAddress? = nil,
+        isInsecure: @escaping @Sendable (RegistryAddress) -> Bool = { _ in false }
     ) {
-        (self.trust, self.proxy, self.isInsecure) = (trust, proxy, isInsecure)
+        (self.trust, self.proxy, self.registry, self.isInsecure) = (trust, proxy, registry, isInsecure)
     }
 
-    /// Sends a request and follows where it is redirected to; another host never sees the Authorization header.
+    /// Sends a request and follows where it is redirected to; another host never sees the Authorization header or a
+    /// form. Nor can it ask for a login, unless the first server has handed over to it as a whole (`delegates`).
     package func send(
-        _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, content: RequestContent? = nil
+        _ method: HTTPMethod, _ url: String, headers: HTTPHeaders, content: RequestContent? = nil,
+        delegates: Bool = false
     ) async throws(TransferFailure) -> HTTPClientResponse {
         var (current, headers) = (url, headers)
         for _ in 0...Self.redirectsMax {
             let origin = try Self.origin(of: current)
-            let response = try await once(method, current, origin, headers, content)
+            var response = try await once(method, current, origin, headers, content)
+            if !delegates, !Self.isSameOrigin(url, current) { response.headers.remove(name: "www-authenticate") }
             guard Self.redirects.contains(response.status) else { return response }
             guard let location = response.headers.first(name: "location"), location.utf8.count <= 16 << 10,
                 let next = URL(string: location, relativeTo: URL(string: current))?.absoluteString
@@ -88,6 +93,10 @@ package struct HTTPExchange: Sendable {
                         "\(Self.shown(method, current)): redirected to \(target.address) without TLS: allow it with "
                             + "--insecure-registry \(target.address) if that is intended"),
                     mayRetry: false)
+            }
+            if target != origin, case .form? = content {
+                let text = "\(Self.shown(method, current)): a login does not follow a redirect to \(target.address)"
+                throw TransferFailure(SwarmError(.permissionDenied, text), mayRetry: false)
             }
             if target != origin { headers.remove(name: "authorization") }
             current = next
@@ -122,7 +131,7 @@ package struct HTTPExchange: Sendable {
                 proxy: try proxy.server(scheme: origin.scheme, address: origin.address), scheme: origin.scheme)
             if origin.scheme == "https" {
                 request.tlsConfiguration = try trust.configuration(
-                    for: origin.address, verifies: !isInsecure(origin.address))
+                    for: origin.address, namedBy: registry, verifies: !isInsecure(origin.address))
             }
         } catch {
             throw TransferFailure(error, mayRetry: false)
@@ -134,7 +143,8 @@ package struct HTTPExchange: Sendable {
             return try await route.execute(request, to: origin.address, deadline: deadline)
         } catch {
             let through = route.proxy.map { " through the proxy \($0)" } ?? ""
-            throw FailureWords.describe(error, Self.shown(method, url) + through, origin.address)
+            throw FailureWords.describe(
+                error, Self.shown(method, url) + through, origin.address, isRegistry: registry != nil)
         }
     }
 
@@ -167,9 +177,24 @@ package struct HTTPExchange: Sendable {
         return "\(method.rawValue.prefix(1))\(method.rawValue.dropFirst().lowercased()) \"\(place)\""
     }
 
+    package static func isSameOrigin(_ first: String, _ second: String) -> Bool {
+        first == second || (try? origin(of: first) == origin(of: second)) == true
+    }
+
+    /// Whether a login may be sent to the URL: with TLS, or where the operator needs none.
+    package func protects(_ url: String) -> Bool {
+        (try? Self.origin(of: url)).map { $0.scheme == "https" || isInsecure($0.address) } ?? false
+    }
+
     private struct Origin: Equatable {
         var scheme: String
         var address: RegistryAddress
+
+        private var key: String {
+            "\(scheme)://\(address.host.lowercased()):\(address.port ?? (scheme == "https" ? 443 : 80))"
+        }
+
+        static func == (left: Origin, right: Origin) -> Bool { left.key == right.key }
     }
 
     private static func origin(of url: String) throws(TransferFailure) -> Origin {

@@ -44,7 +44,7 @@ package struct ProxySettings: Sendable, Equatable, CustomStringConvertible {
 
     private func isExempt(_ host: String, _ port: UInt16) -> Bool {
         let ip = IPv4Address(host)
-        if host == "localhost" || ip?.octets.0 == 127 { return true }
+        if RegistryAddress(host)?.isLoopback == true { return true }
         return noProxy.lowercased().split { $0 == "," || $0.isWhitespace }.contains { entry in
             if entry == "*" { return true }
             if let subnet = IPv4Subnet(String(entry)) { return ip.map(subnet.contains) ?? false }

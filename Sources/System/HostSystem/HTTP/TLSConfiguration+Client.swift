@@ -1,4 +1,5 @@
 package import NIOSSL
+import SwarmCore
 
 /// A PEM file that cannot be used. Each caller words the error, because it knows which setting names the file.
 package struct TLSFileError: Error {
@@ -7,10 +8,10 @@ package struct TLSFileError: Error {
 }
 
 extension TLSConfiguration {
-    /// Trusts the system's CAs, and presents no certificate.
-    package static func client(minimumVersion: TLSVersion = .tlsv12, verifies: Bool = true) -> TLSConfiguration {
+    /// Needs TLS 1.2, trusts the system's CAs, and presents no certificate.
+    package static func client(verifies: Bool = true) -> TLSConfiguration {
         var configuration: TLSConfiguration = makeClientConfiguration()
-        configuration.minimumTLSVersion = minimumVersion
+        configuration.minimumTLSVersion = .tlsv12
         if !verifies { configuration.certificateVerification = .none }
         return configuration
     }

@@ -14,10 +14,13 @@ package struct TrustStore: Sendable {
     /// The TLS settings for one registry. Files are read anew, so that a new certificate needs no restart.
     ///
     /// `verifies` is false for a registry that the operator called insecure.
-    func configuration(for address: RegistryAddress, verifies: Bool) throws(SwarmError) -> TLSConfiguration {
-        var configuration = TLSConfiguration.client(minimumVersion: .tlsv1, verifies: verifies)
-        for directory in directories {
-            let folder = "\(directory)/\(address)"
+    /// A server without files of its own gets those of the `registry` that named it.
+    func configuration(
+        for address: RegistryAddress, namedBy registry: RegistryAddress? = nil, verifies: Bool
+    ) throws(SwarmError) -> TLSConfiguration {
+        var configuration = TLSConfiguration.client(verifies: verifies)
+        let folders = [address, registry].compactMap(\.self).flatMap { host in directories.map { "\($0)/\(host)" } }
+        for folder in folders {
             let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
             for name in names.sorted() { try Self.add(folder + "/" + name, to: &configuration) }
             // The first directory that knows the registry decides.

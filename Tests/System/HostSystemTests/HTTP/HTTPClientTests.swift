@@ -51,12 +51,12 @@ import Testing
         #expect(try await Self.fetch(head + "bo", timeout: .milliseconds(200)) == nil)
     }
 
-    @Test func `TLS is verified and at least 1.2 unless a caller says otherwise`() {
+    @Test func `TLS is at least 1.2, and verified unless a caller says otherwise`() {
         let (standard, lax) = (
-            TLSConfiguration.client(), TLSConfiguration.client(minimumVersion: .tlsv1, verifies: false)
+            TLSConfiguration.client(), TLSConfiguration.client(verifies: false)
         )
         #expect(standard.minimumTLSVersion == .tlsv12 && standard.certificateVerification == .fullVerification)
-        #expect(lax.minimumTLSVersion == .tlsv1 && lax.certificateVerification == .none)
+        #expect(lax.minimumTLSVersion == .tlsv12 && lax.certificateVerification == .none)
     }
 
     @Test(arguments: ["/nonexistent", "/dev/null"]) func `a file without certificates is named`(path: String) {

@@ -71,12 +71,10 @@ package struct SharedImageStore: Sendable {
         guard let image = try await inventory(for: key).images.first(where: { key.matches($0) && $0.digest == target })
         else { return nil }
         let content: ContentWriter = ContentWriter(client: images.client, lease: "")
-        var blobs: [BlobDescriptor] = [BlobDescriptor(mediaType: image.mediaType, digest: target, size: image.size)]
-        let top: [UInt8] = try await content.read(target)
-        if case .index(let index) = try ManifestDocument(parsing: top, mediaType: image.mediaType, name: image.name) {
-            blobs.append(try ImagePlatform.host.choose(from: index, name: image.name))
-        }
-        let manifest: ImageManifest = try await images.manifest(of: target, image.mediaType, image.name, content)
+        let top: BlobDescriptor = BlobDescriptor(mediaType: image.mediaType, digest: target, size: image.size)
+        let path: ManifestPath = try await content.path(from: top, name: image.name)
+        let blobs: [BlobDescriptor] = path.indexes.map(\.document.descriptor) + [path.document.descriptor]
+        let manifest: ImageManifest = path.manifest
         return Dictionary((blobs + [manifest.config] + manifest.layers).map { ($0.digest, $0.size) }) { $1 }
     }
 

@@ -42,7 +42,7 @@ final class StreamConnection: CollectorConnection {
                 throw SwarmError(.invalidArgument, "\(option): \(path) is not a readable PEM file on this node")
             }
         }
-        var configuration = TLSConfiguration.makeClientConfiguration()
+        var configuration = TLSConfiguration.client()
         configuration.shutdownTimeout = .seconds(1)
         if files.skipsVerification {
             configuration.certificateVerification = .none

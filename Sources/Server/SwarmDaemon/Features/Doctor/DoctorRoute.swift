@@ -27,12 +27,22 @@ enum DoctorRoute {
         for feature in api.node.features { findings += await feature.diagnose(&state, api) }
         let daemon = state
         let configuration = api.node.context.configuration
+        let images = daemon.runtimeError == nil ? (try? await api.images.images()) ?? [] : []
+        findings += await exceptions(api, images: images.flatMap(\.repoDigests)).findings
         let host = try await NIOThreadPool.singleton.runIfActive {
             HostInspector.inspect(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 ports: Set(daemon.swarmPorts).union(daemon.publishedPorts.keys))
         }
         return DoctorReport(host, daemon).adding(findings)
+    }
+
+    @NodeLoop private static func exceptions(_ api: NodeAPI, images: [String]) -> TLSExceptions {
+        let machine = api.node.driver.machine
+        return TLSExceptions(
+            configuration: api.node.context.configuration, images: images,
+            tasks: machine?.agent.assignment.map { Array($0.tasks) } ?? [],
+            store: machine?.isManager == true ? machine?.store : nil)
     }
 
     @NodeLoop private static func state(of api: NodeAPI) async -> DaemonState {

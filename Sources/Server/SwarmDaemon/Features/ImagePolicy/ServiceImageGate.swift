@@ -49,7 +49,8 @@ struct ServiceImageGate: Sendable {
         case .reference: try requirements.checkReference(image)
         case .everything:
             _ = try await checker.verify(
-                image, against: requirements, registryAuth: registryAuth ?? old?.registryAuth, stack: stack,
+                image, against: requirements, registryAuth: registryAuth ?? old?.withBoundLogins.registryAuth,
+                stack: stack,
                 service: spec.name)
         }
     }
@@ -89,7 +90,7 @@ struct ServiceImageGate: Sendable {
         switch request {
         case .createService(let spec, let auth): return Change(spec: spec, registryAuth: auth)
         case .updateService(let id, _, let spec, let options):
-            guard let old = store.services[id] else { return nil }
+            guard let old = store.services[id]?.withBoundLogins else { return nil }
             let previousAuth = old.previousRegistryAuth ?? old.registryAuth
             if options.rollback {
                 return old.previousSpec.map {

@@ -50,7 +50,8 @@ struct RollbackImageCheck: Sendable {
             options.rollback || options.revision != nil
         else { return nil }
         let store: ObjectStore = await api.snapshot()
-        guard let service = store.services[id], let spec = options.rollback ? service.previousSpec : asked,
+        guard let service = store.services[id]?.withBoundLogins,
+            let spec = options.rollback ? service.previousSpec : asked,
             let image = Self.image(of: spec), image != Self.image(of: service.spec),
             !store.tasks(ofService: id).contains(where: {
                 $0.status.state == .running && $0.desiredState <= .running && $0.spec.containerSpec?.image == image
