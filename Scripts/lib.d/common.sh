@@ -12,7 +12,7 @@ cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd
 python_linters=(ruff==0.17.8 mypy==2.5.0)
 python_linters_dir=$cache/linters
 # Libraries that tests import and Debian does not have.
-python_tests=(croniter==8.0.1 docker==7.1.0 opentelemetry-proto==1.46.2 standardwebhooks==1.4.2)
+python_tests=(croniter==8.0.1 docker==7.1.0 opentelemetry-proto==1.46.2 standardwebhooks==1.4.2 testcontainers==4.15.0)
 python_tests_dir=$cache/test-libraries
 
 die() { echo "${0##*/}: $*" >&2; exit 1; }
