@@ -48,9 +48,19 @@ package struct EdgeSettings: ResourcePayload, Equatable {
         new.dnsProvider = request.dnsProvider ?? dnsProvider
         new.dnsResolvers = request.dnsResolvers?.filter { !$0.isEmpty } ?? dnsResolvers
         new.skipsDNSCheck = request.skipsDNSCheck ?? skipsDNSCheck
-        new.environment =
-            request.environment?.map { "\($0)=\($1)" }.sorted() ?? (request.dnsProvider == "" ? [] : environment)
+        var replaced: [VariableOwner] = []
+        if !directory.isEmpty, new.directory != directory { replaced.append(.authority) }
+        if request.dnsProvider == "" || !dnsProvider.isEmpty && new.dnsProvider != dnsProvider {
+            replaced.append(.dnsProvider)
+        }
+        let kept: [String] = environment.filter { !replaced.contains(VariableOwner(of: $0)) }
+        new.environment = request.environment?.map { "\($0)=\($1)" }.sorted() ?? kept
         try new.validate()
+        guard request.environment == nil || !new.wantsBinding || new.binding != nil else {
+            throw SwarmError(
+                .invalidArgument, "invalid external account binding: it needs LEGO_EAB_KID, and LEGO_EAB_HMAC in Base64"
+            )
+        }
         if new != self { new.revision += 1 }
         new.servesPlainHTTP = request.servesPlainHTTP ?? servesPlainHTTP
         self = new

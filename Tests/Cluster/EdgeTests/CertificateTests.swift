@@ -157,23 +157,42 @@ import Testing
         #expect(OrderQueue(edge.state, at: edge.now).obsolete == [host])
     }
 
-    @Test func `lego's errors are classified, and credentials are hidden`() {
-        let limited = OrderFailure(
-            lego: [
-                "2027/01/15 08:00:00 [INFO] starting", "2027/01/15 08:00:01 Could not obtain certificates:",
-                "\tacme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: retry after 2027-01-16 09:30:00 UTC",
-            ], environment: [])
-        #expect(limited.kind == .rateLimited(until: Timestamp("2027-01-16T09:30:00Z")))
-        #expect(limited.message.hasPrefix("acme: error: 429"))
-        let dead = OrderFailure(
-            lego: ["2027/01/15 08:00:01 Could not create client: s3cret"], environment: ["A=s3cret"])
-        #expect(dead == OrderFailure(.notSent, "Could not create client: [hidden]"))
+    @Test mutating func `credentials do not follow to another CA or DNS provider`() throws {
+        let variables = ["LEGO_EAB_KID": "id", "LEGO_EAB_HMAC": "a-_b", "AWS_KEY": "k", "NO_PROXY": "x"]
+        try edge.configure { ($0.dnsProvider, $0.environment) = ("route53", variables) }
+        let before: EdgeSettings = edge.settings
+        let command = LegoCommand(.four, host: host, before, account: "https://ca/1", in: "/d")
+        #expect(!(command.arguments + command.environment).contains { $0.contains("a-_b") })
+        try edge.configure { $0.dnsProvider = "exec" }
+        #expect(edge.settings.binding?.id == "id")
+        #expect(edge.settings.warnings(after: before).first?.hasPrefix("removed the variables AWS_KEY.") == true)
+        try edge.configure { $0.directory = "https://ca.example.com/dir" }
+        #expect(edge.settings.environment == ["NO_PROXY=x"])
+    }
+
+    @Test mutating func `an address that Let's Encrypt refuses gets a warning`() throws {
+        for (email, count) in [("a@Example.ORG", 1), ("a@myexample.com", 0), ("", 0), ("root@localhost", 1)] {
+            try edge.configure { $0.email = email }
+            #expect(edge.settings.warnings(after: nil).count == count)
+        }
+        try edge.configure { $0.directory = "https://ca.example.com/dir" }
+        #expect(edge.settings.warnings(after: nil).isEmpty)
+    }
+
+    @Test mutating func `only the issuing CA is asked about an early renewal`() throws {
+        try edge.order(host)
+        var state: EdgeState = edge.state
+        #expect(OrderQueue(state, at: edge.now).current.map(\.host) == [host])
+        try edge.configure { $0.directory = "staging" }
+        state = edge.state
+        #expect(OrderQueue(state, at: edge.now).current.isEmpty)
     }
 
     @Test mutating func `bad settings change nothing`() {
         let edits: [(inout EdgeSettingsRequest) -> Void] = [
             { $0.directory = "http://ca.example.com" }, { $0.directory = "https://../dir" }, { $0.email = "../a@b" },
             { $0.challenge = "dns" }, { $0.dnsProvider = "manual" }, { $0.environment = ["TOKEN": ""] },
+            { $0.environment = ["LEGO_EAB_KID": "id"] },
         ]
         let before = edge.settings
         for edit in edits { #expect(throws: SwarmError.self) { try edge.configure(edit) } }

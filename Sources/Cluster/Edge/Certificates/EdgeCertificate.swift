@@ -78,10 +78,18 @@ package struct EdgeCertificate: ResourcePayload, Equatable {
         renewalTime(settings) <= now ? error : nil
     }
 
+    /// Whether the present CA has issued the certificate, and it is not due yet.
+    func isCurrent(_ settings: EdgeSettings, at now: Timestamp) -> Bool {
+        isSameCA(settings) && renewalTime(settings) > now
+    }
+
+    private func isSameCA(_ settings: EdgeSettings) -> Bool {
+        ["", "https://\(settings.server)/", settings.directory].contains(directory)
+    }
+
     private func renewalTime(_ settings: EdgeSettings) -> Timestamp {
-        let isSameCA: Bool = ["", "https://\(settings.server)/", settings.directory].contains(directory)
         // Trying the staging server must not replace certificates that browsers trust.
-        guard let ordered, !isRenewalRequested, isSameCA || settings.directory == EdgeSettings.staging else {
+        guard let ordered, !isRenewalRequested, isSameCA(settings) || settings.directory == EdgeSettings.staging else {
             return .zero
         }
         return ordered.renewalTime(lead: .hours(30 * 24))

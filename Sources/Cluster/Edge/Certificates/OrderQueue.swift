@@ -19,6 +19,8 @@ package struct OrderQueue: Sendable {
     /// Renewals come first, and then the stacks take turns.
     package private(set) var due: [String] = []
     package private(set) var obstacles: [String: String] = [:]
+    /// The certificates that are not due, unless their CA asks for an early renewal.
+    package private(set) var current: [EdgeCertificate] = []
     /// The records that can be removed.
     package private(set) var obsolete: [String] = []
 
@@ -33,6 +35,7 @@ package struct OrderQueue: Sendable {
         for name in wanted {
             let record: EdgeCertificate? = state.certificates[name]
             let time: Timestamp = record?.nextOrder(settings) ?? .zero
+            if let record, record.isCurrent(settings, at: now) { current.append(record) }
             obstacles[name] = Self.obstacle(to: name, settings, state, isDue: time <= now)
             guard time <= now, obstacles[name] == nil else { continue }
             let stack: String? = state.owners[name]?.first ?? nil

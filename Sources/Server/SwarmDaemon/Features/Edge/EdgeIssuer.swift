@@ -16,6 +16,7 @@ final class EdgeIssuer {
     private let context: NodeContext
     private let driver: NodeDriver
     private let store: EdgeStore
+    private let advisor: RenewalAdvisor
     /// By host.
     private var orders: [String: Task<Void, Never>] = [:]
     private var lastCheck: (revision: Int, time: Instant)?
@@ -26,13 +27,15 @@ final class EdgeIssuer {
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ store: EdgeStore) {
         (self.context, self.driver, self.store) = (context, driver, store)
+        advisor = RenewalAdvisor(context, store)
     }
 
     func run() async {
-        Lego.removeLeftovers(context)
+        ACMETransport.removeLeftovers(context)
         while await context.clock.sleep(for: Self.interval) {
             guard driver.leaderTerm != nil, store.isEnabled else {
                 (hosts, lastCheck) = ([:], nil)
+                advisor.stop()
                 continue
             }
             let now: Instant = context.clock.now()
@@ -42,6 +45,7 @@ final class EdgeIssuer {
             lastCheck = (store.revision, now)
             await check()
         }
+        advisor.stop()
         for order in orders.values { order.cancel() }
     }
 
@@ -49,6 +53,7 @@ final class EdgeIssuer {
         guard let state = try? await store.read(), let settings = state.settings else { return }
         hosts = state.choice.hosts
         let queue: OrderQueue = await Self.queue(state, at: context.clock.timestamp())
+        advisor.check(queue.current, settings)
         if let host = queue.obsolete.first {
             // The next check tries again.
             try? await store.edit(host) { if $0 == state.certificates[host] { $0 = nil } }
@@ -75,7 +80,8 @@ final class EdgeIssuer {
                 record = record ?? EdgeCertificate(host: host)
                 record?.beginOrder(settings, at: clock.timestamp())
             }
-            let result: Result<KeyPair, OrderFailure> = await Lego(settings, context).order(host)
+            let lego: Lego = Lego(transport: ACMETransport(settings, context))
+            let result: Result<KeyPair, OrderFailure> = await lego.order(host)
             guard !Task.isCancelled else { return }
             note(result, of: host, settings)
             try await save(result, of: host, settings)

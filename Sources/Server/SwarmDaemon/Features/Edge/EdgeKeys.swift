@@ -52,13 +52,8 @@ extension EdgeSettings {
     /// The default settings, with a new key for the ACME account.
     static func generate() throws(SwarmError) -> EdgeSettings {
         let key: P256PrivateKey = P256PrivateKey.generate()
-        let point: ArraySlice<UInt8> = key.publicKey.subjectPublicKeyInfo.suffix(64)
-        let webKey: JSONValue = [
-            "crv": "P-256", "kty": "EC", "x": .string(Base64.urlString(Array(point.prefix(32)))),
-            "y": .string(Base64.urlString(Array(point.suffix(32)))),
-        ]
         let hash: SHA256 = SHA256()
-        hash.update(Array(webKey.compact.utf8))
+        hash.update(Array(AccountKey(key).webKey.compact.utf8))
         do {
             // Older releases of lego read no PKCS#8.
             let text: [UInt8] = PEMBlock("EC PRIVATE KEY", try AuthorityKey(key).traditionalEncoding()).encoded

@@ -83,8 +83,7 @@ struct EdgeRoutes: Sendable {
             let change: ResourceRequest? = stored.map { .update(id: $0.id, version: $0.version.index, spec) }
             _ = try await api.submit(.resource(change ?? .create(spec)), as: principal)
         }
-        let isStaging: Bool = settings.directory == EdgeSettings.staging
-        return EdgeChange(warnings: isStaging ? ["browsers do not trust the staging server's certificates"] : [])
+        return EdgeChange(warnings: settings.warnings(after: old))
     }
 
     private static func check(_ settings: EdgeSettings) throws(SwarmError) {
