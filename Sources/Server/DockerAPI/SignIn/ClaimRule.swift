@@ -23,22 +23,29 @@ struct ClaimRule: Sendable, Codable {
 
     /// The highest role of the matching rules, on the stacks of all those that give this role.
     static func grant(of rules: [ClaimRule], to identity: JSONValue) -> (role: Role, stacks: [String]?)? {
-        let matching: [ClaimRule] = rules.filter { $0.matches(identity) }
+        let matching: [ClaimRule] = rules.filter { $0.failedClaims(of: identity).isEmpty }
         guard let role = matching.map(\.role).max() else { return nil }
         let lists: [[String]?] = matching.filter { $0.role == role }.map(\.stacks)
         return (role, lists.contains(nil) ? nil : Set(lists.flatMap { $0 ?? [] }).sorted())
     }
 
-    private func matches(_ identity: JSONValue) -> Bool {
-        // Many providers let users enter any address.
-        if claims["email"] != nil, Self.texts(identity["email_verified"]) != ["true"] { return false }
-        return claims.allSatisfy { name, pattern in
-            let nested: JSONValue? = name.split(separator: ".").reduce(Optional(identity)) { $0?[String($1)] }
-            return Self.texts(identity[name] ?? nested).contains { Self.fits(Array($0.utf8), pattern) }
-        }
+    /// The names of the claims that keep this rule from matching.
+    func failedClaims(of identity: JSONValue) -> [String] {
+        claims.filter { name, pattern in
+            if name == "email", !Self.hasVerifiedEmail(identity) { return true }
+            return !Self.texts(Self.claim(name, of: identity)).contains { Self.fits(Array($0.utf8), pattern) }
+        }.keys.sorted()
     }
 
-    private static func texts(_ claim: JSONValue?) -> [String] {
+    /// Many providers let users enter any address.
+    static func hasVerifiedEmail(_ identity: JSONValue) -> Bool { texts(identity["email_verified"]) == ["true"] }
+
+    static func claim(_ name: String, of identity: JSONValue) -> JSONValue? {
+        let nested: JSONValue? = name.split(separator: ".").reduce(Optional(identity)) { $0?[String($1)] }
+        return identity[name] ?? nested
+    }
+
+    static func texts(_ claim: JSONValue?) -> [String] {
         switch claim {
         case .string(let text), .number(let text): [text]
         case .bool(let flag): [String(flag)]

@@ -29,8 +29,6 @@ struct IdentityProvider: ResourcePayload {
     }
 
     var offeredFlows: [SignIn.Flow] { audience == nil ? flows ?? [.browser, .device] : [.exchange] }
-    var scope: String { Set(scopes ?? ["email", "profile"]).union(["openid"]).sorted().joined(separator: " ") }
-
     var lifetime: Duration { .nanoseconds((try? GoDuration.parse(expires ?? (audience == nil ? "8h" : "1h"))) ?? 0) }
 
     init(parsing bytes: [UInt8]) throws(SwarmError) {
@@ -64,6 +62,13 @@ struct IdentityProvider: ResourcePayload {
         for (index, rule) in rules.enumerated() {
             do { try rule.validate() } catch { throw Self.invalid("rule \(index + 1): \(error.message)") }
         }
+    }
+
+    /// Dex and others send groups only for a scope of that name.
+    func scope(offeringGroups: Bool) -> String {
+        let needsGroups: Bool = offeringGroups && rules.contains { $0.claims["groups"] != nil }
+        let usual: [String] = needsGroups ? ["email", "groups", "profile"] : ["email", "profile"]
+        return Set(scopes ?? usual).union(["openid"]).sorted().joined(separator: " ")
     }
 
     static func find(_ name: String, in store: ObjectStore) throws(SwarmError) -> CustomResource {

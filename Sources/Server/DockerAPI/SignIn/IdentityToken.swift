@@ -54,7 +54,7 @@ struct IdentityToken: Sendable {
             throw refusal("has the audience \(found): request one for \(expected.quotedExcerpt)")
         }
         if provider.clientID != nil, let party = claims["azp"], party.text != expected {
-            throw refusal("was issued to another client of its audience")
+            throw refusal("was issued to another client: its claim azp is \((party.text ?? "").quotedExcerpt)")
         }
         guard let expiry = time("exp") else { throw refusal("has no expiry") }
         guard now - expiry < Self.clockSkew else {
@@ -62,7 +62,7 @@ struct IdentityToken: Sendable {
         }
         for name in ["nbf", "iat"] where claims[name] != nil {
             guard let start = time(name), start <= now + Self.clockSkew else {
-                throw refusal("is not valid yet: check the clocks of the provider and this manager")
+                throw refusal("is not valid yet by its \(name): check the clocks of the provider and this manager")
             }
         }
         guard nonce == nil || claims["nonce"]?.text == nonce else {

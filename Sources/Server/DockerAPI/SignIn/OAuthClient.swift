@@ -8,11 +8,14 @@ struct OAuthClient {
         case approved(IdentityToken)
     }
 
+    private typealias Reply = (status: UInt, body: JSONValue)
+
     let provider: IdentityProvider
     let metadata: ProviderMetadata
     let transport: any ProviderTransport
 
     private var clientID: String { provider.clientID ?? "" }
+    private var scope: String { provider.scope(offeringGroups: metadata.offersGroups) }
 
     /// The provider accepts only the redirect URLs that are registered with it.
     func startInBrowser(returningTo redirect: String, at now: Timestamp) throws -> SignIn.Prompt {
@@ -21,7 +24,7 @@ struct OAuthClient {
         }
         let ticket = SignInTicket(expiresAt: now + .seconds(SignInTicket.secondsMax), redirectURL: redirect)
         let fields: [String: String] = [
-            "response_type": "code", "client_id": clientID, "scope": provider.scope, "redirect_uri": redirect,
+            "response_type": "code", "client_id": clientID, "scope": scope, "redirect_uri": redirect,
             "state": ticket.state, "nonce": ticket.nonce,
         ]
         let page: String = try metadata.start(of: .browser)
@@ -34,8 +37,15 @@ struct OAuthClient {
     func startOnDevice(at now: Timestamp) async throws -> SignIn.Prompt {
         var ticket = SignInTicket(expiresAt: now)
         // A Keycloak client that requires PKCE does so in this flow too.
-        let fields: [String: String] = ticket.challenge.merging(["client_id": clientID, "scope": provider.scope]) { $1 }
-        let body: JSONValue = try await post(fields, to: metadata.start(of: .device))
+        let fields: [String: String] = ticket.challenge.merging(["client_id": clientID, "scope": scope]) { $1 }
+        // Dex reads the secret only from the form here, and misses it only after the user's approval.
+        let (status, body): Reply = try await post(fields, to: metadata.start(of: .device), prefersForm: true)
+        guard status != 429, body["error"] != "slow_down" else {
+            throw SwarmError(
+                .unavailable,
+                "the identity provider's rate limit for device sign-ins is reached (status \(status)), which all users "
+                    + "of this manager share: try again later, use the dashboard, or have an admin raise the limit")
+        }
         // The last name is Google's.
         let pages = ["verification_uri_complete", "verification_uri", "verification_url"].compactMap { body[$0]?.text }
         guard let code = body["device_code"]?.text, let page = pages.first(where: WebAddress.isProtected) else {
@@ -66,34 +76,56 @@ struct OAuthClient {
             fields["device_code"] = ticket.deviceCode
         }
         fields["code_verifier"] = ticket.verifier
-        let body: JSONValue = try await post(fields, to: metadata.endpoint("token_endpoint"))
+        let (status, body): Reply = try await post(fields, to: metadata.endpoint("token_endpoint"), prefersForm: false)
         if ticket.deviceCode != nil, let code = body["error"], code == "authorization_pending" || code == "slow_down" {
             return .pending(slowDown: code == "slow_down")
         }
+        guard status != 429 else { throw Self.outage(status) }
         guard let token = body["id_token"]?.text else { throw Self.refusal(body, lacking: "identity token") }
         return .approved(try IdentityToken(token))
     }
 
     /// Returns the body of an OAuth error too. Providers differ in its status.
-    private func post(_ fields: [String: String], to url: String) async throws -> JSONValue {
+    ///
+    /// A provider may list both ways to send the secret, and yet allow each client only one.
+    private func post(_ fields: [String: String], to url: String, prefersForm: Bool) async throws -> Reply {
+        guard provider.clientSecret != nil, metadata.acceptsSecretInForm, !metadata.needsSecretInForm else {
+            return try await post(fields, to: url, secretInForm: metadata.needsSecretInForm)
+        }
+        let first: Reply = try await post(fields, to: url, secretInForm: prefersForm)
+        // Providers word it in many ways, and a request for a device code can be repeated without harm.
+        guard Self.rejectsClient(first) || prefersForm && (400...403).contains(first.status) else { return first }
+        let second: Reply = try await post(fields, to: url, secretInForm: !prefersForm)
+        return Self.rejectsClient(second) ? first : second
+    }
+
+    private static func rejectsClient(_ reply: Reply) -> Bool {
+        guard let code = reply.body["error"]?.text else { return reply.status == 401 || reply.status == 403 }
+        return code == "invalid_client" || code == "unauthorized_client"
+    }
+
+    private func post(_ fields: [String: String], to url: String, secretInForm: Bool) async throws -> Reply {
         var (fields, authorization): ([String: String], String?) = (fields, nil)
-        if let secret = provider.clientSecret, !metadata.needsSecretInForm {
+        if let secret = provider.clientSecret, !secretInForm {
             let login: String = [clientID, secret].map { PercentCoding.encode($0, keeping: "") }.joined(separator: ":")
             authorization = "Basic " + Base64.string(Array(login.utf8))
         } else {
             (fields["client_id"], fields["client_secret"]) = (clientID, provider.clientSecret)
         }
         let response = try await transport.send(to: url, form: WebAddress.form(fields), authorization: authorization)
-        guard response.status < 500, response.status != 429 || response.body["error"] == "slow_down" else {
-            throw SwarmError(.unavailable, "the identity provider returned status \(response.status): try again later")
-        }
-        return response.body
+        guard response.status < 500 else { throw Self.outage(response.status) }
+        return response
+    }
+
+    private static func outage(_ status: UInt) -> SwarmError {
+        SwarmError(.unavailable, "the identity provider returned status \(status): try again later")
     }
 
     private static func refusal(_ body: JSONValue, lacking subject: String) -> SwarmError {
         let words: String = ["error", "error_description"].compactMap { body[$0]?.text }.joined(separator: ": ")
         return .signInRefused(
             "the provider returned \(words.isEmpty ? "no " + subject : words.quotedExcerpt): start again, or have an "
-                + "admin check the client's settings")
+                + (body["error"] == "invalid_scope"
+                    ? "admin set Scopes to those that the client may request" : "admin check the client's settings"))
     }
 }

@@ -25,6 +25,20 @@ struct ProviderMetadata: Sendable {
         document["token_endpoint_auth_methods_supported"]?.elements.contains("client_secret_basic") == false
     }
 
+    var acceptsSecretInForm: Bool {
+        document["token_endpoint_auth_methods_supported"]?.elements.contains("client_secret_post") == true
+    }
+
+    /// Keycloak lists the scopes of all clients of a realm, and refuses those that this client lacks.
+    var offersGroups: Bool {
+        document["scopes_supported"]?.elements.contains("groups") == true && !issuer.contains("/realms/")
+    }
+
+    /// By default, authentik gives one address 20 device codes an hour.
+    var rationsDeviceCodes: Bool {
+        document["device_authorization_endpoint"]?.text?.hasSuffix("/application/o/device/") == true
+    }
+
     func endpoint(_ name: String) throws(SwarmError) -> String {
         // A remote provider must not direct requests at this machine's plain HTTP ports.
         guard let url = document[name]?.text, WebAddress.isProtected(url),

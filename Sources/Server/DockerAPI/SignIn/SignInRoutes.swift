@@ -19,6 +19,9 @@ package final class SignInRoutes: Sendable {
         let body: JSONValue
         let origin: Principal.Identity
 
+        /// A change of the provider gives every source a new allowance.
+        var deviceKey: String { "\(resource.version.index) \(Authenticator.source(of: origin))" }
+
         func require(_ flow: SignIn.Flow) throws(SwarmError) {
             guard !provider.offeredFlows.contains(flow) else { return }
             throw .signInRefused("\(resource.spec.name) has no \(flow.rawValue) flow: see 'swarmctl auth provider ls'")
@@ -31,6 +34,8 @@ package final class SignInRoutes: Sendable {
     private let clock: @Sendable () -> Instant
     private let bySource = Mutex(RateLimiter(burst: 60, interval: .milliseconds(500), keysMax: 4096, overflow: .share))
     private let byProvider = Mutex(RateLimiter(burst: 200, interval: .milliseconds(50), keysMax: 64))
+    /// Device flows that nobody has approved, so that one source cannot use up a provider's ration for the manager.
+    private let unapproved = Mutex(RateLimiter(burst: 8, interval: .seconds(900), keysMax: 4096, overflow: .share))
 
     package init(_ node: any ControlPlane, transport: any ProviderTransport, clock: @escaping @Sendable () -> Instant) {
         (self.node, self.transport, self.clock) = (node, transport, clock)
@@ -53,10 +58,21 @@ package final class SignInRoutes: Sendable {
             guard let id = try AccessToken.ofSession(request.principal, in: await node.read())?.id else {
                 throw SwarmError(.notFound, "cannot sign out: \(request.principal) did not sign in at a provider")
             }
-            _ = try await node.submit(.resource(.remove(kind: AccessToken.kind, id: id)), as: request.principal)
+            let author: Principal = SignInRoutes.author(for: request.principal)
+            _ = try await node.submit(.resource(.remove(kind: AccessToken.kind, id: id)), as: author)
             await AccessTableCache.waitForLeases()
             return Response(.noContent)
         }
+    }
+
+    /// Who creates or removes a user's own session. The leader takes that from no viewer, nor under a stack limit.
+    private static func author(for user: Principal) -> Principal {
+        guard user.role > .viewer else {
+            return Principal(user.identity, role: .admin, credential: .service(name: "sign-in"))
+        }
+        var author: Principal = user
+        author.stacks = nil
+        return author
     }
 
     private func handler<Body: Encodable & Sendable>(
@@ -96,8 +112,14 @@ package final class SignInRoutes: Sendable {
     private func start(_ attempt: Attempt) async throws -> SignIn.Prompt {
         let redirect: String? = attempt.body["RedirectURL"]?.text
         try attempt.require(redirect == nil ? .device : .browser)
-        guard let redirect else { return try await client(for: attempt).startOnDevice(at: node.now()) }
-        return try await client(for: attempt).startInBrowser(returningTo: redirect, at: node.now())
+        let oauth: OAuthClient = try await client(for: attempt)
+        if let redirect { return try oauth.startInBrowser(returningTo: redirect, at: node.now()) }
+        if oauth.metadata.rationsDeviceCodes, !unapproved.withLock({ $0.admits(attempt.deviceKey, at: clock()) }) {
+            throw APIError(
+                .tooManyRequests, "too many unfinished sign-ins from this client: wait 15 minutes, or use the dashboard"
+            )
+        }
+        return try await oauth.startOnDevice(at: node.now())
     }
 
     private func finish(_ attempt: Attempt) async throws -> SignIn.Outcome {
@@ -105,6 +127,7 @@ package final class SignInRoutes: Sendable {
         switch try await client(for: attempt).finish(ticket, callback: attempt.body["Callback"] ?? .null) {
         case .pending(let slowDown): return SignIn.Outcome(slowDown: slowDown)
         case .approved(let token):
+            unapproved.withLock { $0.forget(attempt.deviceKey) }
             return try await signIn(attempt, token, nonce: ticket.redirectURL == nil ? nil : ticket.nonce)
         }
     }
@@ -120,11 +143,10 @@ package final class SignInRoutes: Sendable {
         let claims: JSONValue = try identity.verifiedClaims(for: provider, keys: keys, nonce: nonce, at: node.now())
         let subject: String = claims["sub"]?.text ?? ""
         guard let grant = ClaimRule.grant(of: provider.rules, to: claims) else {
-            let names: String = claims.members.map(\.key).sorted().joined(separator: " ")
             throw SwarmError(
                 .permissionDenied,
-                "sign-in refused: no rule of \(providerName) matches the subject \(subject.quotedExcerpt), which has "
-                    + "the claims \(names.quotedExcerpt): ask an admin for access")
+                "sign-in refused: no rule of \(providerName) matches the subject \(subject.quotedExcerpt): "
+                    + "\(RuleMismatch.explain(provider.rules, for: claims)). Ask an admin for access")
         }
         let (secret, name) = (TokenSecret(), SessionTable.newName(at: providerName, for: claims))
         let owner = AccessToken.Session(providerID: attempt.resource.id, issuer: provider.issuer, subject: subject)
@@ -133,7 +155,8 @@ package final class SignInRoutes: Sendable {
         token.createdBy = "provider " + providerName
         let spec = try CustomResourceSpec(name: name, token)
         let displaced: [ObjectID] = try SessionTable(await node.read(), at: node.now()).displaced(by: owner)
-        let author = Principal(attempt.origin, role: grant.role, credential: .token(id: "", name: name))
+        let user = Principal(attempt.origin, role: grant.role, credential: .token(id: "", name: name))
+        let author: Principal = Self.author(for: user)
         _ = try await node.submit(.resource(.create(spec)), as: author)
         // Another sign-in may have removed them already.
         for id in displaced {

@@ -13,6 +13,10 @@ final class FakeProvider: ProviderTransport {
         var keyFetches = 0
         /// For every POST.
         var response: (status: UInt, body: JSONValue) = (200, [:])
+        /// Added to what it publishes.
+        var metadata: JSONValue = [:]
+        /// Nil if it takes the client's secret in either way.
+        var demandsBasic: Bool?
         var lastForm = ""
         var lastAuthorization: String?
     }
@@ -48,6 +52,7 @@ final class FakeProvider: ProviderTransport {
         guard !with({ $0.isDown }) else { throw SwarmError(.unavailable, "connection refused") }
         if let form {
             with { ($0.lastForm, $0.lastAuthorization) = (form, authorization) }
+            if with({ $0.demandsBasic }) == (authorization == nil) { return (401, ["error": "invalid_client"]) }
             return with { $0.response }
         }
         guard url.hasSuffix("/jwks_uri") else {
@@ -55,6 +60,7 @@ final class FakeProvider: ProviderTransport {
             for name in ["jwks_uri", "token_endpoint", "authorization_endpoint", "device_authorization_endpoint"] {
                 document[name] = .string(Self.issuer + "/" + name)
             }
+            for member in with({ $0.metadata }).members { document[member.key] = member.value }
             return (200, document)
         }
         with { $0.keyFetches += 1 }

@@ -39,6 +39,17 @@ struct SessionTests {
         #expect(SessionTable(api.node.snapshot(), at: api.node.now()).ended.count == 2)
     }
 
+    @Test(arguments: ["viewer", "operator", "deployer", "admin"], [false, true])
+    func `each role signs in and out`(role: String, isLimited: Bool) async throws {
+        var rule: JSONValue = ["Claims": ["sub": "alice"], "Role": .string(role)]
+        if isLimited { rule["Stacks"] = ["shop"] }
+        #expect(await api.set("ci", ["Audience": "swarm", "Rules": [rule]]).status == 204)
+        let session: String = try await api.session()
+        #expect(await api.call(.GET, "whoami", as: session).body["Role"]?.text == role)
+        #expect(await api.call(.DELETE, "session", as: session).status == 204)
+        #expect(api.tokenCount == 0)
+    }
+
     @Test func `ordinary tokens are not signed out, limited or deleted`() async throws {
         let token = try #require(await createToken("a", expires: "1s", as: nil).body["Token"]?.text)
         #expect(await createToken("b", expires: .null, as: token).status == 201)
