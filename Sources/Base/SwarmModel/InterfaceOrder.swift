@@ -1,10 +1,15 @@
 extension Service {
+    /// Whether its tasks have their own networks before `ingress`, and their default route on one of them.
+    package var isIngressLast: Bool {
+        ingressFirstNetworks.map { ![$0, []].contains(spec.networksBesideIngress) } ?? false
+    }
+
     /// A service of an earlier release may rely on its interfaces' names, so it changes over only with an update that
-    /// renumbers them anyway.
+    /// renumbers them anyway, and back with a rollback.
     package mutating func chooseInterfaceOrder(after old: ServiceSpec?, at level: @autoclosure () -> FeatureLevel) {
-        let networks: [String] = spec.networksBesideIngress
-        if !networks.isEmpty, Set(networks) != Set(old?.networksBesideIngress ?? []), level() >= .verification {
-            isIngressLast = true
+        let former: [String] = old?.networksBesideIngress ?? []
+        if ingressFirstNetworks == nil, spec.networksBesideIngress != former, level() >= .verification {
+            ingressFirstNetworks = former
         }
     }
 }
@@ -12,7 +17,7 @@ extension Service {
 extension ServiceSpec {
     /// Empty without an ingress port.
     fileprivate var networksBesideIngress: [String] {
-        endpointSpec?.ports?.contains { !$0.isHostMode } == true ? attachments.compactMap(\.target) : []
+        endpointSpec?.ports?.contains { !$0.isHostMode } == true ? attachments.compactMap(\.target).sorted() : []
     }
 }
 

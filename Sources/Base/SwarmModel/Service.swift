@@ -310,8 +310,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var secretGeneration: UInt64?
     /// True if a rotation, and no change of the spec, started the latest update.
     package var isRotationUpdate: Bool?
-    /// True if its tasks have their own networks before `ingress`, and their default route on one of them.
-    package var isIngressLast: Bool?
+    /// Its tasks have `ingress` as their last interface, unless this is nil or lists exactly their networks.
+    package var ingressFirstNetworks: [String]?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -346,7 +346,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             placementState = "PlacementState",
             scalingDecisions = "ScalingDecisions",
             volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
-            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate", isIngressLast = "IngressLast"
+            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
+            ingressFirstNetworks = "IngressFirstNetworks"
     }
 
     package var uniqueName: String? { spec.name }

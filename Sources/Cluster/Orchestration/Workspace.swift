@@ -97,7 +97,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.quarantine = service.quarantine?.inherited
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = LoginScope.login(service.registryAuth, for: service.spec)
-        task.isIngressLast = service.isIngressLast == true && task.canHaveIngressLast ? true : nil
+        task.isIngressLast = service.isIngressLast && task.canHaveIngressLast ? true : nil
         task.secretGeneration = service.secretGeneration
         task.imageRule = service.imageRule
         (task.volumeRule, task.isRestricted) = (service.volumeRule, service.isRestricted)

@@ -12,7 +12,10 @@ import Testing
     private func isIngressLast(after old: ServiceSpec?, at level: FeatureLevel = .newest) -> Bool {
         var service = Service(id: "s", spec: spec("a", "b"))
         service.chooseInterfaceOrder(after: old, at: level)
-        return service.isIngressLast == true
+        var rolledBack = service
+        rolledBack.spec = old ?? ServiceSpec()
+        #expect(!rolledBack.isIngressLast)
+        return service.isIngressLast
     }
 
     @Test func `an earlier release's service keeps its interfaces until its networks change`() {
