@@ -50,7 +50,8 @@ struct BuildRun {
         return try await images.withLease { [bases, present] lease in
             let (finished, announcer) = AsyncStream.makeStream(of: Layers.self, bufferingPolicy: .bufferingNewest(1))
             var builder = StageBuilder(environment, bases: bases, fixedTime: plan.fixedTime, finished: announcer)
-            let first = LayerExport(workspace, images, lease: lease, folder: job.folder + "/image", present: present)
+            let first = LayerExport(
+                workspace, images, lease: lease, folder: job.folder + "/image", present: present, names: options.names)
             async let early = first.following(finished)
             let result = try await builder.run(steps.stages)
             var export = try await early

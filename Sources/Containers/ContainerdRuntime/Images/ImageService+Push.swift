@@ -111,11 +111,24 @@ private struct ImagePush: Sendable {
                 }
             }
             guard manifest.mixesFormats || layers != manifest.layers else { return }
+            if !manifest.mixesFormats, try await isDeployed() {
+                return await report(ImageProgress(status: "Not compressed: a service may need this image's digest"))
+            }
             let target = try await service.storeManifest(of: manifest.config, layers, writer)
             // The tag may have moved meanwhile, and must not move back.
             guard try await service.record(named: image.name)?.target.digest == image.targetDigest else { return }
             try await service.putRecords([image.name], target, origin: image.origin)
         }
+    }
+
+    private func isDeployed() async throws(SwarmError) -> Bool {
+        let pinned = "\(repository.reference.repository)@\(image.targetDigest)"
+        // An earlier push has given the registry this digest already.
+        if try await service.record(named: pinned).map(ImageOrigin.init(of:)) == .registry { return true }
+        guard SharedImageStore.isBuilt(image) else { return false }
+        let names = try await service.list().filter { $0.targetDigest == image.targetDigest }.map(\.name)
+        let reasons = try await SharedImageStore(service).objections(toRemoving: Set(names))
+        return reasons[pinned] != nil || reasons[image.name] != nil
     }
 
     /// This machine's manifest, looked for in the index where there is one.

@@ -132,7 +132,7 @@ struct BuildahStore: Sendable {
 
     /// Returns an image's layers, and writes out only those that are not among `known`, which is by diff ID.
     func layers(
-        of id: String, diffIDs: [String], known: [String: BlobDescriptor], through layout: String
+        of id: String, diffIDs: [String], known: [String: BlobDescriptor], through layout: String, compresses: Bool
     ) async throws -> [BuildImageStore.Layer] {
         let blobs = layout + "/blobs/sha256/"
         var written: [BlobDescriptor] = []
@@ -143,7 +143,8 @@ struct BuildahStore: Sendable {
             try Files.write(#"{"default":[{"type":"insecureAcceptAnything"}]}"#.utf8, to: layout + "/policy.json")
             // buildah always writes gzip here. Level 0 only copies.
             let flags = [
-                "--compression-format", "gzip", "--compression-level", "0", "--digestfile", layout + "/digest",
+                "--compression-format", "gzip", "--compression-level", compresses ? "4" : "0", "--digestfile",
+                layout + "/digest",
             ]
             try await command(
                 ["push", "--quiet", "--signature-policy", layout + "/policy.json"] + flags + [id, "oci:" + layout]

@@ -47,11 +47,27 @@ ctl service rm app own >/dev/null
 
 echo "== a push compresses built and imported layers"
 printf 'FROM busybox:latest\nRUN yes | head -c 8000000 >/text\n' >"$work/context/Dockerfile"
-ctl build -q -t $lan:5090/built:1 "$work/context" >/dev/null
+ctl build -q -t plain "$work/context" >/dev/null
+ctl image tag plain $lan:5090/built:1
 digest=$(ctl image push $lan:5090/built:1 | grep -o 'sha256:[0-9a-f]\{64\}')
 size=$(cluster client curl -s "http://$lan:5090/v2/built/manifests/$digest" | jq '[.layers[].size] | add')
 [ "$size" -lt "$(stat -c %s "$CLUSTER_DIR/busybox.tar")" ] || fail "the pushed layers have $size bytes"
-is "the pushed image's digests" "[$lan:5090/built@$digest]" "$(ctl image inspect -f '{{.RepoDigests}}' $lan:5090/built:1)"
 ctl image push $lan:5090/built:1 | finds "$digest" || fail "a second push gives another digest"
-ctl image rm $lan:5090/built:1 localhost:5000/own >/dev/null
+ctl image rm plain $lan:5090/built:1 localhost:5000/own >/dev/null
 is "the file after a pull" "8000000 /text" "$(ctl run --rm $lan:5090/built:1 wc -c /text 2>/dev/null)"
+
+echo "== the registry has the digest that a build, a service or the image shows"
+digests() { ctl image inspect -f '{{join .RepoDigests " "}}' "$1"; }
+# Only busybox has a plain layer.
+for row in "small $lan:5090/built:1" "deployed busybox:latest" "unused busybox:latest"; do
+  name=${row% *} image=$lan:5090/${row% *}
+  printf 'FROM %s\nRUN yes %s | head -c 100000 >/more\n' "${row#* }" "$name" >"$work/context/Dockerfile"
+  ctl build -q -t "$image" "$work/context" >/dev/null
+  built=$(digests "$image")
+  [ "$name" != deployed ] || create deployed --replicas 0 "$built"
+  pushed=$image@$(ctl image push "$image:latest" | grep -o 'sha256:[0-9a-f]\{64\}')
+  is "the digests of $name" "$pushed" "$(digests "$image")"
+  [ "$name" = unused ] || is "the pushed digest of $name" "$built" "$pushed"
+  ctl image rm "$image" >/dev/null
+done
+ctl service rm deployed >/dev/null
