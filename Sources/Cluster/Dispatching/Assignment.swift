@@ -142,7 +142,7 @@ extension TaskEndpoint {
         guard task.nodeID != nil, task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
         let serves = task.isServing(on: node)
         self.init(
-            task, containerID: task.status.containerStatus?.containerID ?? "", node: node?.description.hostname ?? "")
+            task, containerID: task.status.startedContainer?.containerID ?? "", node: node?.description.hostname ?? "")
         isServing = serves
         if !task.isAttachment, node?.status.state != "down" {
             nameClaim = NameClaim(task.status, desired: task.desiredState, isQuarantined: task.quarantine != nil)

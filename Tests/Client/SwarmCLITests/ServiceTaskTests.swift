@@ -9,7 +9,7 @@ import Testing
         _ id: String, slot: Int?, on node: String, _ state: TaskState = .running, desired: TaskState = .running
     ) -> SwarmTask {
         var task = SwarmTask(id: id, slot: slot, nodeID: node, desiredState: desired)
-        (task.status.state, task.status.containerStatus) = (state, ContainerStatus(containerID: "c" + id))
+        (task.status.state, task.status.containerStatus) = (state, ContainerStatus(containerID: "c" + id, pid: 7))
         return task
     }
 
