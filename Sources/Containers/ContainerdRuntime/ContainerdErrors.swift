@@ -1,4 +1,4 @@
-import GRPCCore
+package import GRPCCore
 import SwarmCore
 
 /// Classifies containerd's errors. This is the only place that reads their text: containerd 1.6 reports every error of
@@ -23,6 +23,10 @@ extension RPCError {
         case _ where message.contains("process already finished") || message.contains("not found"): .notFound
         default: .unknown
         }
+    }
+
+    var isNoArchive: Bool {
+        has("mount callback failed") && ["invalid tar header", "unexpected EOF"].contains(where: has)
     }
 
     var isDiskFull: Bool { message.contains("no space left on device") }
@@ -53,6 +57,14 @@ extension RPCError {
 
     /// runc's message without containerd's prefixes, or nil if the error is not runc's.
     var runcMessage: String? { message.firstRange(of: "OCI runtime").map { String(message[$0.lowerBound...]) } }
+}
+
+extension RPCError: PlainError {
+    package var plainText: String { message }
+}
+
+extension RuntimeError: PlainError {
+    package var plainText: String { code == .clientIsStopped ? "the connection was closed" : message }
 }
 
 extension SwarmError {

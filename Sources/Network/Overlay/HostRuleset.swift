@@ -120,6 +120,8 @@ package struct HostRuleset: Sendable, Equatable {
         let own: [IPv4Subnet] = uplinks.map { IPv4Subnet($0, prefixLength: 32) }
         let loopback: IPv4Subnet = IPv4Subnet(IPv4Address(127 << 24), prefixLength: 8)
         return [
+            // The host calls its own servers at a bridge's gateway.
+            "oifname \"lo\" accept",
             "oifname \(uplink) ct status dnat ip saddr \(RuleText.intervals([loopback] + own + subnets)) masquerade",
             "oifname != \(uplink) ip saddr \(RuleText.intervals(own + routedSubnets)) masquerade",
         ]

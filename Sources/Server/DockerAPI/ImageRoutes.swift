@@ -247,7 +247,10 @@ extension EngineRoutes {
         let tag = request.value("tag") ?? ""
         // Images for other machines would be of no use here, so none is kept.
         if let platform = request.value("platform"), !runsHere(platform) {
-            throw SwarmError(.notFound, "no matching manifest for \(platform) in the manifest list entries")
+            throw SwarmError(
+                .notFound,
+                "no matching manifest for \(platform): this node pulls only the platform that suits it best. Leave the "
+                    + "platform out, or name the image by that platform's digest")
         }
         return pull(image, tag, request.head.headers.first(name: "x-registry-auth"))
     }

@@ -67,7 +67,7 @@ struct StackBuildTests {
     @Test(arguments: [
         ("{secrets: [a]}", "undefined secret"), ("{secrets: [outer]}", "Give it `file` or `environment`"),
         ("{secrets: [unset]}", "UNSET of secret"), ("{secrets: [lost]}", "no such file"),
-        ("{ssh: [a]}", "is not supported"), ("{network: other}", "use default, host or none"),
+        ("{ssh: [a]}", "is not supported"), ("{network: 'container:a'}", "name a network, host or none"),
         ("{dockerfile: a, x-swarmd-builder: b}", "give only one of"),
     ])
     func `a build that would give a wrong result is refused`(build: String, reason: String) throws {

@@ -8,6 +8,8 @@ import Testing
 @Suite struct StoredLoginTests {
     private var node = NodeHarness()
 
+    init() { node.start() }
+
     private func login(server: String) -> String {
         Base64.string(Array(#"{"username":"u","password":"p","ServerAddress":"\#(server)"}"#.utf8))
     }
@@ -18,6 +20,7 @@ import Testing
         spec.taskTemplate.containerSpec?.image = image
         (options.registryAuth, options.rollback) = (login, rollsBack)
         try node.demand(.updateService(id: service.id, version: service.version.index, spec, options))
+        node.advance(.seconds(20))
     }
 
     @Test(arguments: ["", "a.example", "https://A.example:443/v2/"])

@@ -36,7 +36,13 @@ enum BuildVerb {
     static let builder = Command(
         "builder", "Manage the node's build cache",
         children: [
-            Command("prune", "Empty the build cache", flags: [Flag("force", short: "f", .bool, "Ignored")]) {
+            Command(
+                "prune", "Empty the build cache",
+                flags: [
+                    Flag("all", short: "a", .bool, "All idle caches, which is the default"),
+                    Flag("force", short: "f", .bool, "Ignored"),
+                ]
+            ) {
                 invocation in
                 let answer = try JSONValue(parsing: await invocation.client.bytes(.post, "/build/prune"))
                 invocation.console.print("Total reclaimed space: \(Size.human(answer["SpaceReclaimed"]?.integer ?? 0))")

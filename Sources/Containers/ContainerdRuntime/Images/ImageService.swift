@@ -424,6 +424,9 @@ package actor ImageService {
                 "no space left on device: the disk of containerd's data directory is full: free some space, "
                     + "for example with image prune", cause: text, reason: .diskFull, underlying: error)
         }
+        if error.rpc?.isNoArchive == true {
+            return SwarmError(error.code, "a layer of the image is not a tar archive, or is cut off", underlying: error)
+        }
         if error.rpc?.isDiskReadOnly == true {
             return SwarmError(
                 .unavailable, "read-only file system: containerd's data directory cannot be written", cause: text,

@@ -58,6 +58,7 @@ for port in 8302 8303 8304; do
   eventually 10 "port $port from a container" gets 172.29.0.1:$port cluster enter 1 "$near"
 done
 for port in 8301 8305 8306; do eventually 10 "UDP port $port" cluster enter 1 "$near" "${udp[@]}" call 172.29.0.1 $port; done
+eventually 10 "UDP from the node to its own server" cluster run 1 "${udp[@]}" call 172.29.0.1 8306
 
 echo "== a build joins a network, under the policies of its stack"
 # fetch HOST NETWORK STACK

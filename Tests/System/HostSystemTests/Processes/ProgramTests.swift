@@ -37,11 +37,11 @@ import Testing
         #expect(try Self.run(program).text == "error\n")
     }
 
-    @Test func `a failure to start has its errno`() {
+    @Test func `a failure to start has its reason`() {
         let missing = Program("/nonexistent", [], environment: [])
         #expect(#expect(throws: Program.StartFailure.self) { try missing.start() }?.code == ENOENT)
         let error = #expect(throws: SwarmError.self) { try missing.startDetached(logFile: "/dev/null") }
-        #expect(error?.message == "cannot start /nonexistent: errno 2")
+        #expect(error?.message == "cannot start /nonexistent: no such file or directory")
         var program = Self.shell("cat")
         program.input = .bytes([UInt8](repeating: 0, count: 4 << 20))
         #expect(#expect(throws: Program.StartFailure.self) { try program.start() }?.code == E2BIG)
