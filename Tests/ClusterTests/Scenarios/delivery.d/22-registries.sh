@@ -23,6 +23,8 @@ refused 'not protected by TLS' log_in 5445
 refused '1.2 is the oldest' log_in 5446
 ctl image tag busybox:latest localhost:5000/own
 create own --replicas 0 localhost:5000/own
+# doctor uses the node's own copy of the state, which a read brings up to date.
+ctl service inspect own >/dev/null
 ctl doctor >"$work/out" || true
 for note in "$lan:5080 needs no TLS" "localhost:5000 is on loopback"; do
   finds "^note .*$note" "$work/out" || fail "doctor does not say '$note'"
