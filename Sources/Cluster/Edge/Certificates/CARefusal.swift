@@ -11,7 +11,7 @@ package struct CARefusal: Sendable, Equatable {
     package var wait: Duration?
 
     /// An order sits out a wait up to this long, and fails at a longer one.
-    package static let patience: Duration = .seconds(5)
+    package static let waitMax: Duration = .seconds(5)
 
     package init(status: Int, url: String, reason: String, wait: Duration?) {
         (self.status, self.url, self.reason, self.wait) = (status, url, reason, wait)

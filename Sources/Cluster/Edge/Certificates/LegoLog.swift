@@ -96,7 +96,7 @@ package struct LegoLog: Sendable {
         let ownSeconds: Int = 1 << (Self.retries - left)
         let refusal: CARefusal = CARefusal(
             status: status, url: String(words[1]), reason: reason, wait: wait == .seconds(ownSeconds) ? nil : wait)
-        if refusal.isTemporary, max(wait, .seconds(ownSeconds)) > CARefusal.patience { awaited = awaited ?? refusal }
+        if refusal.isTemporary, max(wait, .seconds(ownSeconds)) > CARefusal.waitMax { awaited = awaited ?? refusal }
     }
 
     /// Reads `… STATUS :: METHOD :: URL :: TYPE :: DETAIL`, in which the method and the URL may be absent.

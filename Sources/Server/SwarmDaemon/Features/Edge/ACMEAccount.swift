@@ -29,7 +29,7 @@ struct ACMEAccount: Sendable {
                 return account
             } catch {
                 guard case .refused(let refusal) = error, refusal.isTemporary, waits < maximumWaits,
-                    let wait = refusal.wait, wait <= CARefusal.patience
+                    let wait = refusal.wait, wait <= CARefusal.waitMax
                 else { throw error }
                 waits += 1
                 try? await Task.sleep(for: wait)
