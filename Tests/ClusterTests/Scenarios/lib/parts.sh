@@ -4,6 +4,8 @@
 source "$(dirname "$0")/common.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/lib/sequence.sh
 source "$(dirname "$0")/lib/sequence.sh"
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/examples.sh
+source "$(dirname "$0")/lib/examples.sh"
 unset SWARMCTL_TOKEN
 
 # refused PATTERN CMD...: CMD fails, and its output matches the extended regular expression.
