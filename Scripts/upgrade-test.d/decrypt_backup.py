@@ -7,7 +7,7 @@ import sys
 
 
 def main() -> None:
-    # Documentation/operations.md has the offsets.
+    # Documentation/reference/files.md has the offsets.
     data, passphrase = (pathlib.Path(path).read_bytes() for path in sys.argv[1:])
     key = hashlib.scrypt(
         passphrase.rstrip(b"\n"), salt=data[23:39], n=1 << data[20], r=data[21], p=data[22], maxmem=1 << 27, dklen=32

@@ -1,0 +1,8 @@
+# Adds and removes a fourth node, loses the quorum and then all managers, and restores a backup.
+# shellcheck shell=bash
+cluster add 4
+create db --replicas 0 busybox:latest
+stand_in SWMTKN-1-… "$(ctl swarm join-token --quiet worker)"
+run_examples operations.md
+cluster down
+start_managers
