@@ -23,18 +23,24 @@ for image in web api:1 api:2; do
   import_image $registry/shop/$image app 'CMD ["/serve"]'
 done
 
-blocks traffic.md "The HTTPS edge" sh
-blocks traffic.md "The HTTPS edge" yaml
+# The guide's stack gets that application, and the reference's recipes.
+work=guide blocks traffic.md "The HTTPS edge" yaml
+work=guide blocks traffic.md "The HTTPS edge" console
+sed -i -e 's,image: .*,image: shop/web,' -e '/^ *\(command\|init\):/d' guide/yaml/1
+grep -hE '^\$ swarmctl (edge enable|policy set --default)' guide/console/* | cut -c 3- >guide/enable
+blocks reference/traffic.md Recipes yaml
+work=recipes blocks reference/traffic.md Recipes sh
+work=takeover blocks reference/traffic.md "Replacing \`Compose/edge\`" sh
 cat >yaml/collector <<'YAML'
 # Compose/edge/stack.yml
 services: {traefik: {extra_hosts: ["collector.example.com:198.18.0.200"]}}
 YAML
-/usr/bin/python3 -B "$helpers/merge.py" yaml/*
+/usr/bin/python3 -B "$helpers/merge.py" guide/yaml/1 yaml/*
 sed -i "s,image: ,&$registry/," shop.yml
 SHOP_USERS=$(htpasswd -nbB ada secret)
 export SHOP_USERS
 
-manual_step() { DOCKER_HOST=$(cluster sock 1) cluster client timeout 400 bash -e "sh/$1" >output 2>&1 || fail "$(cat output)"; }
+manual_step() { DOCKER_HOST=$(cluster sock 1) cluster client timeout 400 bash -e "$1" >output 2>&1 || fail "$(cat output)"; }
 deploy() { ctl stack deploy --resolve-image never --wait --timeout 120s -c "$1" "$2" >output 2>&1 || fail "$2: $(cat output)"; }
 shop=$(ctl token create -q --role deployer --stack shop shop-ci)
 blog=$(ctl token create -q --role deployer --stack blog blog-ci)
@@ -80,17 +86,17 @@ pid=$(cluster ctl "$node" container inspect --format '{{.State.Pid}}' "$(cluster
 is "the role of Traefik's socket" viewer \
   "$(curl -q -s -m 10 --unix-socket "/proc/$pid/root/var/run/docker.sock" http://engine/swarmd/whoami | jq -r .Role)"
 refused "add .--replace edge_traefik" enable_edge
-manual_step 3
+manual_step takeover/sh/1
 finds -x shop.example.com output || fail "the takeover imported nothing: $(cat output)"
 tasks=$(ctl service ps -q --filter desired-state=running edge)
-manual_step 1
+manual_step guide/enable
 is "the tasks after the command is repeated" "$tasks" "$(ctl service ps -q --filter desired-state=running edge)"
 for node in 1 2 3; do is "the certificate on node $node" "$first" "$(certificate shop.example.com $node)"; done
 
 echo "the edge's tasks are replaced (at $SECONDS s)"
 ctl service update --detach --update-parallelism 0 --update-monitor 1s edge >/dev/null
 start_load shop.example.com
-manual_step 2
+manual_step recipes/sh/1
 three_edges() { [ "$(ctl service ps --format '{{.CurrentState}}' edge | grep -c ^Running)" = 3 ]; }
 eventually 60 "the old tasks stop" three_edges
 is "the results while the edge is replaced" "200 web 198.18.0.200" "$(stop_load)"
