@@ -33,9 +33,7 @@ package struct EdgeSettings: ResourcePayload, Equatable {
     }
 
     /// The directory's `HOST` or `HOST:PORT`.
-    package var server: Substring { Self.server(of: directory) }
-
-    package static func server(of url: String) -> Substring { url.trimmingPrefix("https://").prefix { $0 != "/" } }
+    package var server: Substring { URLParts(directory).authority }
 
     package mutating func apply(_ request: EdgeSettingsRequest) throws(SwarmError) {
         var new: EdgeSettings = self

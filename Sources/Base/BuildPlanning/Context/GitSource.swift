@@ -15,8 +15,7 @@ package struct GitSource: Sendable, Equatable, Encodable {
         let name = fragment.prefix { $0 != ":" }
         url = address.hasPrefix("github.com/") ? "https://\(address)" : String(address)
         (reference, folder) = (name.isEmpty ? "HEAD" : String(name), String(fragment[name.endIndex...].dropFirst()))
-        guard ["https://", "http://", "git://"].contains(where: url.hasPrefix),
-            context.utf8.allSatisfy({ $0 >= 0x20 })
+        guard ["https", "http", "git"].contains(URLParts(url).scheme), context.utf8.allSatisfy({ $0 >= 0x20 })
         else {
             throw SwarmError(
                 .invalidArgument,

@@ -69,7 +69,7 @@ package struct CopyStep: Sendable, Encodable {
     }
 
     private static func item(_ source: String, keepsParents: Bool) throws(SwarmError) -> Item {
-        let isWeb = source.hasPrefix("http://") || source.hasPrefix("https://")
+        let isWeb = URLParts(source).isWeb
         let address = source.prefix { $0 != "#" && $0 != "?" }
         if isWeb && address.hasSuffix(".git") || source.hasPrefix("git://") || source.hasPrefix("ssh://")
             || source.hasPrefix("git@") && source.contains(":")

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// A socket that receives log messages.
 package enum CollectorAddress: Sendable, Equatable, CustomStringConvertible {
     case udp(host: String, port: Int)
@@ -8,34 +10,26 @@ package enum CollectorAddress: Sendable, Equatable, CustomStringConvertible {
 
     /// Parses `scheme://host[:port]` or `scheme:///path`. Nil for an unknown scheme or a malformed address.
     init?(url: String, defaultPort: Int?) {
-        guard let separator = url.firstRange(of: "://") else { return nil }
-        let (scheme, rest) = (url[..<separator.lowerBound].lowercased(), url[separator.upperBound...])
+        let parts: URLParts = URLParts(url)
+        let (scheme, path) = (parts.scheme?.lowercased(), parts.target)
         if scheme == "unix" || scheme == "unixgram" {
             // 107 bytes is the most that a socket address holds.
-            guard rest.hasPrefix("/"), rest.utf8.count <= 107, !rest.utf8.contains(0) else { return nil }
-            self = scheme == "unix" ? .unixStream(path: String(rest)) : .unixDatagram(path: String(rest))
+            guard parts.authority.isEmpty, (1...107).contains(path.utf8.count), !path.utf8.contains(0) else {
+                return nil
+            }
+            self = scheme == "unix" ? .unixStream(path: String(path)) : .unixDatagram(path: String(path))
             return
         }
-        guard let (host, port) = Self.split(rest.prefix { $0 != "/" }, defaultPort: defaultPort) else { return nil }
+        guard let (name, digits) = URLParts.split(parts.authority), name.utf8.allSatisfy({ $0 > 32 }),
+            let port = digits?.isEmpty == false ? Int(digits ?? "") : defaultPort, (1...65_535).contains(port)
+        else { return nil }
+        let host: String = name.isEmpty ? "127.0.0.1" : String(name)
         switch scheme {
         case "udp": self = .udp(host: host, port: port)
         case "tcp": self = .tcp(host: host, port: port)
         case "tls", "tcp+tls": self = .tls(host: host, port: port)
         default: return nil
         }
-    }
-
-    private static func split(_ authority: Substring, defaultPort: Int?) -> (host: String, port: Int)? {
-        var host = authority.prefix { $0 != ":" }
-        var rest = authority.dropFirst(host.count)
-        if authority.hasPrefix("[") {
-            guard let end = authority.firstIndex(of: "]") else { return nil }
-            (host, rest) = (authority[..<end].dropFirst(), authority[end...].dropFirst())
-        }
-        guard rest.isEmpty || rest.hasPrefix(":"), host.utf8.allSatisfy({ $0 > 32 }),
-            let port = rest.count > 1 ? Int(rest.dropFirst()) : defaultPort, (1...65_535).contains(port)
-        else { return nil }
-        return (host.isEmpty ? "127.0.0.1" : String(host), port)
     }
 
     package var description: String {

@@ -89,12 +89,14 @@ package struct ImageScanner: Sendable, Equatable, Codable {
 
     /// Errors repeat neither the URL nor the token.
     func validate() throws(SwarmError) {
-        let rest = ["https://", "http://"].first { url.hasPrefix($0) }.map { url.dropFirst($0.count) }
-        let authority = rest?.prefix { $0 != "/" && $0 != "?" } ?? ""
+        let parts: URLParts = URLParts(url, allowsQuery: true)
+        let authority: Substring = parts.isWeb ? parts.authority : ""
         guard !authority.contains("@") else {
             throw ImagePolicy.invalid("the scanner's URL must not contain a login. Use the scanner's token instead")
         }
-        guard ImageReference("\(authority)/a/b") != nil, url.utf8.count <= Self.maximumURLBytes,
+        guard let (host, port) = URLParts.split(authority), !authority.hasPrefix("["), UInt16(port ?? "0") != nil,
+            host.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(URLParts.isHostName),
+            url.utf8.count <= Self.maximumURLBytes,
             Self.isPrintable(url), !url.contains(where: "#<>\"\\^`{|}".contains)
         else {
             throw ImagePolicy.invalid(

@@ -38,8 +38,7 @@ package enum LoginScope {
     }
 
     private static func host(_ server: String) -> String {
-        let bare: Substring = server.firstRange(of: "://").map { server[$0.upperBound...] } ?? server[...]
-        var host: String = bare.prefix { $0 != "/" }.lowercased()
+        var host: String = URLParts(server).authority.lowercased()
         for port in [":443", ":80"] where host.hasSuffix(port) { host.removeLast(port.count) }
         return hubNames.contains(host) ? ImageReference.defaultDomain : host
     }

@@ -92,8 +92,8 @@ struct RouteCheck {
     }
 
     private func isOwnService(url: String) -> Bool {
-        guard let stack, let scheme = ["http://", "https://"].first(where: url.hasPrefix) else { return false }
-        let address: [Substring] = url.dropFirst(scheme.count).prefix { $0 != "/" }.split(separator: ":")
+        guard let stack, URLParts(url).isWeb else { return false }
+        let address: [Substring] = URLParts(url).authority.split(separator: ":")
         guard let host = address.first, address.allSatisfy({ $0.utf8.allSatisfy(isNameByte) }) else { return false }
         return host.hasPrefix(stack + "_") && !known.containsOwner(of: String(host), longerThan: stack.utf8.count)
     }

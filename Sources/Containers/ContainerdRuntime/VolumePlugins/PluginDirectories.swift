@@ -99,10 +99,10 @@ package struct PluginDirectories: Sendable {
             ? try? JSONDecoder().decode(Specification.self, from: Data(text.utf8))
             : Specification(address: String(text.split(whereSeparator: \.isWhitespace).first ?? ""))
         guard let specification else { return nil }
-        let parts = specification.address.split(separator: "://", maxSplits: 1)
-        guard parts.count == 2, let host = parts[1].split(separator: "/").first else { return nil }
-        switch parts[0] {
-        case "unix" where parts[1].hasPrefix("/"): return PluginAddress(endpoint: .socket(String(parts[1])))
+        let parts: URLParts = URLParts(specification.address)
+        guard let host = (parts.authority + parts.target).split(separator: "/").first else { return nil }
+        switch parts.scheme {
+        case "unix" where parts.authority.isEmpty: return PluginAddress(endpoint: .socket(String(parts.target)))
         case "tcp", "http": return PluginAddress(endpoint: .url("http://\(host)"))
         case "https": return PluginAddress(endpoint: .url("https://\(host)"), tls: specification.tls)
         default: return nil

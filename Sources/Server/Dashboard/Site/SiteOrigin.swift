@@ -13,26 +13,18 @@ package struct SiteOrigin: Sendable, Equatable, CustomStringConvertible {
 
     /// Parses `http://HOST[:PORT]` or `https://HOST[:PORT]`, with at most a slash after it.
     package init?(_ url: String) {
-        let usesTLS = url.hasPrefix("https://")
-        guard usesTLS || url.hasPrefix("http://") else { return nil }
-        self.init(usesTLS: usesTLS, authority: url.dropFirst(usesTLS ? 8 : 7).dropLast(url.hasSuffix("/") ? 1 : 0))
+        let parts: URLParts = URLParts(url)
+        guard parts.isWeb, parts.target.count <= 1 else { return nil }
+        self.init(usesTLS: parts.scheme == "https", authority: parts.authority)
     }
 
     /// Parses the value of a `Host` header.
     init?(usesTLS: Bool, authority: Substring) {
-        let host: Substring
-        if authority.hasPrefix("["), let end = authority.firstIndex(of: "]") {
-            host = authority[...end]
-            guard IPv6Address(String(host.dropFirst().dropLast())) != nil else { return nil }
-        } else {
-            host = authority.prefix { $0 != ":" }
-            guard !host.isEmpty, host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) })
-            else { return nil }
-        }
-        let rest = authority[host.endIndex...]
-        let given: UInt16? = rest.hasPrefix(":") ? UInt16(rest.dropFirst()) : nil
-        guard let port = rest.isEmpty ? Self.standardPort(usesTLS) : given.map(Int.init), port > 0 else { return nil }
-        self.init(usesTLS: usesTLS, host: host.filter { $0 != "[" && $0 != "]" }, port: port)
+        guard let (host, digits) = URLParts.split(authority),
+            authority.hasPrefix("[") ? IPv6Address(String(host)) != nil : URLParts.isHostName(host),
+            let port = UInt16(digits ?? "\(Self.standardPort(usesTLS))"), port > 0
+        else { return nil }
+        self.init(usesTLS: usesTLS, host: String(host), port: Int(port))
     }
 
     package var isAddress: Bool { IPv4Address(host) != nil || IPv6Address(host) != nil }

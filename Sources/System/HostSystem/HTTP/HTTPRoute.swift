@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import SwarmCore
 import Synchronization
 
 /// How a request reaches its server.
@@ -41,8 +42,7 @@ package enum HTTPRoute: Hashable, Sendable {
     ) async throws -> HTTPClientResponse {
         guard case .forwarded(let proxy) = self else { return try await client.execute(request, deadline: deadline) }
         var request = request
-        let target = request.url.dropFirst("http://".count).drop { $0 != "/" && $0 != "?" }
-        request.url = "http://\(proxy)\(target)"
+        request.url = "http://\(proxy)\(URLParts(request.url, allowsQuery: true).target)"
         request.headers.replaceOrAdd(name: "host", value: address.description)
         if let credentials = proxy.basicCredentials {
             request.headers.replaceOrAdd(name: "proxy-authorization", value: "Basic \(credentials)")

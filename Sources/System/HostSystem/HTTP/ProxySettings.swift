@@ -71,11 +71,10 @@ package struct ProxyServer: Sendable, Hashable, CustomStringConvertible {
         func unusable(_ reason: String) -> SwarmError {
             SwarmError(.failedPrecondition, "cannot use the proxy \(variable)=\(ProxySettings.masked(url)): \(reason)")
         }
-        var rest = url.drop(while: \.isWhitespace)
-        var scheme = "http"
-        if let separator = rest.firstRange(of: "://") {
-            (scheme, rest) = (rest[..<separator.lowerBound].lowercased(), rest[separator.upperBound...])
-        }
+        let parts: URLParts = URLParts(String(url.drop(while: \.isWhitespace)))
+        let scheme: String = parts.scheme?.lowercased() ?? "http"
+        // A password may contain a slash.
+        var rest: Substring = parts.authority + parts.target
         guard ["http", "socks5", "socks5h"].contains(scheme) else {
             throw unusable("only http:// and socks5:// proxies are supported. Most proxies take http:// for HTTPS too")
         }

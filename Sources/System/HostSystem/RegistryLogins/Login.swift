@@ -32,8 +32,7 @@ package struct Login: Sendable, Equatable {
 
     /// `host[:port]` of a server name, which may be a URL. All names of Docker Hub give `docker.io`.
     package static func host(of server: String) -> String {
-        let bare = server.firstRange(of: "://").map { server[$0.upperBound...] } ?? server[...]
-        let host = bare.prefix { $0 != "/" }.lowercased()
+        let host = URLParts(server).authority.lowercased()
         return ["index.docker.io", "registry-1.docker.io"].contains(host) ? "docker.io" : host
     }
 }

@@ -83,7 +83,7 @@ struct RegistryLoginTable: Sendable {
         text += String(repeating: "=", count: -text.utf8.count & 3)
         let all = Data(base64Encoded: text).flatMap { try? JSONDecoder().decode([String: Login].self, from: $0) }
         for (server, login) in all ?? [:] {
-            let host = server.split(separator: "/").first { !$0.hasSuffix(":") } ?? ""
+            let host = URLParts(server).authority
             logins[host == "index.docker.io" ? ImageReference.defaultDomain : String(host)] = login
         }
     }

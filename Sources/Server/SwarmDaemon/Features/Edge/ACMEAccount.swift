@@ -39,8 +39,8 @@ struct ACMEAccount: Sendable {
 
     /// Asks once more for what lego has not logged: 4.9 drops `Retry-After`, and later ones the reason for status 503.
     func complete(_ refusal: CARefusal, host: String) async -> CARefusal {
-        let servers: [Substring] = [transport.settings.server, EdgeSettings.server(of: endpoint("newOrder"))]
-        guard !refusal.hasReasonAndTime, servers.contains(EdgeSettings.server(of: refusal.url)) else { return refusal }
+        let servers: [Substring] = [transport.settings.server, URLParts(endpoint("newOrder")).authority]
+        guard !refusal.hasReasonAndTime, servers.contains(URLParts(refusal.url).authority) else { return refusal }
         do throws(Failure) {
             if [transport.settings.directory, endpoint("newNonce")].contains(refusal.url) {
                 _ = try await transport.send(.GET, refusal.url)

@@ -47,7 +47,7 @@ struct ACMETransport: Sendable {
     }
 
     private func exchange(_ method: HTTPMethod, _ url: String, _ body: JSONValue?) async throws(SwarmError) -> Reply {
-        let server: Substring = EdgeSettings.server(of: url)
+        let server: Substring = URLParts(url).authority
         guard url.hasPrefix("https://"), !server.hasPrefix("."), let address = RegistryAddress(String(server)) else {
             throw SwarmError(.unavailable, "the CA's URLs need https:// and a host name or an IPv4 address")
         }

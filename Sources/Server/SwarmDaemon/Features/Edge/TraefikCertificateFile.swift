@@ -21,7 +21,7 @@ struct TraefikCertificateFile {
                 do throws(SwarmError) {
                     let pair: KeyPair = try KeyPair(chain: field("certificate"), key: field("key"))
                     guard pair.notAfter > now else { throw SwarmError(.invalidArgument, "it has expired") }
-                    certificates.append((pair, account.map { "https://\(EdgeSettings.server(of: $0))/" } ?? ""))
+                    certificates.append((pair, account.map { "https://\(URLParts($0).authority)/" } ?? ""))
                 } catch { warnings.append("skipped \(entry["domain"]?["main"]?.text ?? "an entry"): \(error)") }
             }
         }
