@@ -69,7 +69,8 @@ extension ContainerdRuntimeService {
             var place = unsafe clinux_open_beneath(root, mount.destination, ContainerTree.pathOnly, 0)
             if place < 0, errno == ENOENT, Self.isDirectory(source) {
                 // Made here when the container was not started yet: what is copied to the volume must reach it.
-                place = (try? tree.openFolder(mount.destination)) ?? -1
+                _ = try? TreeWriter(root: root).makeDirectories(ContainerTree.parts(of: mount.destination))
+                place = unsafe clinux_open_beneath(root, mount.destination, ContainerTree.pathOnly, 0)
             }
             guard place >= 0 else { continue }
             defer { close(place) }
@@ -154,7 +155,7 @@ extension ContainerdRuntimeService {
 
 extension ContainerRecord {
     /// Nil if it runs as root without having asked to.
-    fileprivate var namedUser: ContainerTree.Owner? {
+    fileprivate var namedUser: TreeWriter.Owner? {
         guard let user = process?.user else { return nil }
         return user.uid != 0 || user.gid != 0 || spec.user?.isEmpty == false ? (user.uid, user.gid) : nil
     }

@@ -50,13 +50,7 @@ enum Files {
     }
 
     static func write(_ bytes: [UInt8], to file: Int32, _ path: String) throws(SwarmError) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(file, $0.baseAddress, $0.count) }
-            if count < 0 && errno == EINTR { continue }
-            guard count > 0 else { throw failure("write", path) }
-            rest = rest.dropFirst(count)
-        }
+        guard InPlaceFile.writeAll(bytes, to: file) else { throw failure("write", path) }
     }
 
     static func write(_ bytes: some Sequence<UInt8>, to path: String, mode: mode_t = 0o600) throws(SwarmError) {

@@ -11,7 +11,7 @@ import Testing
     init() throws { try Shell.run("mkdir -p \(folder)/root/to \(folder)/outside") }
     deinit { try? FileManager.default.removeItem(atPath: folder) }
 
-    private func write(_ entries: [TarEntry], owner: ContainerTree.Owner? = nil) async throws {
+    private func write(_ entries: [TarEntry], owner: TreeWriter.Owner? = nil) async throws {
         let (archive, input) = AsyncThrowingStream<[UInt8], any Error>.makeStream()
         input.yield(entries.flatMap(TarEncoder.header) + TarEncoder.end)
         input.finish()

@@ -43,6 +43,16 @@ final class BuildContextTests {
         #expect(Files.names(in: folder + "/outside").isEmpty)
     }
 
+    @Test func `a hard link reaches only files of the context, and no folder is replaced`() throws {
+        try Files.write("secret".utf8, to: folder + "/outside/a")
+        try extract(link("up", to: "../outside"), file("d/f", "text"), link("g", to: "d/f", kind: .hardLink))
+        #expect(Files.contents(root + "/g") == Array("text".utf8))
+        #expect(isRefused("leads through a link") { try extract(link("b", to: "up/a", kind: .hardLink)) })
+        #expect(isRefused("not a file") { try extract(link("b", to: "up", kind: .hardLink)) })
+        #expect(isRefused("replaces a folder") { try extract(link("d", to: "../outside")) })
+        #expect(Files.names(in: root) == ["d", "g", "up"])
+    }
+
     @Test func `a link that leaves the context is kept but not read`() throws {
         try Files.write("FROM a".utf8, to: folder + "/outside/Dockerfile")
         let context = try extract(link("Dockerfile", to: "../outside/Dockerfile"))

@@ -2,19 +2,24 @@ import Glibc
 import SwarmCore
 
 /// Writes a small file without replacing its inode. Unlike Foundation's `write(to:)`, it can leave out the `fsync`.
-enum InPlaceFile {
+package enum InPlaceFile {
     static func write(_ text: String, to path: String, syncs: Bool) throws(SwarmError) {
         let descriptor: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
         guard descriptor >= 0 else { throw failure(path) }
         defer { close(descriptor) }
-        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+        guard writeAll(Array(text.utf8), to: descriptor), !syncs || fsync(descriptor) == 0 else { throw failure(path) }
+    }
+
+    /// After a failure, `errno` has the reason.
+    package static func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
+        var rest: ArraySlice<UInt8> = bytes[...]
         while !rest.isEmpty {
             let count: Int = unsafe rest.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
             if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw failure(path) }
+            guard count > 0 else { return false }
             rest = rest.dropFirst(count)
         }
-        if syncs, fsync(descriptor) != 0 { throw failure(path) }
+        return true
     }
 
     private static func failure(_ path: String) -> SwarmError {

@@ -38,7 +38,7 @@ extension stat {
 /// A directory whose entries are accessed through its descriptor, without following symbolic links.
 ///
 /// A running container can write to a volume, so a path through that volume could lead anywhere on the host.
-package final class OpenDirectory {
+package final class OpenDirectory: Sendable {
     /// The deepest nesting that is copied or removed.
     package static let depthMax = 256
     private static let flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC
@@ -46,7 +46,7 @@ package final class OpenDirectory {
     package let descriptor: Int32
     let name: FileName
 
-    private init(_ descriptor: Int32, _ name: FileName) { (self.descriptor, self.name) = (descriptor, name) }
+    init(_ descriptor: Int32, _ name: FileName) { (self.descriptor, self.name) = (descriptor, name) }
 
     package convenience init(path: String) throws(FileError) {
         let name = FileName(path)

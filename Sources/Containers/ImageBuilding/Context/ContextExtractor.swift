@@ -1,4 +1,5 @@
 import BuildPlanning
+import ContainerdRuntime
 import Glibc
 import SwarmCore
 import Synchronization
@@ -9,7 +10,7 @@ import Synchronization
 final class ContextExtractor: Sendable {
     private struct State {
         var decoder = TarDecoder(headersMax: 2 * BuildOptions.maximumContextEntries)
-        var open: (file: Int32, entry: TarEntry)?
+        var open: TreeWriter.PendingFile?
         var folders: [TarEntry] = []
         var receivedBytes: Int64 = 0
         var entries = 0
@@ -19,12 +20,13 @@ final class ContextExtractor: Sendable {
     private let root: String
     private let maximumBytes: Int64
     private let state = Mutex(State())
+    private var writer: TreeWriter { TreeWriter(root: root, owner: (geteuid(), getegid())) }
 
     init(root: String, maximumBytes: Int64 = BuildOptions.maximumContextBytes) {
         (self.root, self.maximumBytes) = (root, maximumBytes)
     }
 
-    deinit { if let file = state.withLock({ $0.open?.file }) { close(file) } }
+    deinit { try? state.withLock { $0.open }?.close(isComplete: false) }
 
     /// An entry whose name was not UTF-8, and so has changed.
     var renamed: String? { state.withLock { $0.renamed } }
@@ -36,7 +38,7 @@ final class ContextExtractor: Sendable {
             for event in try state.decoder.receive(bytes) {
                 switch event {
                 case .skipped(let name): _ = try TarEntry.confined(name)
-                case .data(let data): if let open = state.open { try Files.write(data, to: open.file, open.entry.name) }
+                case .data(let data): try state.open?.write(data)
                 case .entry(let entry): try add(entry.confined(keepingSymbolicLinks: true), &state)
                 }
             }
@@ -45,69 +47,46 @@ final class ContextExtractor: Sendable {
 
     func finish() throws(SwarmError) {
         try state.withLock { state throws(SwarmError) in
-            closeFile(&state)
+            try state.open.take()?.close(isComplete: true)
             // Docker's client ends without padding when it adds a Dockerfile from outside the context.
             let padding = [UInt8](repeating: 0, count: Int((512 - state.receivedBytes % 512) % 512))
             guard (try? state.decoder.receive(padding))?.isEmpty == true, state.decoder.isWhole else {
                 throw SwarmError(.invalidArgument, "the build context is not a tar archive, or it ends early")
             }
-            for folder in state.folders { setTime(folder) }
+            for folder in state.folders { writer.setTime(of: folder) }
         }
     }
 
     private func add(_ entry: TarEntry, _ state: inout State) throws(SwarmError) {
-        closeFile(&state)
+        try state.open.take()?.close(isComplete: true)
         state.entries += 1
         guard entry.sizeBytes <= maximumBytes, state.entries <= BuildOptions.maximumContextEntries else {
             throw BuildOptions.contextTooLarge
         }
         guard !entry.name.isEmpty else { return }
+        // The later steps of a build open files by their whole path.
+        guard root.utf8.count + 1 + entry.name.utf8.count < PATH_MAX else { throw refusal(entry.name, "is too long") }
         if entry.name.unicodeScalars.contains("\u{FFFD}") { state.renamed = entry.name }
-        try makeParents(of: entry.name)
-        let (path, mode) = (root + "/" + entry.name, mode_t(entry.mode & 0o7777))
         // A folder is never replaced, so what was checked stays true.
-        guard entry.kind == .folder || Files.kind(path) != S_IFDIR else {
+        guard try kind(of: entry.name) != S_IFDIR || entry.kind == .folder else {
             throw refusal(entry.name, "replaces a folder")
         }
-        unsafe unlink(path)
-        switch entry.kind {
-        case .file: state.open = (try Files.create(path, mode: mode), entry)
-        case .folder:
-            guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else { throw Files.failure("create", entry.name) }
-            unsafe chmod(path, mode)
-            state.folders.append(entry)
-        case .symbolicLink:
-            guard unsafe symlink(entry.target, path) == 0 else { throw Files.failure("create", entry.name) }
-            setTime(entry)
-        case .hardLink:
-            try makeParents(of: entry.target)
-            guard Files.kind(root + "/" + entry.target) == S_IFREG, unsafe link(root + "/" + entry.target, path) == 0
-            else { throw refusal(entry.name, "is a hard link to something that is not a file of the context") }
+        if entry.kind == .hardLink, try kind(of: entry.target) != S_IFREG || entry.target == entry.name {
+            throw refusal(entry.name, "is a hard link to something that is not a file of the context")
         }
+        state.open = try writer.add(entry)
+        if entry.kind == .folder { state.folders.append(entry) }
     }
 
-    private func makeParents(of name: String) throws(SwarmError) {
-        var path = root
-        for part in name.utf8.split(separator: UInt8(ascii: "/")).dropLast() {
-            path += "/" + String(decoding: part, as: UTF8.self)
-            guard let kind = Files.kind(path) else {
-                guard unsafe mkdir(path, 0o700) == 0 else { throw Files.failure("create the folder of", name) }
-                unsafe chmod(path, 0o755)
-                continue
-            }
+    /// Nil if nothing has that name yet.
+    private func kind(of name: String) throws(SwarmError) -> mode_t? {
+        var (path, kind): (String, mode_t?) = (root, S_IFDIR)
+        for part in name.utf8.split(separator: UInt8(ascii: "/")) where kind != nil {
             guard kind == S_IFDIR else { throw refusal(name, "leads through a link or a file") }
+            path += "/" + String(decoding: part, as: UTF8.self)
+            kind = Files.kind(path)
         }
-    }
-
-    private func closeFile(_ state: inout State) {
-        guard let open = state.open.take() else { return }
-        close(open.file)
-        setTime(open.entry)
-    }
-
-    private func setTime(_ entry: TarEntry) {
-        let time = timespec(tv_sec: Int(entry.modified), tv_nsec: 0)
-        unsafe utimensat(AT_FDCWD, root + "/" + entry.name, [time, time], AT_SYMLINK_NOFOLLOW)
+        return kind
     }
 
     private func refusal(_ name: String, _ reason: String) -> SwarmError {
