@@ -82,23 +82,6 @@ package struct Template: Sendable {
         return collector.names
     }
 
-    /// A format as typed in a shell, where `\t` and `\n` stand for a tab and a new line.
-    package static func expandingEscapes(in format: String) -> String {
-        var result = ""
-        var rest = Substring(format)
-        while let character = rest.popFirst() {
-            switch (character, rest.first) {
-            case ("\\", "t"): result += "\t"
-            case ("\\", "n"): result += "\n"
-            default:
-                result.append(character)
-                continue
-            }
-            rest.removeFirst()
-        }
-        return result
-    }
-
     private init(
         source: [UInt8], statements: [Statement], functions: [String: Function], missingKey: MissingKey
     ) {

@@ -153,11 +153,6 @@ package struct MembershipMachine: Sendable {
 
     package func member(_ id: NodeID) -> Member? { records[id]?.member }
 
-    /// Where to look for the cluster after a restart: worth keeping on disk.
-    package var addressesWorthKeeping: [PeerAddress] {
-        present.prefix(configuration.seedsMax).compactMap { records[$0]?.member.contact.address }
-    }
-
     /// This node and everybody who may still answer.
     package var clusterSize: Int { present.count + 1 }
     package var queuedRumours: Int { queue.count }

@@ -11,8 +11,6 @@ struct PiggybackQueue: Sendable {
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
-    /// How often the most spread rumour has been sent.
-    var transmitsMax: Int { max(0, buckets.count - 1) }
 
     /// A claim replaces everything said before about the same member; an accuser joins other accusers.
     mutating func insert(_ claim: Claim) {

@@ -40,11 +40,6 @@ struct Network {
     }
     var hasTrouble: Bool { !cuts.isEmpty || !clogged.isEmpty }
 
-    func isTouched(_ node: Int) -> Bool {
-        cuts.values.contains { $0.contains { $0.from == node || $0.to == node } }
-            || clogged.values.contains { $0.link.contains { $0.from == node || $0.to == node } }
-    }
-
     /// When something sent now arrives, once for each copy; empty when it is lost.
     func delays(
         _ from: Int, _ to: Int, loss: Int, mayDouble: Bool, using generator: inout SeededGenerator

@@ -19,24 +19,8 @@ extension ObjectStore {
         byName { $0.configs?.contains { $0.configID == id } == true }
     }
 
-    /// Every secret that some service's template refers to.
-    package var secretsInUse: Set<ObjectID> {
-        Set(containerSpecs.flatMap { ($0.secrets ?? []).map(\.secretID) })
-    }
-
-    /// Every config that some service's template refers to.
-    package var configsInUse: Set<ObjectID> {
-        Set(containerSpecs.flatMap { ($0.configs ?? []).map(\.configID) })
-    }
-
     /// The routing mesh's network, if there is one.
     package var ingressNetwork: Network? { networks.sorted.first { $0.spec.ingress == true } }
-
-    private var containerSpecs: [ContainerSpec] {
-        var specs: [ContainerSpec] = []
-        services.forEach { service in if let spec = service.spec.taskTemplate.containerSpec { specs.append(spec) } }
-        return specs
-    }
 
     private func byName(where matches: (ContainerSpec) -> Bool) -> [Service] {
         var found: [Service] = []

@@ -32,8 +32,6 @@ package struct NodeMachine: Sendable {
     package static let answerPatience: Duration = .milliseconds(200)
     /// So many leaders, one after the other, may refuse a request.
     package static let forwardsMax = 5
-    /// Messages that wait for their batch to be on disk.
-    static let heldBatchesMax = 4096
 
     package let nodeID: ObjectID
     package let setup: ClusterSetup

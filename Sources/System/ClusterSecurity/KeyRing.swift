@@ -47,15 +47,13 @@ package enum SealError: Error, Sendable, Equatable, CustomStringConvertible {
 /// Seals with AES-256-GCM under the newest key, and opens what any key of the ring sealed.
 ///
 /// Format 1: version (1 byte), key number (4), random nonce (12), ciphertext, tag (16). Version and key number are
-/// authenticated, and so is whatever the caller adds. One key is good for ``messagesPerKeyMax`` messages; the owner
-/// of the ring replaces it long before.
+/// authenticated, and so is whatever the caller adds. One key is good for 2^32 messages (NIST SP 800-38D section 8.3);
+/// the owner of the ring replaces it long before.
 package struct KeyRing: Sendable {
     /// Bytes that sealing adds; the membership protocol reserves 48.
     package static let overheadBytes = headerBytes + AES256GCM.nonceByteCount + AES256GCM.tagByteCount
-    /// Primary and older keys together; adding beyond it drops the oldest.
+    /// Primary and older keys together; the oldest beyond it are dropped.
     package static let keysMax = 8
-    /// NIST SP 800-38D section 8.3: with random 96-bit nonces.
-    package static let messagesPerKeyMax: UInt64 = 1 << 32
 
     private static let version: UInt8 = 1
     private static let headerBytes = 5
@@ -91,25 +89,6 @@ package struct KeyRing: Sendable {
 
     /// Primary first, to store or to hand to another node.
     package var keys: [SealingKey] { entries.map(\.source) }
-
-    /// Adds `key` for opening only: every node must know a key before the first node seals with it.
-    package mutating func accept(_ key: SealingKey) {
-        let entry = Entry(key, purpose)
-        guard !entries.contains(where: { $0.number == entry.number }) else { return }
-        if entries.count == Self.keysMax { entries.removeLast() }
-        entries.insert(entry, at: 1)
-    }
-
-    /// Seals with `key` from now on; the keys before it still open.
-    package mutating func makePrimary(_ key: SealingKey) {
-        let entry = Entry(key, purpose)
-        entries.removeAll { $0.number == entry.number }
-        entries.insert(entry, at: 0)
-        if entries.count > Self.keysMax { entries.removeLast() }
-    }
-
-    /// Forgets all keys but the newest `count`; what they sealed opens no more.
-    package mutating func keepNewest(_ count: Int) { entries = Array(entries.prefix(max(1, count))) }
 
     package func seal(_ plaintext: [UInt8], authenticating data: [UInt8] = []) -> [UInt8] {
         let entry = entries[0]

@@ -60,10 +60,4 @@ package struct NodeIdentity: Sendable {
     package func trusting(_ trust: TrustBundle) throws(SwarmError) -> NodeIdentity {
         try NodeIdentity(key: key, chain: chain, trust: trust, storageKeys: storageKeys)
     }
-
-    /// With a fresh key for its storage; the older ones, as many as a ring holds, still open.
-    package func withFreshStorageKey() throws(SwarmError) -> NodeIdentity {
-        let keys = [SealingKey.generate()] + storageKeys.prefix(KeyRing.keysMax - 1)
-        return try NodeIdentity(key: key, chain: chain, trust: trust, storageKeys: keys)
-    }
 }

@@ -230,8 +230,7 @@ func failure(_ text: String, _ value: TemplateValue = service, missingKey: Templ
     }
 
     @Test func `a table's header is made of the fields it names`() throws {
-        let format = Template.expandingEscapes(
-            in: "{{.ID | lower}}\\t{{.Name}}\\t{{truncate .Image 3}}\\t{{.Label \"com.disk-kind\"}}")
+        let format = "{{.ID | lower}}\t{{.Name}}\t{{truncate .Image 3}}\t{{.Label \"com.disk-kind\"}}"
         let template = try Template(parsing: format)
         #expect(template.fields() == ["ID", "Name", "Image", "Label"])
         #expect(try template.header(titles: ["Image": "IMAGE NAME"]) == "ID\tNAME\tIMAGE NAME\tdisk kind")

@@ -61,18 +61,18 @@ import Testing
         var second = first
         let fresh = SealingKey.generate()
         // Step 1: everybody knows the new key, one after the other, and nobody seals with it.
-        first.accept(fresh)
+        first = KeyRing(purpose: .gossip, primary: key, older: [fresh])
         #expect(try second.open(first.seal(plain)) == plain)
-        second.accept(fresh)
+        second = first
         // Step 2: one after the other seals with it.
-        first.makePrimary(fresh)
+        first = KeyRing(purpose: .gossip, primary: fresh, older: [key])
         #expect(try second.open(first.seal(plain)) == plain)
         #expect(try first.open(second.seal(plain)) == plain)
         let old = second.seal(plain)
         #expect(first.isSealedWithOlderKey(old) && !second.isSealedWithOlderKey(old))
-        second.makePrimary(fresh)
+        second = first
         // Step 3: the old key is forgotten.
-        first.keepNewest(1)
+        first = KeyRing(purpose: .gossip, primary: fresh)
         #expect(try first.open(second.seal(plain)) == plain)
         #expect(throws: SealError.self) { try first.open(old) }
         #expect(first.keys.map(\.bytes) == [fresh.bytes])
@@ -82,17 +82,10 @@ import Testing
         let keys = (0..<20).map { _ in SealingKey.generate() }
         var ring = KeyRing(purpose: .snapshot, primary: keys[0])
         let oldest = ring.seal(plain)
-        for key in keys.dropFirst() { ring.makePrimary(key) }
+        for key in keys.dropFirst() { ring = KeyRing(purpose: .snapshot, primary: key, older: ring.keys) }
         #expect(ring.keys.map(\.bytes) == keys.suffix(KeyRing.keysMax).reversed().map(\.bytes))
         #expect(throws: SealError.self) { try ring.open(oldest) }
-        ring.accept(keys[0])
-        #expect(ring.keys.count == KeyRing.keysMax)
-        #expect(try ring.open(oldest) == plain)
-        ring.accept(keys[0])
-        #expect(ring.keys.count == KeyRing.keysMax)
         #expect(KeyRing(purpose: .secret, primary: keys[0], older: keys).keys.count == KeyRing.keysMax)
-        ring.keepNewest(0)
-        #expect(ring.keys.count == 1)
         #expect(SealingKey(bytes: [1, 2, 3]) == nil)
         #expect("\(keys[0])" == "sealing key")
     }
@@ -123,7 +116,8 @@ import Testing
             try store.save(node)
             #expect(try store.state() == .clear)
             expectSame(try store.load(), node)
-            let fresh = try node.withFreshStorageKey()
+            let fresh = try NodeIdentity(
+                key: node.key, chain: node.chain, trust: node.trust, storageKeys: [.generate()] + node.storageKeys)
             try store.save(fresh)
             expectSame(try store.load(), fresh)
             #expect(fresh.storageKeys.count == 2)

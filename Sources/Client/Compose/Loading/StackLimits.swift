@@ -27,8 +27,6 @@ package enum StackLimits {
     package static let interpolatedTotalBytesMax = 16 << 20
     /// Of the problems that are told at once; what is beyond is counted.
     package static let diagnosticsMax = 100
-    /// Of ports that one range may stand for.
-    package static let portRangeMax = 65_536
     /// Of ports that one service may publish: what is loaded, printed and planned within a second.
     package static let portsMax = 16_384
     /// Of one config's data, in bytes, as the engine has it.

@@ -41,7 +41,7 @@ struct PortNotation {
         ports = keyed.sorted { ($0.text, $0.port.published) < ($1.text, $1.port.published) }.map(\.port)
     }
 
-    /// `80` or `80-82`, at most `StackLimits.portRangeMax` long by the size of a port.
+    /// `80` or `80-82`, at most 65,536 long by the size of a port.
     static func range(_ text: Substring) -> ClosedRange<Int>? {
         let ends = text.split(separator: "-", omittingEmptySubsequences: false)
         guard ends.count <= 2, let first = ends.first.flatMap({ UInt16($0) }), !text.contains("+") else {

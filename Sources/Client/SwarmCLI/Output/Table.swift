@@ -65,9 +65,6 @@ package enum NaturalOrder {
 }
 
 extension String {
-    /// At most so many characters.
-    func cut(to count: Int) -> String { String(prefix(count)) }
-
     /// At most so many characters, the last of them an ellipsis when something is missing.
     func ellipsis(_ count: Int) -> String { self.count <= count ? self : prefix(max(0, count - 1)) + "…" }
 

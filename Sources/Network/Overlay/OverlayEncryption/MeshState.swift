@@ -128,8 +128,6 @@ package struct MeshState: Sendable, Equatable, Codable {
 
     // MARK: Output
 
-    package var peerCount: Int { peers.count }
-
     package func devices(at now: Instant) -> [DesiredDevice] {
         keys.map { own in
             let known = peers.values.compactMap { peer -> WireGuardPeer? in
