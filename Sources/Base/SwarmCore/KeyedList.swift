@@ -120,18 +120,8 @@ package struct KeyedList<Element: Identifiable & Equatable> where Element.ID: Co
     /// The first element whose identifier is not less than `id`; nil if there is none.
     private func place(of id: Element.ID) -> (block: Int, offset: Int)? {
         guard let last = blocks.last?.last, id <= last.id else { return nil }
-        let block = Self.firstIndex(below: blocks.count) { id <= blocks[$0][blocks[$0].count - 1].id }
-        return (block, Self.firstIndex(below: blocks[block].count) { id <= blocks[block][$0].id })
-    }
-
-    /// Binary search. `matches` must be false up to some index, and true from there on.
-    private static func firstIndex(below count: Int, where matches: (Int) -> Bool) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if matches(middle) { high = middle } else { low = middle + 1 }
-        }
-        return low
+        let block = blocks.indices.partitionPoint { id <= blocks[$0][blocks[$0].count - 1].id }
+        return (block, blocks[block].indices.partitionPoint { id <= blocks[block][$0].id })
     }
 }
 
@@ -142,7 +132,7 @@ extension KeyedList: RandomAccessCollection {
     /// An assigned element with another identifier moves to its place in the order.
     package subscript(position: Int) -> Element {
         get {
-            let block = Self.firstIndex(below: ends.count) { position < ends[$0] }
+            let block = ends.indices.partitionPoint { position < ends[$0] }
             return blocks[block][position - ends[block] + blocks[block].count]
         }
         set {

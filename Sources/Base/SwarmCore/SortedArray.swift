@@ -8,11 +8,16 @@ extension Array where Element: Comparable {
         if index < count, self[index] == element { remove(at: index) }
     }
 
-    private func lowerBound(of element: Element) -> Int {
-        var (low, high): (Int, Int) = (0, count)
+    private func lowerBound(of element: Element) -> Int { indices.partitionPoint { self[$0] >= element } }
+}
+
+extension Range<Int> {
+    /// Binary search. `matches` must be false up to the returned index, and true from there on.
+    @inlinable package func partitionPoint(where matches: (Int) -> Bool) -> Int {
+        var (low, high): (Int, Int) = (lowerBound, upperBound)
         while low < high {
             let middle: Int = (low + high) / 2
-            if self[middle] < element { low = middle + 1 } else { high = middle }
+            if matches(middle) { high = middle } else { low = middle + 1 }
         }
         return low
     }

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// The tasks of an assignment, ordered by identifier. Encoded like an array.
@@ -40,11 +41,7 @@ package struct TaskList: Sendable {
 
     /// Replaces the task that has the same identifier, or inserts the task in order.
     mutating func put(_ task: SwarmTask) {
-        var (low, high) = (0, rows.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if rows[middle].task.id < task.id { low = middle + 1 } else { high = middle }
-        }
+        let low: Int = rows.indices.partitionPoint { rows[$0].task.id >= task.id }
         let isPresent = low < rows.count && rows[low].task.id == task.id
         if isPresent { rows[low] = Row(task) } else { rows.insert(Row(task), at: low) }
     }

@@ -31,12 +31,5 @@ struct DueIndex: Sendable {
     }
 
     /// The first position whose time is not later.
-    private func position(of time: Timestamp) -> Int {
-        var (low, high) = (0, times.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if times[middle] > time { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func position(of time: Timestamp) -> Int { times.indices.partitionPoint { times[$0] <= time } }
 }

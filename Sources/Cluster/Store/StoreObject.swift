@@ -16,7 +16,7 @@ extension StoreObject {
         }
     }
 
-    private var value: any SwarmObject {
+    package var value: any SwarmObject {
         switch self {
         case .cluster(let value): value
         case .node(let value): value

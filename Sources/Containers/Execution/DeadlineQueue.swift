@@ -24,11 +24,6 @@ struct DeadlineQueue: Sendable {
     }
 
     private func position(of time: Instant, _ id: ObjectID) -> Int {
-        var (low, high): (Int, Int) = (0, sorted.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if sorted[middle] > (time, id) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        sorted.indices.partitionPoint { sorted[$0] <= (time, id) }
     }
 }

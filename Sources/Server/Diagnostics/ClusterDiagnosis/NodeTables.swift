@@ -99,18 +99,7 @@ extension Assignment {
 
 extension StoreObject {
     func summary(withContent: Bool) -> String {
-        let content: any Encodable =
-            switch self {
-            case .cluster(let value): value
-            case .node(let value): value
-            case .service(let value): value
-            case .network(let value): value
-            case .secret(let value): value
-            case .config(let value): value
-            case .task(let value): value
-            case .resource(let value): value
-            }
-        guard withContent, let bytes = try? Packed.encode(content) else { return ObservedTable.value(version) }
+        guard withContent, let bytes = try? Packed.encode(value) else { return ObservedTable.value(version) }
         return ObservedTable.value(version) + " with digest " + String(Packed.digest(of: bytes[...]), radix: 16)
     }
 

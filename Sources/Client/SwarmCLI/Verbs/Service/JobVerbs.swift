@@ -136,9 +136,6 @@ enum JobVerbs {
     private static func request<Answer>(
         needing feature: String = "scheduled jobs", _ send: () async throws(SwarmError) -> Answer
     ) async throws -> Answer {
-        do { return try await send() } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("this daemon does not support \(feature): connect to a current release of swarmd")
-        }
+        try await CommandFailure.ifUnsupported(feature, send)
     }
 }

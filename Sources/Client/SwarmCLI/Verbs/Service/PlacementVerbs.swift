@@ -18,7 +18,7 @@ enum PlacementVerbs {
         let (client, console) = (invocation.client, invocation.console)
         let service = try await client.service(invocation.arguments[0])
         let (name, path) = (service.spec.name, "/swarmd/services/\(service.id)/rebalance")
-        let report = try await supported("service rebalance") { () throws(SwarmError) in
+        let report = try await CommandFailure.ifUnsupported("service rebalance") { () throws(SwarmError) in
             try await client.get(path, as: RebalanceReport.self)
         }
         for warning in report.warnings { console.complain("WARNING: \(warning)") }
@@ -51,7 +51,7 @@ enum PlacementVerbs {
         var node = ""
         if let name = invocation.flag("node") { node = try await client.node(name).id }
         let query: Query = ["slot": String(slot), "node": node]
-        _ = try await supported("service reassign") { () throws(SwarmError) in
+        _ = try await CommandFailure.ifUnsupported("service reassign") { () throws(SwarmError) in
             try await client.bytes(.post, "/swarmd/services/\(service.id)/reassign", query)
         }
         invocation.console.print("\(service.spec.name).\(slot)")
@@ -84,15 +84,6 @@ enum PlacementVerbs {
             }
             guard !report.isRequested else { continue }
             return invocation.console.print("\(name): rebalanced")
-        }
-    }
-
-    private static func supported<Answer>(
-        _ command: String, _ send: () async throws(SwarmError) -> Answer
-    ) async throws -> Answer {
-        do { return try await send() } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("this daemon does not support \(command): connect to a current release of swarmd")
         }
     }
 }
