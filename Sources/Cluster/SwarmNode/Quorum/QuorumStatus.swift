@@ -26,8 +26,8 @@ struct QuorumStatus: Sendable {
         guard !voters.isEmpty else { return Self.tooFewManagers }
         let count = "\(voters.intersection(running).count) of \(voters.count) managers"
         if configuration.hasQuorum(running.contains) {
-            return "The quorum is not lost: \(count) are running. Wait for the election and try again. If this "
-                + "persists, check the managers' load and disks, and the connections between them."
+            return "The quorum is not lost as far as this node knows: \(count) were running when last seen. Try again. "
+                + "If this persists, check the managers' load and disks, and the connections between them."
         }
         if configuration.hasQuorum(running.union(stopped).contains) {
             return "\(Self.tooFewManagers) The hosts of these managers are up, but swarmd does not respond: "
