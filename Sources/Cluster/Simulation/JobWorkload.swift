@@ -29,7 +29,7 @@ struct JobWorkload: Workload {
         case 0, 1: try update(service, labels: [:], in: &world, through: manager)
         case 2, 3, 4:
             let command = JobCommand(world.below(3) == 0 ? .trigger : .retry, serviceIDs: [service.id])
-            if let request = try? command.request() { try world.ask(manager, .other, request) }
+            if let request = try? LeaderCommand.job(command).request() { try world.ask(manager, .other, request) }
         case 5 where jump == nil:
             let nanoseconds = world.milliseconds(70_000...4_000_000) * (world.below(2) == 0 ? 1 : -1)
             world.note("\(world.nodes[manager].id): the wall clock jumps by \(nanoseconds / 1_000_000_000) s")
@@ -39,12 +39,12 @@ struct JobWorkload: Workload {
         case 7:
             var command = JobCommand(.cancel, serviceIDs: [service.id])
             command.cancelsAll = world.below(3) == 0
-            if let request = try? command.request() { try world.ask(manager, .other, request) }
+            if let request = try? LeaderCommand.job(command).request() { try world.ask(manager, .other, request) }
         case 8, 9:
             var command = JobCommand(.alert, serviceIDs: [jobs[0].service.id])
             let body: JSONValue = ["alerts": [alert(in: &world), alert(in: &world)]]
             command.alerts = try? Alert.list(inNotification: Array(body.compact.utf8))
-            if let request = try? command.request() { try world.ask(manager, .other, request) }
+            if let request = try? LeaderCommand.job(command).request() { try world.ask(manager, .other, request) }
         default: break
         }
     }

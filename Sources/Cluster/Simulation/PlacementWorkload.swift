@@ -69,10 +69,10 @@ struct PlacementWorkload: Workload {
     private func submit(
         _ request: PlacementRequest, for service: Service, in world: inout World, through manager: Int
     ) throws(Violation) {
-        guard let spec = try? CustomResourceSpec(name: service.id, request) else {
+        guard let command = try? LeaderCommand.place(service: service.id, request).request() else {
             throw Violation(text: "the request for \(service.spec.name) is invalid")
         }
-        try world.ask(manager, .other, .resource(.create(spec)))
+        try world.ask(manager, .other, command)
     }
 
     private static func spec(_ name: String, _ world: inout World) -> ServiceSpec {

@@ -285,3 +285,10 @@ package protocol ControlPlane: Sendable {
     /// Whether it has no process and its restart rule is about to give it one.
     func isRestarting(_ info: ContainerInfo) async -> Bool
 }
+
+extension ControlPlane {
+    @discardableResult
+    package func perform(_ command: LeaderCommand, as principal: Principal) async throws(SwarmError) -> CommandReply {
+        CommandReply(try await submit(command.request(), as: principal), to: command)
+    }
+}

@@ -263,17 +263,7 @@ extension EngineRoutes {
             }
             return try Self.json(["Matches": .bool(found.spec.data == asked.data)] as JSONValue)
         }
-        router.on(.POST, "/swarmd/secrets/{id}/rotate", access: .deployer, stacks: .filtered) { request in
-            let found = try await ownSecret(request)
-            let data = try await request.decode(SecretSpec.self).data ?? ""
-            _ = try await node.submit(SecretRotation.request(for: found, data: data), as: request.principal)
-            return Response(.noContent)
-        }
-        router.on(.GET, "/swarmd/secrets/{id}/users", access: .viewer, stacks: .filtered) { request in
-            let visible = try await visible(to: request)
-            let rotation = SecretRotation(of: try visible.secret(request.capture("id")), in: visible.store)
-            return try .report(rotation.users(shownTo: request.principal))
-        }
+        SecretRotationRoutes(engine: self).add(to: &router)
         addConfigs(&router)
     }
 
@@ -316,7 +306,7 @@ extension EngineRoutes {
         }
     }
 
-    private func ownSecret(_ request: Request) async throws -> Secret {
+    func ownSecret(_ request: Request) async throws -> Secret {
         let secret = try await visible(to: request).secret(request.capture("id"))
         try request.requireOwnership(of: secret.spec.labels, to: "change or compare secret \(secret.spec.name)")
         return secret

@@ -37,7 +37,7 @@ import Testing
         (world.volumes.drainedAtRest, world.planMilliseconds) = (volume.node, 300...300)
         try world.windDownWorkloads()
         try world.advance(by: 100_000_000)
-        try world.ask(0, .other, try VolumeCommand.move(volume: volume.name, to: target).request())
+        try world.ask(0, .other, try LeaderCommand.volume(.move(volume: volume.name, to: target)).request())
         try world.settle()
         #expect(world.checker.truth.volumes.operations.map(\.isRequested) == [true])
     }

@@ -27,7 +27,9 @@ import Testing
         var command = JobCommand(.alert, serviceIDs: [try swarm.job(name).service.id])
         let body: JSONValue = ["alerts": .array(alerts)]
         command.alerts = try Alert.list(inNotification: Array(body.compact.utf8))
-        guard case .created(let list, let warnings) = try swarm.submit(command.request()) else { return ["no list"] }
+        guard case .created(let list, let warnings) = try swarm.submit(LeaderCommand.job(command).request()) else {
+            return ["no list"]
+        }
         return list.split(separator: ",").map(String.init) + warnings.map { _ in "full" }
     }
 

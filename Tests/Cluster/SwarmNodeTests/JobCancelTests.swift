@@ -13,7 +13,7 @@ import Testing
     private mutating func cancel(run: UInt64? = nil, all: Bool = false) throws {
         var command = JobCommand(.cancel, serviceIDs: [try swarm.job("a").service.id], run: run)
         command.cancelsAll = all
-        try swarm.submit(command.request())
+        try swarm.submit(LeaderCommand.job(command).request())
     }
 
     @Test mutating func `a cancelled run stops, is not restarted, and holds up its children until a retry`() throws {

@@ -67,7 +67,8 @@ struct JobSwarm {
     }
 
     mutating func command(_ action: JobCommand.Action, _ names: String...) throws {
-        try submit(JobCommand(action, serviceIDs: names.compactMap { store.services.named($0)?.id }).request())
+        let command = JobCommand(action, serviceIDs: names.compactMap { store.services.named($0)?.id })
+        try submit(LeaderCommand.job(command).request())
     }
 
     /// Lets the time pass at once, and plans until nothing changes.

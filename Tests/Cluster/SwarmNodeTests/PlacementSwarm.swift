@@ -93,7 +93,7 @@ struct PlacementSwarm {
         return outcome.response
     }
 
-    mutating func submit(_ command: VolumeCommand) throws { try submit(try command.request()) }
+    mutating func submit(_ command: VolumeCommand) throws { try submit(LeaderCommand.volume(command).request()) }
 
     /// Goes on from a backup of this state.
     mutating func restore(_ backup: ObjectStore) throws {

@@ -148,7 +148,7 @@ extension RolloutHarness {
     }
 
     fileprivate mutating func rotate(to data: String, waiting seconds: Int = 60) throws {
-        try node.demand(SecretRotation.request(for: try secret, data: data))
+        try node.demand(SecretRotation.command(for: try secret, data: data).request())
         pass(seconds)
     }
 }

@@ -52,7 +52,7 @@ struct EdgeFeatureTests {
             }
             let worker = cluster.hosts[1].node
             await #expect(throws: SwarmError(.failedPrecondition, "")) {
-                try await EdgeStore(worker.context, worker.driver).difference(from: EdgeTable().summary)
+                try await EdgeStore(worker.context, NodeView(worker.driver)).difference(from: EdgeTable().summary)
             }
             let feature = try #require(cluster.hosts[0].node.feature(EdgeFeature.self))
             let requests: [ControlRequest] = [

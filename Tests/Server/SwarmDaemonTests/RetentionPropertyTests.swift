@@ -33,7 +33,7 @@ import Testing
                     .resource(.create(CustomResourceSpec(name: name, BackupTarget(address: "/b", password: "p")))))
             }
             for name in ["rows", "socket", "uploads"] {
-                try submit(VolumeCommand.track(volume: name, node: "n", stack: nil).request())
+                try submit(LeaderCommand.volume(.track(volume: name, node: "n", stack: nil)).request())
             }
         }
 
@@ -102,11 +102,11 @@ import Testing
                     agree(to: own.filter { swarm.asked(of: $0) != before.asked(of: $0) }, in: swarm)
                 }
             case "request":
-                try swarm.submit(
-                    VolumeCommand.backup(volume: volume, target: pick(["near", "far"]), mode: nil, command: nil)
-                        .request())
+                let backup = VolumeCommand.backup(
+                    volume: volume, target: pick(["near", "far"]), mode: nil, command: nil)
+                try swarm.submit(LeaderCommand.volume(backup).request())
             case "confirm":
-                try swarm.submit(VolumeCommand.confirmRetention(volume: volume).request())
+                try swarm.submit(LeaderCommand.volume(.confirmRetention(volume: volume)).request())
                 agree(to: own.filter { $0.volume == volume }, in: swarm)
             case "pin":
                 let id = pick(repository).id

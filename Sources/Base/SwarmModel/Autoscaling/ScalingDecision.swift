@@ -41,8 +41,7 @@ package struct ScalingDecision: Sendable, Equatable, Codable {
     }
 }
 
-/// The autoscaler's request to carry out a decision. It travels as a resource that is named by the service's ID, and
-/// is not stored as one.
+/// The autoscaler's request to carry out a decision.
 package struct ScalingStep: ResourcePayload, Equatable {
     package static let kind: String = "scaling-step"
 

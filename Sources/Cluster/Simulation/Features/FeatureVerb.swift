@@ -43,22 +43,25 @@ enum FeatureVerb: CaseIterable {
             let decision = ScalingDecision(
                 time: .zero, from: spec.replicas, to: count, metric: "connections", unit: "connections", value: 1,
                 target: 1, desired: count)
-            return try Self.create(ScalingStep(version: service.version.index, decision: decision), service.id)
+            let step = ScalingStep(version: service.version.index, decision: decision)
+            return try LeaderCommand.scale(service: service.id, step).request()
         case .promote: drawn.draw("do", in: &spec, &world)
         case .rollBack: options.rollback = true
         case .rollBackToRevision:
             let history = try ServiceHistory(of: service, in: store)
             return try history.rollback(to: world.pick(history.revisions).number)
-        case .rebalance: return try Self.create(PlacementRequest(), service.id)
+        case .rebalance: return try LeaderCommand.place(service: service.id, PlacementRequest()).request()
         case .remove: return .removeService(id: service.id)
         case .quarantine:
-            return try Self.create(QuarantineRequest(reason: nil), world.pick(tasks.map(\.id) + [service.id]))
+            let id: ObjectID = world.pick(tasks.map(\.id) + [service.id])
+            return try LeaderCommand.quarantine(id, QuarantineRequest(reason: nil)).request()
         case .release:
             let id: ObjectID? = service.quarantine != nil ? service.id : tasks.first { $0.quarantine != nil }?.id
-            return id.map { .resource(.remove(kind: Quarantine.kind, id: $0)) }
+            return try id.map(LeaderCommand.release)?.request()
         case .quota:
-            return try Self.quotaRemoval(in: store)
-                ?? Self.create(StackPolicy(memoryBytes: world.pick([256 << 20, 1 << 30])), DrawnService.stack)
+            if let removal = Self.quotaRemoval(in: store) { return removal }
+            let quota = StackPolicy(memoryBytes: world.pick([256 << 20, 1 << 30]))
+            return .resource(.create(try CustomResourceSpec(name: DrawnService.stack, quota)))
         case .drain:
             let drained: [ObjectID] = store.nodes.sorted.filter { $0.spec.availability != "active" }.map(\.id)
             let candidates: [ObjectID] = drained + (drained.count < 2 ? tasks.compactMap(\.nodeID) : [])
@@ -73,9 +76,5 @@ enum FeatureVerb: CaseIterable {
         store.resource(ofKind: StackPolicy.kind, named: DrawnService.stack).map {
             .resource(.remove(kind: StackPolicy.kind, id: $0.id))
         }
-    }
-
-    private static func create(_ payload: some ResourcePayload, _ name: String) throws -> ControlRequest {
-        .resource(.create(try CustomResourceSpec(name: name, payload)))
     }
 }

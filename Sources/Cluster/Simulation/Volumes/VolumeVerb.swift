@@ -37,7 +37,7 @@ enum VolumeVerb: CaseIterable {
             node.spec.availability = drained == nil ? "drain" : "active"
             return .updateNode(id: node.id, version: node.version.index, node.spec)
         case .move, .backUp, .restore, .restoreAll, .verify, .startEmpty, .cancel:
-            return try volume.flatMap { command(for: $0, &world) }?.request()
+            return try volume.flatMap { command(for: $0, &world) }.map(LeaderCommand.volume)?.request()
         }
         return .updateService(id: service.id, version: service.version.index, spec, options)
     }

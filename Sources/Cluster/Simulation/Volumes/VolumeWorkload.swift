@@ -86,7 +86,7 @@ struct VolumeWorkload: Workload {
         }
         for volume in store.volumes.all where volume.name.hasPrefix(Self.volumePrefix) {
             guard let node = volume.node, !store.nodes.contains(node),
-                let request = try? VolumeCommand.startEmpty(volume: volume.name, node: nil).request()
+                let request = try? LeaderCommand.volume(.startEmpty(volume: volume.name, node: nil)).request()
             else { continue }
             try world.ask(leader, .other, request)
         }

@@ -109,7 +109,7 @@ extension World {
         }
         let id: ObjectID = nodes[call.node].id
         guard VolumeReportIntake(call.report, from: id).changes(checker.truth),
-            let request = try? VolumeCommand.report(node: id, call.report).request()
+            let request = try? LeaderCommand.volume(.report(node: id, call.report)).request()
         else { return answer(call, isServed: true) }
         let ticket: UInt64 = clients.begin(.other, at: call.manager)
         volumes.openCalls[ticket] = call

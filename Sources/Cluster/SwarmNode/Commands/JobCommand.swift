@@ -3,7 +3,7 @@ import Store
 package import SwarmCore
 package import SwarmModel
 
-/// The payload of a request about the runs of scheduled jobs. The leader carries it out and stores no resource.
+/// A ``LeaderCommand`` about the runs of scheduled jobs.
 package struct JobCommand: ResourcePayload {
     package enum Action: String, Sendable, Codable {
         case trigger
@@ -28,14 +28,6 @@ package struct JobCommand: ResourcePayload {
         (self.action, self.serviceIDs, self.run) = (action, serviceIDs, run)
     }
 
-    /// Returns nil for a request about anything else.
-    package init?(_ request: ControlRequest) {
-        guard case .resource(.create(let spec)) = request, spec.kind == Self.kind,
-            let command = try? spec.payload(as: Self.self)
-        else { return nil }
-        self = command
-    }
-
     package func validate() throws(SwarmError) {
         guard (1...Self.maximumServices).contains(serviceIDs.count), Set(serviceIDs).count == serviceIDs.count else {
             throw SwarmError(.invalidArgument, "name from 1 to \(Self.maximumServices) jobs, and each of them once")
@@ -49,10 +41,6 @@ package struct JobCommand: ResourcePayload {
         case .alert: Feature("running a job on an alert", level: .operations)
         case .trigger, .retry, .refreshZone: nil
         }
-    }
-
-    package func request() throws(SwarmError) -> ControlRequest {
-        .resource(.create(try CustomResourceSpec(name: action.rawValue, self)))
     }
 
     package static func notScheduled(_ name: String) -> SwarmError {

@@ -11,11 +11,7 @@ struct JobRequests {
 
     private var edit: JobEdit { JobEdit(at: time, index: store.index, zone: principal.timeZone) }
 
-    /// Returns nil unless the request is a ``JobCommand``. The response lists the first job's affected runs, with
-    /// commas between them. It has a warning if alerts must be sent again.
-    func outcome(of request: ControlRequest) throws(SwarmError) -> RequestHandler.Outcome? {
-        guard case .resource(.create(let spec)) = request, spec.kind == JobCommand.kind else { return nil }
-        let command = try spec.payload(as: JobCommand.self)
+    func perform(_ command: JobCommand) throws(SwarmError) -> ([StoreAction], CommandReply) {
         try command.validate()
         if let feature = command.feature { try store.require(feature) }
         var jobs = try command.serviceIDs.map { id throws(SwarmError) in
@@ -28,7 +24,7 @@ struct JobRequests {
             }
             return job
         }
-        var (numbers, warnings): ([UInt64], [String]) = ([], [])
+        var (numbers, overflow): ([UInt64], String?) = ([], nil)
         switch command.action {
         case .trigger: numbers = Array(try edit.trigger(&jobs).prefix(1))
         case .retry: for index in jobs.indices { numbers.append(try edit.retry(&jobs[index], run: command.run)) }
@@ -39,9 +35,9 @@ struct JobRequests {
             let received = try edit.receive(command.alerts ?? [], for: &jobs[0])
             numbers = received.numbers
             if received.deferred > 0 {
-                warnings.append(
+                overflow =
                     "job \(jobs[0].name) has no room for \(received.deferred) of the alerts: "
-                        + "\(RunLog.maximumWaitingAlerts) are waiting already. Send the notification again later")
+                    + "\(RunLog.maximumWaitingAlerts) are waiting already. Send the notification again later"
             }
             if jobs[0].log == before { jobs = [] }
         case .refreshZone:
@@ -54,9 +50,7 @@ struct JobRequests {
         if let level = command.feature?.level, let record = try store.recordingUse(of: level) {
             actions.insert(record, at: 0)
         }
-        let list: String = numbers.map { String($0) }.joined(separator: ",")
-        return RequestHandler.Outcome(
-            actions: actions, response: command.action == .refreshZone ? .done : .created(list, warnings: warnings))
+        return (actions, command.action == .refreshZone ? .done : .runs(numbers, overflow: overflow))
     }
 
     /// Completes the creation, update or rollback of a service with what it means for the service's runs.

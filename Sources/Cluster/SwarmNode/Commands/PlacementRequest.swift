@@ -4,8 +4,6 @@ package import SwarmCore
 package import SwarmModel
 
 /// A request to rebalance a service, or to give a sticky slot another node.
-///
-/// It travels as the creation of a resource that is named by the service's ID. No such resource is stored.
 package struct PlacementRequest: ResourcePayload {
     package static let kind = "placement-request"
 
@@ -17,30 +15,16 @@ package struct PlacementRequest: ResourcePayload {
     package init(slot: Int? = nil, node: ObjectID? = nil) { (self.slot, self.node) = (slot, node) }
 
     package func validate() throws(SwarmError) {}
-
-    /// Nil for a request about anything else.
-    init?(_ request: ControlRequest) {
-        guard case .resource(.create(let spec)) = request, spec.kind == Self.kind,
-            let payload = try? spec.payload(as: Self.self)
-        else { return nil }
-        self = payload
-    }
-
-    var auditAction: String { slot == nil ? "service.rebalance" : "service.reassign" }
 }
 
-/// Carries out a ``PlacementRequest``. It changes no spec, so no policy for specs applies.
+/// Carries out a ``PlacementRequest``.
 struct PlacementChange {
     let store: ObjectStore
     let principal: Principal
 
-    /// Returns nil for a request about anything else.
-    func actions(for request: ControlRequest) throws(SwarmError) -> [StoreAction]? {
-        guard case .resource(.create(let spec)) = request, spec.kind == PlacementRequest.kind else { return nil }
-        let asked = try spec.payload(as: PlacementRequest.self)
-        guard var service = store.services[spec.name], principal.role >= .deployer,
-            principal.covers(stack: service.spec.labels?[StackLabel.namespace])
-        else { throw SwarmError(.notFound, "service \(spec.name) not found") }
+    func actions(for id: ObjectID, _ asked: PlacementRequest) throws(SwarmError) -> [StoreAction] {
+        guard var service = store.services[id], principal.covers(stack: service.spec.labels?[StackLabel.namespace])
+        else { throw SwarmError(.notFound, "service \(id) not found") }
         try store.require(Feature("moving tasks", level: .automation))
         var volumes: [StoreAction] = []
         if let slot = asked.slot {

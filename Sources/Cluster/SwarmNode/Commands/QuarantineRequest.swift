@@ -2,7 +2,7 @@ import Store
 package import SwarmCore
 import SwarmModel
 
-/// The payload of a request to quarantine a service or a task. The resource's name is the target's identifier.
+/// A request to quarantine a service or a task.
 package struct QuarantineRequest: ResourcePayload {
     package static let kind = Quarantine.kind
     private static let maximumReasonBytes = 200
@@ -28,21 +28,12 @@ struct QuarantineChange {
     let time: Timestamp
     let principal: Principal
 
-    /// Returns nil for a request about anything else. Repeating a request changes nothing.
-    func actions(for request: ControlRequest) throws(SwarmError) -> [StoreAction]? {
-        let actions: [StoreAction]
-        switch request {
-        case .resource(.create(let spec)) where spec.kind == Quarantine.kind:
-            try authorize(spec.name)
-            let reason = try spec.payload(as: QuarantineRequest.self).reason
-            var quarantine = Quarantine(since: time, reason: reason)
-            quarantine.isByStack = principal.stacks == nil ? nil : true
-            actions = try mark(spec.name, quarantine)
-        case .resource(.remove(Quarantine.kind, let id)):
-            try authorize(id)
-            actions = try release(id)
-        default: return nil
-        }
+    /// Without a request, it releases the service or task. Repeating either changes nothing.
+    func actions(for id: ObjectID, _ asked: QuarantineRequest?) throws(SwarmError) -> [StoreAction] {
+        try authorize(id)
+        var quarantine = Quarantine(since: time, reason: asked?.reason)
+        quarantine.isByStack = principal.stacks == nil ? nil : true
+        let actions: [StoreAction] = try asked == nil ? release(id) : mark(id, quarantine)
         try store.require(Feature("a quarantine", level: .security))
         return [try store.recordingUse(of: .security)].compactMap(\.self) + actions
     }
@@ -59,7 +50,7 @@ struct QuarantineChange {
     private func authorize(_ id: ObjectID) throws(SwarmError) {
         let task = store.tasks[id]
         let labels = store.services[task?.serviceID ?? id].map(\.spec.labels) ?? task?.serviceLabels
-        guard principal.role >= .operator, principal.covers(stack: labels?[StackLabel.namespace]) else {
+        guard principal.covers(stack: labels?[StackLabel.namespace]) else {
             throw SwarmError(
                 .permissionDenied, "\(principal) cannot change the quarantine of \(id): that needs its stack's operator"
             )

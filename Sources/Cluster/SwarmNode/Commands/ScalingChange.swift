@@ -9,16 +9,10 @@ struct ScalingChange {
     let store: ObjectStore
     let principal: Principal
 
-    /// Returns nil for a request about anything else.
-    func actions(for request: ControlRequest) throws(SwarmError) -> [StoreAction]? {
-        guard case .resource(.create(let spec)) = request, spec.kind == ScalingStep.kind else { return nil }
-        guard principal.identity == .daemon else {
-            throw SwarmError(.permissionDenied, "\(principal) cannot scale as the autoscaler: use service scale")
-        }
-        let step: ScalingStep = try spec.payload(as: ScalingStep.self)
-        guard let service = store.services[spec.name], service.version.index == step.version,
+    func actions(for id: ObjectID, _ step: ScalingStep) throws(SwarmError) -> [StoreAction] {
+        guard let service = store.services[id], service.version.index == step.version,
             service.spec.replicas == step.decision.from
-        else { throw SwarmError(.outdatedVersion, "service \(spec.name) has changed since the autoscaler's decision") }
+        else { throw SwarmError(.outdatedVersion, "service \(id) has changed since the autoscaler's decision") }
         guard service.spec.autoscaleBounds?.contains(step.decision.to) == true else {
             throw SwarmError(
                 .invalidArgument, "\(step.decision.to) replicas are outside the bounds of service \(service.spec.name)")

@@ -28,9 +28,9 @@ package struct SecretRotation {
         versions = found
     }
 
-    package static func request(for secret: Secret, data: String) -> ControlRequest {
+    package static func command(for secret: Secret, data: String) -> LeaderCommand {
         let spec: SecretSpec = SecretSpec(name: secret.spec.name, labels: SecretSpec.rotationLabels, data: data)
-        return .updateSecret(id: secret.id, version: secret.version.index, spec)
+        return .rotateSecret(secret.id, version: secret.version.index, spec)
     }
 
     /// What a new version inherits. All versions have the same list.

@@ -16,7 +16,7 @@ extension ControlRequest {
                 .requiredFeatures(replacing: store.services[id]?.spec, in: store) ?? []
         case .createNetwork(let spec) where spec.isEncrypted: [Feature("an encrypted network", level: .security)]
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
-        case .resource(let request): [JobCommand(self)?.feature ?? VolumeCommand(self)?.feature ?? request.feature]
+        case .resource(let request): [(try? LeaderCommand(self))?.feature ?? request.feature]
         case .updateSecret(_, _, let spec) where spec.isRotation: [SecretRotation.feature]
         default: []
         }

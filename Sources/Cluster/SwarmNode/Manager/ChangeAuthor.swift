@@ -45,14 +45,15 @@ struct ChangeAuthorPacker: Sendable {
         if case .attachment = request { return nil }
         if case .resource(.update(_, _, let spec)) = request, spec.kind == PersistOption.kind { return nil }
         if case .joinSwarm(let join) = request, store.nodes.contains(join.nodeID) { return nil }
-        let command = VolumeCommand(request)
-        if let command, command.auditAction == nil { return nil }
+        let command = try? LeaderCommand(request)
+        if command?.isAudited == false { return nil }
         var hostname = ""
         store.nodes.visit(node) { hostname = $0.description.hostname ?? "" }
         let caller = Principal(principal.identity, role: principal.role, credential: principal.credential)
         let action = command?.auditAction ?? Self.action(request)
         var author = ChangeAuthor(caller, nodeID: node, hostname: hostname, epoch: epoch, action: action)
-        (author.volume, author.traceParent) = (command.flatMap(Self.volume), principal.traceParent)
+        if case .volume(let command) = command { author.volume = Self.volume(command) }
+        author.traceParent = principal.traceParent
         if let last, last.author == author { return last.packed }
         let packed = (try? Packed.encode(author, expecting: 224)).flatMap(PackedValue.init(bytes:))
         last = (author, packed)
@@ -73,13 +74,7 @@ struct ChangeAuthorPacker: Sendable {
         switch request {
         case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: "service.rollback"
         case .updateService(_, _, let spec, _) where spec.options.action == .retry: "service.retry"
-        case .resource(.create(let spec)) where spec.kind == JobCommand.kind: "service." + spec.name
         case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: "service.promote"
-        case .resource(.create(let spec)) where spec.kind == Quarantine.kind: "quarantine.create"
-        case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind:
-            PlacementRequest(request)?.auditAction
-        case .resource(.create(let spec)) where spec.kind == ScalingStep.kind: "service.autoscale"
-        case .resource(.remove(Quarantine.kind, _)): "quarantine.remove"
         default: nil
         }
     }

@@ -33,32 +33,18 @@ package struct RequestHandler {
     package func handle(
         _ request: ControlRequest, using generator: inout some RandomNumberGenerator
     ) throws(SwarmError) -> Outcome {
+        if let command = try LeaderCommand(request) {
+            if let reason = command.refusal(of: principal) {
+                throw SwarmError(.permissionDenied, "\(principal) cannot change the swarm: \(reason)")
+            }
+            let (actions, reply) = try perform(command, using: &generator)
+            return Outcome(actions: actions, response: reply.response)
+        }
         // Routes check the exact level. This stops a write from a route that was declared as read-only by mistake.
-        guard principal.role > .viewer || principal.role == .alerter && JobCommand(request)?.action == .alert else {
+        guard principal.role > .viewer else {
             throw SwarmError(
                 .permissionDenied,
                 "\(principal) has the role \(principal.role.rawValue), which cannot change the swarm")
-        }
-        // A quarantine changes no spec, so no policy for specs may stand in its way.
-        let quarantines = QuarantineChange(store: store, time: time, principal: principal)
-        if let actions = try quarantines.actions(for: request) { return Outcome(actions: actions, response: .done) }
-        if let actions = try PlacementChange(store: store, principal: principal).actions(for: request) {
-            return Outcome(actions: actions, response: .done)
-        }
-        if let command = VolumeCommand(request) {
-            let id = Identifier.random(using: &generator)
-            return try VolumeRequests(store: store, time: time, principal: principal, id: id).outcome(of: command)
-        }
-        let jobs = JobRequests(store: store, time: time, principal: principal)
-        if let outcome = try jobs.outcome(of: request) { return outcome }
-        if let actions = try ScalingChange(store: store, principal: principal).actions(for: request) {
-            return Outcome(actions: actions, response: .done)
-        }
-        if case .updateSecret(let id, let version, let spec) = request, spec.isRotation {
-            guard let secret = store.secrets[id] else { throw notFound("secret", id) }
-            try requireVersion(version, secret.version)
-            let actions = try SecretRotation(of: secret, in: store).actions(setting: spec.data ?? "", as: principal)
-            return Outcome(actions: actions, response: .done)
         }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
@@ -67,32 +53,37 @@ package struct RequestHandler {
         let counted = AutoscaledCount.settle(request, in: store)
         var outcome = try self.outcome(of: counted.request, using: &generator)
         outcome.warn(warnings + counted.warnings)
-        try jobs.complete(&outcome, of: request)
+        try JobRequests(store: store, time: time, principal: principal).complete(&outcome, of: request)
         let returning = admission.returnToRunningTasks(request, outcome.actions)
-        try admission.admit(&outcome, returning: returning)
-        for action in outcome.actions where returning?.needsRoom != false {
-            try LimitCheck(store: store).check(action)
-        }
-        try NetworkPolicyCheck(store: store).check(outcome.actions)
-        outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
-        do throws(SwarmError) {
-            outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
-            outcome.warn(try RuntimeCheck(store: store).check(outcome.actions))
-        } catch {
-            guard returning != nil else { throw error }
-            outcome.warn([error.message])
-        }
-        try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
-        try SlotRetention(store: store).apply(to: &outcome)
-        outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
-        // Last, so that a request that is refused anyway causes no call to a registry or a scanner.
-        if returning == nil {
-            try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+        for check in OutcomeCheck.allCases {
+            try check.apply(to: &outcome, of: request, by: principal, in: store, returning: returning)
         }
         if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {
             outcome.actions.insert(record, at: 0)
         }
         return outcome
+    }
+
+    private func perform(
+        _ command: LeaderCommand, using generator: inout some RandomNumberGenerator
+    ) throws(SwarmError) -> ([StoreAction], CommandReply) {
+        let quarantines = QuarantineChange(store: store, time: time, principal: principal)
+        switch command {
+        case .job(let command): return try JobRequests(store: store, time: time, principal: principal).perform(command)
+        case .volume(let command):
+            let id = Identifier.random(using: &generator)
+            return try VolumeRequests(store: store, time: time, principal: principal, id: id).outcome(of: command)
+        case .quarantine(let id, let asked): return (try quarantines.actions(for: id, asked), .done)
+        case .release(let id): return (try quarantines.actions(for: id, nil), .done)
+        case .place(let id, let asked):
+            return (try PlacementChange(store: store, principal: principal).actions(for: id, asked), .done)
+        case .scale(let id, let step):
+            return (try ScalingChange(store: store, principal: principal).actions(for: id, step), .done)
+        case .rotateSecret(let id, let version, let spec):
+            guard let secret = store.secrets[id] else { throw notFound("secret", id) }
+            try requireVersion(version, secret.version)
+            return (try SecretRotation(of: secret, in: store).actions(setting: spec.data ?? "", as: principal), .done)
+        }
     }
 
     private func outcome(

@@ -1,10 +1,7 @@
-package import SwarmCore
+import SwarmCore
 package import SwarmModel
 
-/// A request about tracked volumes. The leader carries it out against its own state.
-///
-/// It travels as the creation of a resource of this kind. No such resource is stored. A command that starts an
-/// operation is answered with the operation's ID.
+/// A ``LeaderCommand`` about tracked volumes.
 package enum VolumeCommand: ResourcePayload, Equatable {
     package static let kind: String = "volume-command"
 
@@ -47,18 +44,6 @@ package enum VolumeCommand: ResourcePayload, Equatable {
     case report(node: ObjectID, VolumeReport)
 
     package func validate() {}
-
-    /// Nil for a request about anything else.
-    package init?(_ request: ControlRequest) {
-        guard case .resource(.create(let spec)) = request, spec.kind == Self.kind,
-            let command = try? spec.payload(as: Self.self)
-        else { return nil }
-        self = command
-    }
-
-    package func request() throws(SwarmError) -> ControlRequest {
-        .resource(.create(try CustomResourceSpec(name: "volumes", self)))
-    }
 
     /// Nil for what the daemon does by itself.
     package var auditAction: String? {

@@ -5,7 +5,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// Carries out a ``VolumeCommand`` on the leader. It changes no spec, so no policy for specs applies.
+/// Carries out a ``VolumeCommand`` on the leader.
 struct VolumeRequests {
     private var draft: StoreDraft
     private let time: Timestamp
@@ -20,17 +20,14 @@ struct VolumeRequests {
         (draft, self.time, self.principal, self.id) = (StoreDraft(store, maximumActions: .max), time, principal, id)
     }
 
-    consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> RequestHandler.Outcome {
+    consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> ([StoreAction], CommandReply) {
         try store.require(command.feature)
-        guard principal.role >= .operator else {
-            throw SwarmError(.permissionDenied, "\(principal) cannot change volumes: that needs an operator")
-        }
         let operation: VolumeOperation?
         do throws(SwarmError) { operation = try perform(command) } catch {
             throw command.subject.map { SwarmError(error.code, "cannot \($0): \(error.message)") } ?? error
         }
         if let operation { draft.begin(operation) }
-        return RequestHandler.Outcome(actions: draft.actions, response: operation.map { .created($0.id) } ?? .done)
+        return (draft.actions, operation.map { .operation($0.id) } ?? .done)
     }
 
     private mutating func perform(_ command: VolumeCommand) throws(SwarmError) -> VolumeOperation? {
@@ -49,7 +46,7 @@ struct VolumeRequests {
         case .confirmRetention(let name):
             for change in ShorterRetention.all(of: try record(name), in: store) { change.confirm(in: &draft) }
         case .noteCandidates(let name, let nodes, let stack):
-            guard store.volumes[name] == nil, principal.identity == .daemon else { break }
+            guard store.volumes[name] == nil else { break }
             try requireRoom(for: name)
             var volume = TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: id), origin: .existing)
             volume.candidateNodes = Array(nodes.prefix(TrackedVolume.maximumListLength))
@@ -62,15 +59,11 @@ struct VolumeRequests {
             try track(name, on: node, stack: stack)
         case .cancel(let id): try cancel(id)
         case .setLossPolicy(let policy):
-            guard principal.role == .admin, principal.stacks == nil, var cluster = store.cluster else {
-                throw SwarmError(.permissionDenied, "\(principal) cannot change the swarm: that needs an admin")
-            }
+            guard var cluster = store.cluster else { throw SwarmError(.notFound, "cluster default not found") }
             cluster.volumeOnLoss = policy
             if policy == .wait { draft.require(.volumes) }
             draft.put(.cluster(cluster))
-        case .report(let node, let report):
-            guard principal.identity == .daemon else { throw SwarmError(.permissionDenied, "only nodes can report") }
-            VolumeReportIntake(report, from: node).apply(to: &draft)
+        case .report(let node, let report): VolumeReportIntake(report, from: node).apply(to: &draft)
         }
         return nil
     }

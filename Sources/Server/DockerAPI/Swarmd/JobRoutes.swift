@@ -59,11 +59,11 @@ struct JobRoutes: Sendable {
     }
 
     private func runs(affectedBy command: JobCommand, _ request: Request) async throws -> [UInt64] {
-        guard case .created(let list, let warnings) = try await node.submit(command.request(), as: request.principal)
+        guard case .runs(let numbers, let overflow) = try await node.perform(.job(command), as: request.principal)
         else { throw SwarmError(.internal, "the leader did not name the runs") }
         // Alertmanager retries after a status of 5xx, and not after 429.
-        if let overflow = warnings.first { throw SwarmError(.unavailable, overflow) }
-        return list.split(separator: ",").compactMap { UInt64($0) }
+        if let overflow { throw SwarmError(.unavailable, overflow) }
+        return numbers
     }
 
     private func submit(

@@ -21,7 +21,7 @@ struct PlacementRoutes: Sendable {
         }
         router.on(.POST, "/swarmd/services/{id}/rebalance", access: .deployer, stacks: .filtered) { request in
             let (service, store) = try await find(request)
-            try await submit(PlacementRequest(), for: service, as: request.principal)
+            try await node.perform(.place(service: service.id, PlacementRequest()), as: request.principal)
             var report = report(on: service, in: store, plans: true, for: request.principal)
             (report.isRequested, report.failures) = (true, [])
             return try EngineRoutes.json(report)
@@ -32,7 +32,8 @@ struct PlacementRoutes: Sendable {
             }
             let (service, _) = try await find(request)
             let target = request.value("node").flatMap { $0.isEmpty ? nil : $0 }
-            try await submit(PlacementRequest(slot: slot, node: target), for: service, as: request.principal)
+            let asked = PlacementRequest(slot: slot, node: target)
+            try await node.perform(.place(service: service.id, asked), as: request.principal)
             return Response(.noContent)
         }
     }
@@ -40,10 +41,6 @@ struct PlacementRoutes: Sendable {
     private func find(_ request: Request) async throws -> (Service, ObjectStore) {
         let store = try await node.read()
         return (try Visibility(request.principal, store).service(request.capture("id")), store)
-    }
-
-    private func submit(_ request: PlacementRequest, for service: Service, as principal: Principal) async throws {
-        _ = try await node.submit(.resource(.create(try CustomResourceSpec(name: service.id, request))), as: principal)
     }
 
     private func report(

@@ -46,10 +46,7 @@ extension AuditObject {
         case .createNetwork(let spec): self.init("network", name: spec.name, labels: spec.labels)
         case .createSecret(let spec): self.init("secret", name: spec.name, labels: spec.labels)
         case .createConfig(let spec): self.init("config", name: spec.name, labels: spec.labels)
-        case .resource(.create(let spec)) where spec.kind == PlacementRequest.kind || spec.kind == VolumeCommand.kind:
-            return nil
-        case .resource(.create(let spec)) where spec.kind != Quarantine.kind && spec.kind != JobCommand.kind:
-            self.init(spec, id: "")
+        case .resource(.create(let spec)) where (try? LeaderCommand(request)) == nil: self.init(spec, id: "")
         default: return nil
         }
     }

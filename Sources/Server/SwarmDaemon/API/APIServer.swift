@@ -50,7 +50,6 @@ struct APIServer: Service {
                 logger.warning(
                     "a request has fields without effect", metadata: ["route": "\(route)", "fields": "\(text)"])
             })
-        FeatureRoute.add(to: &router, api)
         AccessRoutes(api).add(to: &router)
         for feature in api.node.features { feature.addRoutes(to: &router, api) }
         if let tracer = api.node.context.tracer, let auditor = router.auditor {

@@ -15,6 +15,7 @@ struct NodeAPI: ControlPlane {
     let images: any ImageStore
     let volumes: any VolumeStore
 
+    var view: NodeView { NodeView(node.driver) }
     var facts: NodeFacts { node.context.facts }
     func now() -> Timestamp { node.context.clock.timestamp() }
     func publish(_ event: SwarmEvent) {

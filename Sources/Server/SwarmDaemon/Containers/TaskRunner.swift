@@ -27,7 +27,7 @@ final class TaskRunner {
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ events: ContainerEvents) {
         (self.context, self.driver, self.events) = (context, driver, events)
-        files = PersistedFiles(context, driver)
+        files = PersistedFiles(context, NodeView(driver))
     }
 
     func perform(_ effect: AgentEffect) {

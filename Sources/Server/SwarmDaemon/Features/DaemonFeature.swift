@@ -93,6 +93,7 @@ extension DaemonFeature {
 /// The parts of the node that features are built on.
 struct NodeParts: Sendable {
     let context: NodeContext
+    /// Only for the features that `LayoutTests` lists. Others use ``view``.
     let driver: NodeDriver
     let nodeCalls: NodeCalls
     let lifecycle: ClusterLifecycle
@@ -100,6 +101,8 @@ struct NodeParts: Sendable {
     let tasks: TaskRunner
     let readiness: ReadinessMonitor
     let announcer: NodeAnnouncer
+
+    var view: NodeView { NodeView(driver) }
 }
 
 /// What a real daemon has beyond the node's ports.

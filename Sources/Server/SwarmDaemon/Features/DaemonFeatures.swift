@@ -5,6 +5,7 @@ enum DaemonFeatures {
         PeerStreams.self,
         // It must see a request before another feature can refuse it.
         Audit.self,
+        FeatureRoute.self,
         WebhookSender.self,
         JobFeature.self,
         AutoscaleDriver.self,

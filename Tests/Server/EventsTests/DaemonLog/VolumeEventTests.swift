@@ -112,6 +112,6 @@ import Testing
         #expect(record?.object == AuditObject("volume", name: "Data", id: "op", stack: "shop", detail: detail))
         #expect(record?.action == "volume.backup")
         #expect(AuditObject("volume", "Data", in: store)?.stack == "shop")
-        #expect(AuditObject(createdBy: try VolumeCommand.cancel(operation: "op").request()) == nil)
+        #expect(AuditObject(createdBy: try LeaderCommand.volume(.cancel(operation: "op")).request()) == nil)
     }
 }

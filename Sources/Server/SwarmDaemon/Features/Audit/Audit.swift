@@ -91,7 +91,7 @@ final class Audit: DaemonFeature {
         default:
             guard let notes = RequestNotes.current else { break }
             // What the daemon submits on the way has no author, so the request still needs a record of its own.
-            if let command = VolumeCommand(request), command.auditAction == nil { break }
+            if (try? LeaderCommand(request))?.isAudited == false { break }
             let isInLog = areManagersCurrent.load(ordering: .relaxed) ? true : await isLeaderCurrent()
             notes.change { ($0.request, $0.isInLog) = (request, isInLog) }
         }

@@ -25,7 +25,7 @@ final class AutoscaleDriver: DaemonFeature {
     }
 
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
     private let calls: NodeCalls
     private lazy var prometheus: Result<PrometheusClient, SwarmError> = Result { () throws(SwarmError) in
         try PrometheusClient(context.configuration.prometheus)
@@ -35,7 +35,7 @@ final class AutoscaleDriver: DaemonFeature {
     private var autoscaler: Autoscaler?
     private var timer: (at: Instant, cancel: CancelTimer)?
 
-    init(_ node: NodeParts) { (context, driver, calls) = (node.context, node.driver, node.nodeCalls) }
+    init(_ node: NodeParts) { (context, view, calls) = (node.context, node.view, node.nodeCalls) }
 
     func addCalls(to calls: ClusterCallServer) {
         TaskSampler.addCalls(to: calls, context)
@@ -49,9 +49,9 @@ final class AutoscaleDriver: DaemonFeature {
     /// Starts or drops the autoscaler if the leadership has changed.
     private func check() {
         let present: Leadership? =
-            driver.machine?.isLeader == true ? Leadership(generation: driver.generation, term: driver.leaderTerm) : nil
+            view.isLeader ? Leadership(generation: view.generation, term: view.leaderTerm) : nil
         guard present != leadership else { return }
-        (leadership, autoscaler) = (present, present.map { _ in Autoscaler(driver.store, at: context.clock.now()) })
+        (leadership, autoscaler) = (present, present.map { _ in Autoscaler(view.store, at: context.clock.now()) })
         setTimer()
     }
 
@@ -81,7 +81,7 @@ final class AutoscaleDriver: DaemonFeature {
         }
         guard !statuses.isEmpty else { return [] }
         var answer: Result<[AutoscaleStatus], SwarmError> = .failure(SwarmError(.notLeader, "there is no leader"))
-        if let leader = driver.machine?.leaderID {
+        if let leader = view.leaderID {
             answer = await calls.call(
                 Self.statusCall, on: leader, statuses.map(\.serviceID), timeout: Self.statusTimeout)
         }
@@ -115,7 +115,7 @@ final class AutoscaleDriver: DaemonFeature {
     private func beginRound() {
         timer = nil
         check()
-        if let leadership, let round = autoscaler?.beginRound(in: driver.store, at: context.clock.now()) {
+        if let leadership, let round = autoscaler?.beginRound(in: view.store, at: context.clock.now()) {
             Task { await run(round, under: leadership) }
         }
         setTimer()
@@ -132,7 +132,7 @@ final class AutoscaleDriver: DaemonFeature {
         guard leadership == started else { return }
         let steps: [(service: ObjectID, step: ScalingStep)] =
             autoscaler?.finish(
-                round, results, in: driver.store, at: context.clock.now(), time: context.clock.timestamp()) ?? []
+                round, results, in: view.store, at: context.clock.now(), time: context.clock.timestamp()) ?? []
         setTimer()
         reportProblems()
         // One at a time, so that the steps of many services never fill the queue of clients' requests.
@@ -149,8 +149,7 @@ final class AutoscaleDriver: DaemonFeature {
 
     private func submit(_ step: ScalingStep, for service: ObjectID) async {
         do throws(SwarmError) {
-            let request: ControlRequest = .resource(.create(try CustomResourceSpec(name: service, step)))
-            _ = try await driver.write(needsManager: true) { .request(ticket: $0, request, freshTokens: nil) }
+            try await view.write(LeaderCommand.scale(service: service, step).request())
             AutoscaleMetrics.count(step.decision)
         } catch {
             autoscaler?.stepFailed(for: service, error)

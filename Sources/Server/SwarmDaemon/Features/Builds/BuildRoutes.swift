@@ -76,7 +76,7 @@ enum BuildRoutes {
 
     /// Nil on a node that is no manager. It has no admission policies, so only an admin may build there.
     private static func store(for principal: Principal, _ api: NodeAPI) async throws(SwarmError) -> ObjectStore? {
-        if await api.node.driver.isManager { return try await api.read() }
+        if await api.view.isManager { return try await api.read() }
         guard principal.role == .admin, principal.stacks == nil else {
             throw SwarmError(
                 .permissionDenied, "only an admin may build on a node that is not a manager: use a manager")

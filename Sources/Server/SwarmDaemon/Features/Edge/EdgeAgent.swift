@@ -15,7 +15,7 @@ final class EdgeAgent {
         "nodes.edge.problems", since: .teams, isSlow: true, request: .empty, response: .json)
 
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
     private let store: EdgeStore
     /// By task, for the edge's tasks among `scanned`.
     private var passwords: [ObjectID: String] = [:]
@@ -26,8 +26,8 @@ final class EdgeAgent {
     /// The last confirmation that is held back, and its number.
     private var held: (number: Int, task: Task<Void, Never>)?
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ store: EdgeStore) {
-        (self.context, self.driver, self.store) = (context, driver, store)
+    init(_ context: NodeContext, _ view: NodeView, _ store: EdgeStore) {
+        (self.context, self.view, self.store) = (context, view, store)
     }
 
     /// Passes on the balancers that the kernel now has.
@@ -74,14 +74,14 @@ final class EdgeAgent {
     }
 
     private func findProxies(in networking: DesiredNetworking) {
-        let tasks: TaskList = driver.machine?.agent.assignment?.tasks ?? TaskList()
+        let tasks: TaskList = view.assignedTasks
         let (changed, removed): ([SwarmTask], [ObjectID]) = tasks.changes(since: scanned)
         scanned = tasks
         for id in removed { passwords[id] = nil }
         for task in changed { passwords[task.id] = EdgeService.password(of: task.spec, service: task.serviceName) }
         for id in proxies.keys where networking.sandboxes[id] == nil { proxies.removeValue(forKey: id)?.close() }
         for (task, password) in passwords {
-            guard let id = driver.machine?.agent.containerID(ofTask: task), proxies[id] == nil,
+            guard let id = view.containerID(ofTask: task), proxies[id] == nil,
                 networking.sandboxes[id] != nil
             else { continue }
             if running == nil {

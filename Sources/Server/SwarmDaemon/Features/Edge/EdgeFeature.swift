@@ -12,16 +12,16 @@ import Telemetry
 
 /// The HTTPS edge: managers know its routes, the leader orders its certificates, and each node feeds its own Traefik.
 struct EdgeFeature: DaemonFeature {
-    private let driver: NodeDriver
+    private let view: NodeView
     private let store: EdgeStore
     private let agent: EdgeAgent
     private let issuer: EdgeIssuer
     private let refusals: RefusalRecorder
 
     init(_ node: NodeParts) {
-        (driver, store) = (node.driver, EdgeStore(node.context, node.driver))
-        agent = EdgeAgent(node.context, node.driver, store)
-        issuer = EdgeIssuer(node.context, node.driver, store)
+        (view, store) = (node.view, EdgeStore(node.context, node.view))
+        agent = EdgeAgent(node.context, node.view, store)
+        issuer = EdgeIssuer(node.context, node.view, store)
         refusals = RefusalRecorder(node, store)
         node.networkUpdater.edge = agent
     }
@@ -57,8 +57,8 @@ struct EdgeFeature: DaemonFeature {
         var specs: [ServiceSpec?] = []
         switch request {
         case .createService(let spec, _): specs = [spec]
-        case .updateService(let id, _, let spec, _): specs = [spec, await driver.store.services[id]?.spec]
-        case .removeService(let id): specs = [await driver.store.services[id]?.spec]
+        case .updateService(let id, _, let spec, _): specs = [spec, await view.store.services[id]?.spec]
+        case .removeService(let id): specs = [await view.store.services[id]?.spec]
         default: break
         }
         guard specs.compactMap(\.self).contains(where: EdgeService.isEdge) else { return principal }
@@ -68,7 +68,7 @@ struct EdgeFeature: DaemonFeature {
     @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
         let labels: [[String: String]?] = [spec.labels, spec.taskTemplate.containerSpec?.labels]
         guard labels.contains(where: { $0?.keys.contains(where: RouteLabels.isTraefik) == true }) else { return [] }
-        var review: RouteReview = RouteReview(await driver.store)
+        var review: RouteReview = RouteReview(await view.store)
         return review.review(spec).problems.map {
             "service \(spec.name)" + ($0.extent == .warning ? ": " : " has a route that will not work: ") + $0.sentence
         }

@@ -14,7 +14,7 @@ final class EdgeIssuer {
     /// Empty except on the leader.
     private(set) var hosts: [String: CertificateChoice.Host] = [:]
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
     private let store: EdgeStore
     private let advisor: RenewalAdvisor
     /// By host.
@@ -25,15 +25,15 @@ final class EdgeIssuer {
     private var backoff: Backoff = Backoff(initial: .seconds(5), maximum: .seconds(300))
     private var pausedUntil: Instant = .zero
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ store: EdgeStore) {
-        (self.context, self.driver, self.store) = (context, driver, store)
+    init(_ context: NodeContext, _ view: NodeView, _ store: EdgeStore) {
+        (self.context, self.view, self.store) = (context, view, store)
         advisor = RenewalAdvisor(context, store)
     }
 
     func run() async {
         ACMETransport.removeLeftovers(context)
         while await context.clock.sleep(for: Self.interval) {
-            guard driver.leaderTerm != nil, store.isEnabled else {
+            guard view.leaderTerm != nil, store.isEnabled else {
                 (hosts, lastCheck) = ([:], nil)
                 advisor.stop()
                 continue

@@ -34,11 +34,11 @@ final class EdgeStore {
     private var index: UInt64 = 0
     private let cache: Cache = Cache()
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
 
-    init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
+    init(_ context: NodeContext, _ view: NodeView) { (self.context, self.view) = (context, view) }
 
-    var isEnabled: Bool { driver.store.services.named(EdgeService.name).map { EdgeService.isEdge($0.spec) } == true }
+    var isEnabled: Bool { view.store.services.named(EdgeService.name).map { EdgeService.isEdge($0.spec) } == true }
 
     func note(_ commit: Commit) {
         let matters: Bool = commit.changes.contains { change in
@@ -56,36 +56,36 @@ final class EdgeStore {
     /// As this manager has it now.
     func state() async -> EdgeState {
         // A snapshot has replaced the store.
-        if index != driver.store.index { (revision, index) = (revision + 1, driver.store.index) }
-        return await cache.state(of: driver.store, revision: revision, maximumAge: Self.refreshInterval, context.clock)
+        if index != view.store.index { (revision, index) = (revision + 1, view.store.index) }
+        return await cache.state(of: view.store, revision: revision, maximumAge: Self.refreshInterval, context.clock)
     }
 
     /// As a quorum confirms it.
     func read() async throws(SwarmError) -> EdgeState {
-        _ = try await driver.read()
+        _ = try await view.read()
         return await state()
     }
 
     /// Call it before a service is removed.
     func saveIfEdge(_ id: ObjectID) async throws(SwarmError) {
-        let objects: ObjectStore = driver.store
+        let objects: ObjectStore = view.store
         guard let service = objects.services[id], EdgeService.isEdge(service.spec), await state().serviceID == id
         else { return }
         try await put(CustomResourceSpec(name: DisabledEdge.name, DisabledEdge(service.spec, in: objects)))
     }
 
     func save(_ refusals: RouteRefusals) async throws(SwarmError) {
-        guard refusals != RouteRefusals(storedIn: driver.store) else { return }
+        guard refusals != RouteRefusals(storedIn: view.store) else { return }
         try await put(CustomResourceSpec(name: RouteRefusals.name, refusals))
     }
 
     private func put(_ spec: CustomResourceSpec) async throws(SwarmError) {
-        let old: CustomResource? = driver.store.resource(ofKind: spec.kind, named: spec.name)
+        let old: CustomResource? = view.store.resource(ofKind: spec.kind, named: spec.name)
         try await write(old.map { .update(id: $0.id, version: $0.version.index, spec) } ?? .create(spec))
     }
 
     private func write(_ request: ResourceRequest) async throws(SwarmError) {
-        _ = try await driver.write(needsManager: true) { .request(ticket: $0, .resource(request), freshTokens: nil) }
+        try await view.write(.resource(request))
     }
 
     // MARK: The nodes' tables
@@ -96,11 +96,11 @@ final class EdgeStore {
 
     /// Waits for a change, and may return none.
     func difference(from summary: EdgeTable.Summary) async throws(SwarmError) -> EdgeTable.Difference {
-        guard driver.isManager, let node = driver.machine?.nodeID else {
+        guard view.isManager, let node = view.nodeID else {
             let timeout: Duration = Self.refreshInterval + .seconds(5)
-            return try await ManagerClient(driver: driver).call(Self.call, summary, timeout: timeout)
+            return try await view.managers.call(Self.call, summary, timeout: timeout)
         }
-        _ = try await driver.read()
+        _ = try await view.read()
         return try await answer(summary, to: node)
     }
 
@@ -117,7 +117,7 @@ final class EdgeStore {
             let difference: EdgeTable.Difference = await Self.difference(of: state.table, from: summary)
             let left: Duration = deadline - context.clock.now()
             guard difference.isEmpty, left > .zero,
-                await driver.wait(upTo: left, until: { _ in self.revision != seen })
+                await view.wait(upTo: left, until: { self.revision != seen })
             else { return difference }
         }
     }
@@ -138,7 +138,7 @@ final class EdgeStore {
         var author: Principal = principal
         author.stacks = nil
         for attempt in 1...Self.maximumWrites {
-            guard let request = try Self.request(host, in: await driver.read(), change) else { return }
+            guard let request = try Self.request(host, in: await view.read(), change) else { return }
             do throws(SwarmError) {
                 guard let api else { return try await write(request) }
                 _ = try await api.submit(.resource(request), as: author)

@@ -19,7 +19,7 @@ final class RefusalRecorder {
 
     /// By the routes' keys; nil without an answer. Every Traefik has the same labels, so one answer is enough.
     func problems(on nodes: [ObjectID]) async -> [String: String]? {
-        let own: ObjectID? = node.driver.machine?.nodeID
+        let own: ObjectID? = node.view.nodeID
         for id in (nodes.filter { $0 == own } + nodes.filter { $0 != own }).prefix(2) {
             let result = await node.nodeCalls.call(EdgeAgent.problemsCall, on: id, (), timeout: .seconds(4))
             if case .success(let problems) = result { return problems }
@@ -28,7 +28,7 @@ final class RefusalRecorder {
     }
 
     func check() {
-        guard !isBusy, recorded != store.revision, node.driver.machine?.isLeader == true, store.isEnabled else {
+        guard !isBusy, recorded != store.revision, node.view.isLeader, store.isEnabled else {
             return
         }
         isBusy = true
@@ -38,7 +38,7 @@ final class RefusalRecorder {
                 let state: EdgeState = await store.state()
                 await node.context.clock.sleep(for: Self.interval)
                 guard let problems = await problems(on: state.servingNodes), store.revision == revision,
-                    (try? await store.save(RouteRefusals(state.byService(problems), in: node.driver.store))) != nil
+                    (try? await store.save(RouteRefusals(state.byService(problems), in: node.view.store))) != nil
                 else { return }
             }
             recorded = revision

@@ -19,7 +19,7 @@ struct PersistedFileCalls {
         var file: PersistedFile?
     }
 
-    let driver: NodeDriver
+    let view: NodeView
 
     func load(forTask task: ObjectID) async throws(SwarmError) -> PersistedFile? {
         try await send(Query(task: task)).file
@@ -37,17 +37,17 @@ struct PersistedFileCalls {
 
     /// Does nothing except on the leader.
     func removeUnusedFiles() async throws(SwarmError) {
-        guard driver.machine?.isLeader == true, !PersistedFileRules(driver.store).unusedFiles.isEmpty else { return }
-        for id in PersistedFileRules(try await driver.read()).unusedFiles {
+        guard view.isLeader, !PersistedFileRules(view.store).unusedFiles.isEmpty else { return }
+        for id in PersistedFileRules(try await view.read()).unusedFiles {
             try await submit(.remove(kind: PersistedFile.kind, id: id))
         }
     }
 
     private func send(_ query: Query) async throws(SwarmError) -> Response {
-        if driver.isManager, let node = driver.machine?.nodeID {
-            return try await perform(query, for: node, in: driver.read())
+        if view.isManager, let node = view.nodeID {
+            return try await perform(query, for: node, in: view.read())
         }
-        return try await ManagerClient(driver: driver).call(Self.call, query, timeout: Self.timeout)
+        return try await view.managers.call(Self.call, query, timeout: Self.timeout)
     }
 
     private func perform(_ query: Query, for node: ObjectID, in store: ObjectStore) async throws(SwarmError) -> Response
@@ -63,6 +63,6 @@ struct PersistedFileCalls {
     }
 
     private func submit(_ request: ResourceRequest) async throws(SwarmError) {
-        _ = try await driver.write(needsManager: true) { .request(ticket: $0, .resource(request), freshTokens: nil) }
+        try await view.write(.resource(request))
     }
 }

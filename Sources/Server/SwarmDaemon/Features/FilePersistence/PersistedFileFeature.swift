@@ -4,6 +4,6 @@ struct PersistedFileFeature: DaemonFeature {
 
     init(_ node: NodeParts) { self.node = node }
 
-    func addCalls(to calls: ClusterCallServer) { PersistedFileCalls(driver: node.driver).add(to: calls) }
+    func addCalls(to calls: ClusterCallServer) { PersistedFileCalls(view: node.view).add(to: calls) }
     func run(_ api: NodeAPI) async { await node.tasks.files.run() }
 }

@@ -30,7 +30,7 @@ final class PersistedFiles {
     }
 
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
     private let calls: PersistedFileCalls
     /// By container.
     private var watches: [String: Watch] = [:]
@@ -38,8 +38,8 @@ final class PersistedFiles {
     private var paths: [ObjectID: String] = [:]
     private var scanned: TaskList = TaskList()
 
-    init(_ context: NodeContext, _ driver: NodeDriver) {
-        (self.context, self.driver, calls) = (context, driver, PersistedFileCalls(driver: driver))
+    init(_ context: NodeContext, _ view: NodeView) {
+        (self.context, self.view, calls) = (context, view, PersistedFileCalls(view: view))
     }
 
     /// Polls the files until the task is cancelled.
@@ -146,14 +146,14 @@ final class PersistedFiles {
     }
 
     private func updateWatches() {
-        let tasks: TaskList = driver.machine?.agent.assignment?.tasks ?? TaskList()
+        let tasks: TaskList = view.assignedTasks
         let (changed, removed): ([SwarmTask], [ObjectID]) = tasks.changes(since: scanned)
         scanned = tasks
         for id in removed { paths[id] = nil }
         for task in changed { paths[task.id] = task.options.persistFile }
         watches = watches.filter { paths[$0.value.task] != nil }
         for (task, path) in paths {
-            guard let id = driver.machine?.agent.containerID(ofTask: task), watches[id] == nil else { continue }
+            guard let id = view.containerID(ofTask: task), watches[id] == nil else { continue }
             watches[id] = Watch(task: task, file: TaskFile(runtime: context.runtime, containerID: id, path: path))
         }
     }

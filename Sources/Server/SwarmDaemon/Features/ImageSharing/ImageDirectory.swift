@@ -17,23 +17,23 @@ final class ImageDirectory {
     /// The copy that the leader has ordered, which entitles the node to the image like a task.
     var orderedCopy: (node: ObjectID, image: ImageKey)?
     nonisolated let needs: NeededImages = NeededImages()
-    private let driver: NodeDriver
+    private let view: NodeView
     private let nodeCalls: NodeCalls
     /// Searches of all nodes that are in progress. Many nodes may miss one image at the same time.
     private var searches: [ImageKey: Task<ImageSurvey, Never>] = [:]
 
-    init(_ driver: NodeDriver, _ nodeCalls: NodeCalls) { (self.driver, self.nodeCalls) = (driver, nodeCalls) }
+    init(_ view: NodeView, _ nodeCalls: NodeCalls) { (self.view, self.nodeCalls) = (view, nodeCalls) }
 
     /// Decides by this manager's store, which may lag behind the leader's.
     func isEntitled(_ node: ObjectID, to key: ImageKey) -> Bool {
         if let orderedCopy, orderedCopy == (node, key) { return true }
-        return Self.hasTask(node, with: key, in: driver.store)
+        return Self.hasTask(node, with: key, in: view.store)
     }
 
     func authorize(_ node: ObjectID, for key: ImageKey) async throws(SwarmError) {
-        try driver.requireManager()
+        try view.requireManager()
         if isEntitled(node, to: key) { return }
-        guard Self.hasTask(node, with: key, in: try await driver.read()) else {
+        guard Self.hasTask(node, with: key, in: try await view.read()) else {
             throw SwarmError(.permissionDenied, "node \(node) may not fetch \(key): none of its tasks uses that image")
         }
     }
@@ -58,15 +58,15 @@ final class ImageDirectory {
 
     /// For each name that the node must keep, the reason.
     func objections(to query: ImageRemovalQuery, on node: ObjectID) async throws(SwarmError) -> [String: String] {
-        try driver.requireManager()
+        try view.requireManager()
         // A manager that is still catching up may not know the latest revisions.
         let current: ObjectStore? = try? await Deadline.run(within: Self.quickTimeout, "the leader") {
-            [driver] () throws(SwarmError) in try await driver.read()
+            [view] () throws(SwarmError) in try await view.read()
         }
         guard current != nil || query.removed.contains(where: { ImageKey($0.name)?.isTag == true }) else {
             throw SwarmError(.unavailable, "the leader did not answer")
         }
-        let store: ObjectStore = current ?? driver.store
+        let store: ObjectStore = current ?? view.store
         let lost: [ImageKey: String] = await needs.images(in: store, where: query.loses)
         guard !lost.isEmpty, let asker = store.nodes[node] else { return [:] }
         var survey: ImageSurvey = await survey(nil, managersOnly: lost.keys.allSatisfy(\.isTag))
@@ -86,7 +86,7 @@ final class ImageDirectory {
     func survey(_ key: ImageKey?, managersOnly: Bool, timeout: Duration = thoroughTimeout) async -> ImageSurvey {
         var nodes: [ImageHolder] = []
         var asked: [ObjectID] = []
-        driver.store.nodes.forEach { node in
+        view.store.nodes.forEach { node in
             guard node.description.featureLevel >= .automation, node.spec.role == "manager" || !managersOnly else {
                 return
             }

@@ -22,7 +22,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
 
     init(_ node: NodeParts) {
         (context, driver, nodeCalls) = (node.context, node.driver, node.nodeCalls)
-        directory = ImageDirectory(driver, nodeCalls)
+        directory = ImageDirectory(node.view, nodeCalls)
     }
 
     func start(on host: DaemonHost) async {
@@ -44,7 +44,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     func addRoutes(to router: inout Router, _ api: NodeAPI) { RollbackImageCheck(api: api).add(to: &router) }
 
     /// Keeps the images that services need on two nodes, until the task is cancelled.
-    func run(_ api: NodeAPI) async { await ImageReplicator(context, driver, nodeCalls, directory).run() }
+    func run(_ api: NodeAPI) async { await ImageReplicator(context, api.view, nodeCalls, directory).run() }
 
     // MARK: Answering
 

@@ -21,24 +21,24 @@ final class ImageReplicator {
         help: "Built or loaded images that services need, and that the leader failed to copy to a second node.")
 
     private let context: NodeContext
-    private let driver: NodeDriver
+    private let view: NodeView
     private let nodeCalls: NodeCalls
     private let directory: ImageDirectory
 
-    init(_ context: NodeContext, _ driver: NodeDriver, _ nodeCalls: NodeCalls, _ directory: ImageDirectory) {
-        (self.context, self.driver, self.nodeCalls, self.directory) = (context, driver, nodeCalls, directory)
+    init(_ context: NodeContext, _ view: NodeView, _ nodeCalls: NodeCalls, _ directory: ImageDirectory) {
+        (self.context, self.view, self.nodeCalls, self.directory) = (context, view, nodeCalls, directory)
     }
 
     func run() async {
         var (images, nodes): (Set<ImageKey>, Set<ObjectID>) = ([], [])
         var (index, nextSurvey): (UInt64, Instant) = (0, context.clock.now())
         while await context.clock.sleep(for: Self.checkInterval) {
-            guard driver.machine?.isLeader == true else {
+            guard view.isLeader else {
                 if index != 0 { Self.uncopied.set(0) }
                 (images, nodes, index) = ([], [], 0)
                 continue
             }
-            let store: ObjectStore = driver.store
+            let store: ObjectStore = view.store
             var added: Set<ImageKey> = []
             if store.index != index {
                 let needed: Set<ImageKey> = Set(await directory.needs.images(in: store) { _ in true }.keys)
@@ -87,7 +87,7 @@ final class ImageReplicator {
         defer { directory.orderedCopy = nil }
         let deadline: Instant = context.clock.now() + Self.copyTimeout
         var metadata: Logger.Metadata = ["image": "\(key)", "node.id": "\(node.nodeID)"]
-        while driver.machine?.isLeader == true, context.clock.now() < deadline, !Task.isCancelled {
+        while view.isLeader, context.clock.now() < deadline, !Task.isCancelled {
             switch await nodeCalls.call(ImageCalls.copy, on: node.nodeID, key.name, timeout: OrderedCopies.wait * 2) {
             case .success(false): continue
             case .success(true):

@@ -7,7 +7,7 @@ import SwarmNode
 struct JobFeature: DaemonFeature {
     private let zones: JobZones
 
-    init(_ node: NodeParts) { zones = JobZones(context: node.context, driver: node.driver) }
+    init(_ node: NodeParts) { zones = JobZones(context: node.context, view: node.view) }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) { SchedulePreviewRoute.add(to: &router, api) }
     func run(_ api: NodeAPI) async { await zones.refreshPeriodically(api) }

@@ -10,14 +10,14 @@ struct JobZones: Sendable {
     private static let refreshInterval: Duration = .seconds(3600)
 
     let context: NodeContext
-    let driver: NodeDriver
+    let view: NodeView
 
     /// The principal with the rules for the job that the request creates or updates.
     func addingRules(to principal: Principal, for request: ControlRequest) async throws(SwarmError) -> Principal {
         let spec: ServiceSpec?
         switch request {
         case .updateService(let id, _, _, let options) where options.rollback:
-            spec = await driver.store.services[id]?.previousSpec
+            spec = await view.store.services[id]?.previousSpec
         case .createService(let asked, _), .updateService(_, _, let asked, _): spec = asked
         default: spec = nil
         }
@@ -47,8 +47,7 @@ struct JobZones: Sendable {
                 let edit = JobEdit(at: now, index: store.index, zone: principal.timeZone)
                 for var job in services.compactMap(ScheduledJob.init) {
                     guard edit.refreshZone(of: &job) else { continue }
-                    let request = try JobCommand(.refreshZone, serviceIDs: [job.service.id]).request()
-                    _ = try await api.submit(request, as: principal)
+                    try await api.perform(.job(JobCommand(.refreshZone, serviceIDs: [job.service.id])), as: principal)
                 }
             } catch {
                 context.logger.warning(

@@ -47,20 +47,20 @@ enum QuarantineRoutes {
         }
         router.on(.POST, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
             let payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
-            return try await change(request, api) { .create(try CustomResourceSpec(name: $0, payload)) }
+            return try await change(request, api) { .quarantine($0, payload) }
         }
         router.on(.DELETE, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
-            try await change(request, api) { .remove(kind: Quarantine.kind, id: $0) }
+            try await change(request, api) { .release($0) }
         }
     }
 
     /// Responds when the nodes have changed their rules, and names those that have not.
     private static func change(
-        _ request: Request, _ api: NodeAPI, _ make: (ObjectID) throws -> ResourceRequest
+        _ request: Request, _ api: NodeAPI, _ make: (ObjectID) -> LeaderCommand
     ) async throws -> Response {
         var entry = try find(request.capture("id"), in: try await api.read(), for: request.principal)
         let wasQuarantined = entry.since != nil
-        _ = try await api.submit(.resource(try make(entry.id)), as: request.principal)
+        try await api.perform(make(entry.id), as: request.principal)
         // The change is stored, so losing the leader now must not look like a failure.
         let store = if let current = try? await api.read() { current } else { await api.snapshot() }
         let task = store.tasks[entry.id]

@@ -11,7 +11,7 @@ struct PeerStreams: DaemonFeature {
     nonisolated let server: StreamServer
 
     init(_ node: NodeParts) {
-        let network = CallNetwork(node.nodeCalls, node.driver)
+        let network = CallNetwork(node.nodeCalls, node.view)
         (client, server) = (StreamClient(network), StreamServer(network))
     }
 
@@ -25,15 +25,15 @@ struct PeerStreams: DaemonFeature {
 @NodeLoop
 private final class CallNetwork: StreamNetwork {
     private weak var calls: NodeCalls?
-    private let driver: NodeDriver
+    private let view: NodeView
 
-    init(_ calls: NodeCalls, _ driver: NodeDriver) { (self.calls, self.driver) = (calls, driver) }
+    init(_ calls: NodeCalls, _ view: NodeView) { (self.calls, self.view) = (calls, view) }
 
     func hops(to node: String) -> [String] { calls?.paths(to: node).map { $0 ?? node } ?? [] }
 
     func call(_ body: [UInt8], on hop: String, timeout: Duration) async throws(SwarmError) -> [UInt8] {
         // Unavailable, so that the caller of a demoted relay tries another path.
-        guard let calls, driver.isManager else { throw SwarmError(.unavailable, "this node is no longer a manager") }
+        guard let calls, view.isManager else { throw SwarmError(.unavailable, "this node is no longer a manager") }
         return try await calls.sendDirectly(PeerStreams.call.encode(body), to: hop, timeout: timeout)
     }
 }

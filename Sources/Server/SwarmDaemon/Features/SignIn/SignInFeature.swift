@@ -21,8 +21,8 @@ struct SignInFeature: DaemonFeature {
 
     func run(_ api: NodeAPI) async {
         while await node.context.clock.sleep(for: Self.sweepInterval) {
-            guard node.driver.machine?.isLeader == true else { continue }
-            do { try await Self.sweep(node.driver.store, api) } catch {
+            guard node.view.isLeader else { continue }
+            do { try await Self.sweep(node.view.store, api) } catch {
                 node.context.logger.debug("failed to delete an ended session", metadata: ["error": "\(error)"])
             }
         }

@@ -21,24 +21,16 @@ struct VolumeAPIFeature: DaemonFeature {
 
     /// Records where a volume's data is before the first task could start without it. It never fails the request.
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal {
-        guard VolumeDiscovery.mayApply(to: request), await node.driver.isManager,
-            let discovery = VolumeDiscovery(request, as: principal, in: await node.driver.store)
+        guard VolumeDiscovery.mayApply(to: request), await node.view.isManager,
+            let discovery = VolumeDiscovery(request, as: principal, in: await node.view.store)
         else { return principal }
         let answers: NodeInventories = await NodeInventories.ask(
             discovery.nodes, for: discovery.names, timeout: VolumeDiscovery.timeout, node.nodeCalls)
-        await withDiscardingTaskGroup { [driver = node.driver] group in
+        await withDiscardingTaskGroup { [view = node.view] group in
             for command in discovery.commands(given: answers) {
-                group.addTask { try? await Self.submitAsDaemon(command, driver) }
+                group.addTask { try? await view.write(LeaderCommand.volume(command).request()) }
             }
         }
         return principal
-    }
-
-    /// Leaves out the features' hooks, so that the command does not take the place of the user's in the audit log.
-    nonisolated static func submitAsDaemon(_ command: VolumeCommand, _ driver: NodeDriver) async throws(SwarmError) {
-        let request: ControlRequest = try command.request()
-        _ = try await driver.write(needsManager: true) {
-            .request(ticket: $0, request, freshTokens: nil, principal: .daemon)
-        }
     }
 }

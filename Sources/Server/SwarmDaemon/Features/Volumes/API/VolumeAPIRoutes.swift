@@ -71,7 +71,7 @@ enum VolumeAPIRoutes {
             guard let policy = VolumeLossPolicy(rawValue: text) else {
                 throw SwarmError(.invalidArgument, "invalid OnLoss \(text.debugDescription): use wait or start-empty")
             }
-            _ = try await api.submit(VolumeCommand.setLossPolicy(policy).request(), as: request.principal)
+            try await api.perform(.volume(.setLossPolicy(policy)), as: request.principal)
             return try .report(VolumeSettingsBody(onLoss: policy))
         }
     }

@@ -119,7 +119,7 @@ struct VolumeActions: Sendable {
     private func trackIfNeeded() async throws(SwarmError) {
         guard try scope.record(name) == nil else { return }
         let command: VolumeCommand = try scope.track(name, given: await ask(scope.liveNodes))
-        try await VolumeAPIFeature.submitAsDaemon(command, api.node.driver)
+        try await api.view.write(LeaderCommand.volume(command).request())
     }
 
     private func requireOwnership(on node: ObjectID) async throws(SwarmError) {
@@ -143,9 +143,8 @@ struct VolumeActions: Sendable {
 
     func submit(_ command: VolumeCommand) async throws(SwarmError) -> VolumeResponse {
         var response = VolumeResponse()
-        if case .created(let id, let warnings) = try await api.submit(command.request(), as: scope.principal) {
-            (response.operationID, response.warnings) = (id.isEmpty ? nil : id, warnings)
-        }
+        let reply: CommandReply = try await api.perform(.volume(command), as: scope.principal)
+        if case .operation(let id) = reply { response.operationID = id }
         return response
     }
 }

@@ -121,8 +121,7 @@ final class VolumeFeature: DaemonFeature {
     {
         var store: ObjectStore = known
         if VolumeReportIntake(report, from: id).changes(store) {
-            let request: ControlRequest = try VolumeCommand.report(node: id, report).request()
-            _ = try await node.driver.write(needsManager: true) { .request(ticket: $0, request, freshTokens: nil) }
+            try await node.view.write(LeaderCommand.volume(.report(node: id, report)).request())
             store = try await node.driver.read()
         }
         return VolumeDispatch(store).orders(for: id, after: report)

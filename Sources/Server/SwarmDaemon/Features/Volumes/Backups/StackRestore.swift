@@ -39,10 +39,10 @@ struct StackRestore: Sendable {
             + unused.sorted().map { "volume \($0) is not restored: no service follows it now" }
         response.warnings += moment.snapshots.compactMap(scope.store.doubt(about:))
         let parts: [VolumeCommand.Part] = try await parts(of: moment.snapshots, at: targets, on: node)
+        let caller: Principal = scope.principal
         var batch: ObjectID?
         if !isDryRun,
-            case .created(let id, _) = try await api.submit(
-                VolumeCommand.restoreAll(parts, stack: stack).request(), as: scope.principal)
+            case .operation(let id) = try await api.perform(.volume(.restoreAll(parts, stack: stack)), as: caller)
         {
             batch = id
         }

@@ -1,0 +1,86 @@
+package import SwarmCore
+package import SwarmModel
+
+/// A request that the leader carries out against its own state. It sets no spec, so no policy for specs applies.
+///
+/// Released managers expect most of them as the creation of a resource, although none is stored.
+package enum LeaderCommand: Sendable {
+    case job(JobCommand)
+    case volume(VolumeCommand)
+    /// Of a service or a task.
+    case quarantine(ObjectID, QuarantineRequest)
+    case release(ObjectID)
+    case place(service: ObjectID, PlacementRequest)
+    case scale(service: ObjectID, ScalingStep)
+    case rotateSecret(ObjectID, version: UInt64, SecretSpec)
+
+    /// Nil for any other request. Throws if a command cannot be read, so that it is never stored as a resource.
+    package init?(_ request: ControlRequest) throws(SwarmError) {
+        switch request {
+        case .resource(.create(let spec)):
+            switch spec.kind {
+            case JobCommand.kind: self = .job(try spec.payload(as: JobCommand.self))
+            case VolumeCommand.kind: self = .volume(try spec.payload(as: VolumeCommand.self))
+            case Quarantine.kind: self = .quarantine(spec.name, try spec.payload(as: QuarantineRequest.self))
+            case PlacementRequest.kind: self = .place(service: spec.name, try spec.payload(as: PlacementRequest.self))
+            case ScalingStep.kind: self = .scale(service: spec.name, try spec.payload(as: ScalingStep.self))
+            default: return nil
+            }
+        case .resource(.remove(Quarantine.kind, let id)): self = .release(id)
+        case .updateSecret(let id, let version, let spec) where spec.isRotation:
+            self = .rotateSecret(id, version: version, spec)
+        default: return nil
+        }
+    }
+
+    package func request() throws(SwarmError) -> ControlRequest {
+        switch self {
+        case .job(let command): .resource(.create(try CustomResourceSpec(name: command.action.rawValue, command)))
+        case .volume(let command): .resource(.create(try CustomResourceSpec(name: "volumes", command)))
+        case .quarantine(let id, let asked): .resource(.create(try CustomResourceSpec(name: id, asked)))
+        case .release(let id): .resource(.remove(kind: Quarantine.kind, id: id))
+        case .place(let id, let asked): .resource(.create(try CustomResourceSpec(name: id, asked)))
+        case .scale(let id, let step): .resource(.create(try CustomResourceSpec(name: id, step)))
+        case .rotateSecret(let id, let version, let spec): .updateSecret(id: id, version: version, spec)
+        }
+    }
+
+    /// Nil if the caller's role suffices. A stack limit is checked where the command finds its objects.
+    func refusal(of caller: Principal) -> String? {
+        switch self {
+        case .job(let command) where command.action == .alert && caller.role == .alerter: nil
+        case .job, .place, .rotateSecret: caller.role >= .deployer ? nil : "that needs a deployer"
+        case .quarantine, .release, .volume(.move), .volume(.backup), .volume(.restore), .volume(.restoreAll),
+            .volume(.verify), .volume(.confirmRetention), .volume(.startEmpty), .volume(.adopt), .volume(.track),
+            .volume(.cancel):
+            caller.role >= .operator ? nil : "that needs an operator"
+        case .volume(.setLossPolicy): caller.role == .admin && caller.stacks == nil ? nil : "that needs an admin"
+        case .scale, .volume(.report), .volume(.noteCandidates):
+            caller.identity == .daemon && caller.role == .admin ? nil : "only nodes can do that"
+        }
+    }
+
+    /// Set if it needs a higher level than the kind of resource as which it travels.
+    var feature: Feature? {
+        switch self {
+        case .job(let command): command.feature
+        case .volume(let command): command.feature
+        case .quarantine, .release, .place, .scale, .rotateSecret: nil
+        }
+    }
+
+    /// False for the records that the daemon keeps of volumes by itself.
+    package var isAudited: Bool { if case .volume = self { auditAction != nil } else { true } }
+
+    var auditAction: String? {
+        switch self {
+        case .job(let command): "service." + command.action.rawValue
+        case .volume(let command): command.auditAction
+        case .quarantine: "quarantine.create"
+        case .release: "quarantine.remove"
+        case .place(_, let asked): asked.slot == nil ? "service.rebalance" : "service.reassign"
+        case .scale: "service.autoscale"
+        case .rotateSecret: nil
+        }
+    }
+}

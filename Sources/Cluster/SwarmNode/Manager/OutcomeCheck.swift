@@ -1,0 +1,41 @@
+import Admission
+import Store
+import SwarmCore
+import SwarmModel
+
+/// The steps that complete or refuse what a request is about to store, in the order in which they run.
+enum OutcomeCheck: CaseIterable {
+    case admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
+    /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
+    case imagePolicy
+
+    /// `returning` is set if a service goes back to the version that its tasks run, which few rules may prevent.
+    func apply(
+        to outcome: inout RequestHandler.Outcome, of request: ControlRequest, by principal: Principal,
+        in store: ObjectStore, returning: ReturnToRunningTasks?
+    ) throws(SwarmError) {
+        switch self {
+        case .admission: try RequestAdmission(store: store, principal: principal).admit(&outcome, returning: returning)
+        case .limits:
+            guard returning?.needsRoom != false else { return }
+            for action in outcome.actions { try LimitCheck(store: store).check(action) }
+        case .networkPolicy:
+            try NetworkPolicyCheck(store: store).check(outcome.actions)
+            outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
+        case .placement:
+            do throws(SwarmError) {
+                outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))
+                outcome.warn(try RuntimeCheck(store: store).check(outcome.actions))
+            } catch {
+                guard returning != nil else { throw error }
+                outcome.warn([error.message])
+            }
+        case .volumes: try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
+        case .stickySlots: try SlotRetention(store: store).apply(to: &outcome)
+        case .lostRestrictions: outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
+        case .imagePolicy:
+            guard returning == nil else { return }
+            try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+        }
+    }
+}
