@@ -12,7 +12,9 @@ from pathlib import Path
 PROMPT = re.compile(r"(node\d|laptop|)\$ (.*)")
 FILE_NAME = re.compile(r"# ([\w./-]*(?:\.\w+|Dockerfile))")
 NOTE = re.compile(r"<!-- (test|file|not run|run by|retry|numbers vary)(?:: (.+))? -->")
-QUERY = re.compile(r"^(curl|dig) |^(swarmctl|docker)( \w+){0,2} (ls|ps|status|inspect|explain|doctor|logs|history)\b")
+QUERY = re.compile(
+    r"^(curl|dig) |^(swarmctl|docker)( \w+){0,2} (ls|ps|status|inspect|explain|doctor|logs|history|services|runs)\b"
+)
 # The test bed reaches no registry.
 NO_REGISTRY = re.compile(r"^image \S+ could not be accessed on a registry.*?versions of the image\.\n+", re.M | re.S)
 # What differs from run to run. Counts, ports, states and names do not.
@@ -22,6 +24,7 @@ VARYING = {
     "ADDRESS": r"\b(10|172|192)(\.\d+){3}\b",
     "DURATION": r"\b(\d+|[Aa]bout an?|[Ll]ess than a) (second|minute|hour|day|week)s?\b|\b(\d[\d.]* ?(ms|µs|s|m|h))+\b",
     "SIZE": r"\b\d[\d.]* ?([kKMGT]i?B|B|bytes)\b",
+    "VERSION": r"\b\d\.\d+\.\d+$",
     "NODE": r"\bnode\d\b",
 }
 # A short ID may have no digit, and then looks like a word.
@@ -82,6 +85,8 @@ def steps(lines):
 def shape(line, numbers_vary):
     for name, pattern in VARYING.items():
         line = re.sub(pattern, f"<{name}>", line)
+    # `node ls` marks the node that was asked, which may or may not lead.
+    line = line.replace("<ID> *", "<ID>")
     return " ".join((re.sub(r"\d+([.,]\d+)*", "<N>", line) if numbers_vary else line).split())
 
 

@@ -35,14 +35,14 @@ at_prompt() {
 # run_example INDEX LINE MACHINE STATUS once|retry COMMAND: leaves what it printed in $example_output.
 run_example() {
   local status problem seconds=90 started=$SECONDS
-  [ -z "${UPDATE_MANUAL:-}" ] || seconds=4
+  [ -z "${UPDATE_MANUAL:-}" ] || seconds=10
   while :; do
     status=0
     example_output=$(at_prompt "$3" "$(translate shown_texts real_texts "$6")") || status=$?
     example_output=$(translate real_texts shown_texts "$example_output")
     if [ $status != "$4" ]; then problem="it exited with $status, not $4"
     else problem=$(examples compare "$1" 2>&1 <<<"$example_output") || problem=${problem:-no comparison}; fi
-    [[ -n $problem && $5 = retry ]] && ((SECONDS - started < seconds)) || break
+    [[ -n $problem && $5 = retry && $((SECONDS - started)) -lt $seconds ]] || break
     sleep 1
   done
   echo "${example_page##*/}:$2: $((SECONDS - started)) s: ${6%%$'\n'*}"
