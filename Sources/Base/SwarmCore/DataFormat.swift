@@ -1,7 +1,7 @@
 /// The format version of the files that swarmd stores. Files without one have format 1 or 2.
 ///
 /// Raise ``current`` when the previous release would misread what this one writes. A new optional field needs no new
-/// format. `Sources/Documentation/install.md` lists the formats.
+/// format. `Sources/Documentation/reference/install.md` lists the formats.
 package enum DataFormat {
     package static let current = 3
 

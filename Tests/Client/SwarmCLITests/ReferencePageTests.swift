@@ -30,7 +30,7 @@ import Testing
             holds [extensions](extensions.md), and other `x-` keys are ignored. The column "Docker" shows what
             `docker stack deploy` and `swarmctl stack deploy --strict` do with a key.
 
-            A key that is read can still [have no effect](../stacks.md#keys-without-effect) with some values.
+            A key that is read can still [have no effect](stacks.md#keys-without-effect) with some values.
             `swarmctl stack config` prints a warning for those and for every ignored key.
             """
         let heading = "| Key | Docker | `swarmctl` |\n|---|---|---|"

@@ -1,6 +1,6 @@
 package import SwarmCore
 
-/// A stated limit on the size of a request or of the swarm. `Sources/Documentation/limits.md` lists them.
+/// A stated limit on the size of a request or of the swarm. `Documentation/reference/limits.md` lists them.
 package struct SwarmLimit: Sendable {
     package let maximum: Int
     /// What is counted, as the error names it.

@@ -2,7 +2,7 @@ import FoundationEssentials
 package import LibCrypto
 package import SwarmCore
 
-/// The content of a backup, and its encrypted form. `Documentation/operations.md` describes the layout.
+/// The content of a backup, and its encrypted form. `Documentation/reference/files.md` describes the layout.
 ///
 /// The magic, version, length and trailing checksum are the same in every version of the format. They are checked
 /// first, so that damage, a newer format and a wrong passphrase each get their own error.
