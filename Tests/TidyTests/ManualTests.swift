@@ -72,6 +72,16 @@ import Testing
         }
     }
 
+    @Test func `a scenario runs every page that shows a command's output`() throws {
+        let folder = TidyTests.root + "/Tests/ClusterTests/Scenarios/"
+        let scripts = try FileManager.default.subpathsOfDirectory(atPath: folder).filter { $0.hasSuffix(".sh") }
+            .map { try String(contentsOfFile: folder + $0, encoding: .utf8) }.joined()[...]
+        for page in pages where page.code.contains(where: { $0.hasPrefix("$ ") }) {
+            let name = page.path == "README.md" ? "../../README.md" : page.path.dropFirst(ManualPage.folder.count + 1)
+            if !scripts.containsBytes(of: "run_examples \(name)") { Issue.record("no scenario runs \(page.path)") }
+        }
+    }
+
     @Test func `every decision that a comment cites has a heading`() throws {
         let numbers = try page("internals/decisions.md").anchors.map { $0.prefix(while: \.isNumber) }
         for file in TidyTests.files(under: "Sources") {

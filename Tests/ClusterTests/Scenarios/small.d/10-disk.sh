@@ -1,3 +1,4 @@
+# A node's disk fills up: it frees space, refuses what cannot fit, and keeps its tasks.
 # shellcheck shell=bash
 data=$CLUSTER_DIR/n1/data app=$CLUSTER_DIR/app began=$(date +%s)
 free() { df -BM --output=avail "$data" | tr -dc 0-9; }

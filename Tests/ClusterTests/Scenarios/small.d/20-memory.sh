@@ -1,3 +1,4 @@
+# A node runs out of memory and processes, and its database survives.
 # shellcheck shell=bash
 # holds MEBIBYTES: a command that keeps that much memory.
 holds() { echo "dd if=/dev/zero bs=$1M count=1 2>/dev/null | sleep 999"; }

@@ -1,3 +1,4 @@
+# A cloned machine does not take the place of its original.
 # shellcheck shell=bash
 has_state() { [ "$(cluster ctl "$1" info --format '{{.Swarm.LocalNodeState}}')" = "$2" ]; }
 has_task() { [ -n "$(cluster ctl "$1" ps --quiet --filter name=database)" ]; }

@@ -1,0 +1,38 @@
+import Testing
+
+/// Checks that new code goes where "Contributing" puts it.
+@Suite struct LayoutTests {
+    private let files = TidyTests.files(under: "Sources")
+
+    /// The counts are those of the files of release 0.1, which stay where they are.
+    @Test(arguments: [
+        ("DockerAPI", 38), ("SwarmModel", 18), ("SwarmDaemon", 24), ("ContainerdRuntime", 21), ("SwarmNode", 9),
+    ])
+    func `a new file of a big module is in a folder`(module: String, count: Int) {
+        let loose = files.count { $0.module == module && $0.path.split(separator: "/").count == 4 }
+        #expect(loose == count)
+    }
+
+    @Test func `our own routes are in their home or with their feature`() {
+        let homes = ["/DockerAPI/Swarmd/", "/SwarmDaemon/Features/", "/Server/Dashboard/"]
+        let strays = files.filter { file in
+            file.path.hasPrefix("Sources/Server/") && !homes.contains { file.path.contains($0) }
+                && file.lines.contains { $0.containsBytes(of: "\"/swarmd/") && $0.containsBytes(of: "access:") }
+        }.map(\.path)
+        #expect(strays == [])
+    }
+
+    /// They read the session or the machine itself. Extend `NodeView` instead of this list.
+    @Test func `only these features use the node's driver`() {
+        let users = files.filter { file in
+            file.path.contains("/SwarmDaemon/Features/") && !file.path.hasSuffix("/DaemonFeature.swift")
+                && file.lines.contains { $0.containsBytes(of: "NodeDriver") || $0.containsBytes(of: "node.driver") }
+        }.map { String($0.path.split(separator: "/")[4]) }
+        let allowed: Set<String> = [
+            "Audit", "Backups", "Dashboard", "Doctor", "Encryption", "Explain", "ImagePolicy", "ImageSharing",
+            "Peering", "Volumes",
+            "Webhooks",
+        ]
+        #expect(Set(users) == allowed)
+    }
+}
