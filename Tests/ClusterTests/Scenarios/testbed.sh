@@ -1,7 +1,7 @@
 # Cables, addresses, signals and deaths of nodes, shown with plain programs: no swarm is needed for them.
 source "$(dirname "$0")/common.sh"
 cluster up 1 >/dev/null
-cluster add 2 & cluster add 3 & wait
+cluster add 2 3
 is "node 2's swarm" inactive "$(cluster ctl 2 info --format '{{.Swarm.LocalNodeState}}')"
 is "node 3's image" busybox:latest "$(cluster ctl 3 image ls --format '{{.Repository}}:{{.Tag}}')"
 is "host names" "node1 node2 node3" "$(for i in 1 2 3; do cluster ctl $i info --format '{{.Name}}'; done | xargs)"
@@ -106,8 +106,8 @@ refused "cannot be cut from itself" cut 2 2
 refused "is there already" add 2
 refused "no address of the LAN" start 2 --address 10.0.0.1
 refused "does not know" start 2 --slowly
-refused "from 1 to 9" add 0
-CLUSTER_NAME=$CLUSTER_NAME-x CLUSTER_DIR=$CLUSTER_DIR-x refused "from 1 to 9" up 10
+refused "from 1 to 100" add 0
+CLUSTER_NAME=$CLUSTER_NAME-x CLUSTER_DIR=$CLUSTER_DIR-x refused "from 1 to 100" up 101
 CLUSTER_NAME=$CLUSTER_NAME-x refused "holds the cluster" up 1
 CLUSTER_NAME=$CLUSTER_NAME-x refused "holds the cluster" down
 CLUSTER_NAME=$CLUSTER_NAME-x CLUSTER_DIR=$CLUSTER_DIR-x refused "from 1 to 2" up 2 --managers 3
