@@ -106,7 +106,7 @@ class Ground:
         self.environment = dict(os.environ)
         self.environment.setdefault("CLUSTER_NAME", "trial")
         self.environment.setdefault("CLUSTER_DIR", f"/tmp/swarm-{self.environment['CLUSTER_NAME']}")
-        self.addresses = {i: f"198.18.0.{10 + i}" for i in range(1, 10)}
+        self.addresses = {i: f"198.18.0.{10 + i}" for i in range(1, 101)}
         self.children, self.dead, self.kept = [], set(), False
         self.folder = self.environment["CLUSTER_DIR"]
 

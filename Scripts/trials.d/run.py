@@ -1,6 +1,6 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
-import deaths, endurance, followers, lossless, outages, security, speed, volume_moves, volume_speed
+import deaths, endurance, followers, lossless, outages, security, speed, volume_moves, volume_speed, wide
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -22,6 +22,7 @@ TRIALS = {
     "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must fail with a clear error"),
     "spread-of-change": (speed.spread_of_change, 5, 3, 20, "time until a new task is in every node's DNS and balancer"),
     "start-100": (speed.start_100, 3, 3, 5, "100 tasks over three nodes"),
+    "wide": (wide.wide, 30, 3, 1, "30 nodes (--nodes): joins, idle cost, an update, and the loss of several"),
     "log-followers": (followers.log_followers, 3, 3, 3, "1,000 followers of logs, and creations meanwhile"),
     "etcd": (speed.etcd, 3, 3, 5, "committed small writes, 1 and 64 clients, beside etcd 3.4 with three members"),
 }
@@ -30,7 +31,9 @@ TRIALS = {
 def play(options):
     """The report of all rounds on one fresh cluster."""
     function, nodes, managers, _, _ = TRIALS[options.name]
-    nodes = options.nodes or nodes
+    nodes = options.nodes = options.nodes or nodes
+    if function is wide.wide:
+        nodes = managers        # it measures the joins of the others
     report = Report(options.name)
     try:
         with Ground(options.engine, nodes, min(managers, nodes)) as ground:
@@ -82,7 +85,10 @@ if __name__ == "__main__":
     parser.add_argument("--seed", type=int, help="volume-moves: repeat the choices of an earlier run")
     parser.add_argument("--keep", action="store_true", help="keep the cluster afterwards")
     parser.add_argument("--nodes", type=int, help="number of nodes")
+    wide.add_options(parser)
     options = parser.parse_args()
+    if options.name == "wide":
+        wide.prepare(parser, options)
     options.count = options.count or TRIALS[options.name][3]
     if not 1 <= options.lanes <= options.count:
         parser.error(f"--lanes wants a number from 1 to that of the rounds, {options.count}")
