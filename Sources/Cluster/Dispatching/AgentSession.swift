@@ -70,6 +70,7 @@ package struct AgentSession: Sendable {
     private var generator: SeededGenerator
     private var nextOpenAt: Instant?
     private var nextBeatAt: Instant?
+    private var updatesSinceBeat: UInt64 = 0
     private var heardAt = Instant.zero
     /// The manager that passes on what this agent and a leader that it does not reach say to each other.
     private var relay: ObjectID?
@@ -227,7 +228,7 @@ package struct AgentSession: Sendable {
         if heardAt + configuration.beatInterval < due {
             relay = candidates.filter { $0 != leader }.randomElement(using: &generator)
         }
-        nextBeatAt = now + configuration.beatInterval
+        (nextBeatAt, updatesSinceBeat) = (now + configuration.beatInterval, 0)
         // To the leader itself in any case: its answer ends the detour.
         let beat = AgentMessage.beat(session, version: version, level: featureLevel)
         return [leader, relay].compactMap(\.self).map { .send(beat, to: $0) }
@@ -317,6 +318,8 @@ package struct AgentSession: Sendable {
             return beat(at: now) + report(at: now)
         }
         (assignment, assignmentEpoch, incoming) = (changed, epoch, nil)
+        updatesSinceBeat += 1
+        if updatesSinceBeat >= configuration.updateWindow / 2 { nextBeatAt = now }
         return [.assign(changed)] + report(at: now)
     }
 

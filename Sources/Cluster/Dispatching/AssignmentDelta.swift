@@ -51,12 +51,14 @@ package enum AssignmentItem: Sendable, Equatable {
 package struct AssignmentDelta: Sendable, Equatable {
     package var changed: [AssignmentItem]
     package var removed: [AssignmentKey]
+    /// For services that the receiver holds already.
+    package var endpointChanges: [EndpointChanges] = []
 
     package init(changed: [AssignmentItem] = [], removed: [AssignmentKey] = []) {
         (self.changed, self.removed) = (changed, removed)
     }
 
-    package var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
+    package var isEmpty: Bool { changed.isEmpty && removed.isEmpty && endpointChanges.isEmpty }
     /// About how many bytes it takes on its way.
     var size: Int { changed.reduce(0) { $0 + $1.size } }
 
@@ -111,9 +113,11 @@ extension Assignment {
     package func delta(since old: Assignment) -> AssignmentDelta {
         var (before, after) = (old, self)
         (before.services, after.services) = ([], [])
-        var delta = after.delta(from: before.fingerprints)
+        var delta = after == before ? AssignmentDelta() : after.delta(from: before.fingerprints)
         for change in services.changes(since: old.services) {
-            if let service = change.new {
+            if let old = change.old, let new = change.new, let changes = EndpointChanges(from: old, to: new) {
+                delta.endpointChanges.append(changes)
+            } else if let service = change.new {
                 delta.changed.append(.endpoints(service))
             } else {
                 delta.removed.append(.endpoints(change.id))
@@ -142,6 +146,7 @@ extension Assignment {
             case .endpoints(let service): services.put(service)
             }
         }
+        for changes in delta.endpointChanges { changes.apply(to: &services) }
     }
 }
 

@@ -29,22 +29,7 @@ package struct Dispatcher: Sendable {
         package var number: UInt64
     }
 
-    private struct Session: Sendable {
-        var id: SessionID
-        /// The question that opened it, and when its answer has arrived or is lost.
-        var attempt: UInt64
-        var answeredBy: Instant
-        var version: UInt64
-        var sent: [AssignmentKey: UInt64]
-        /// Whether only a part of the assignment was sent; the next follows when this one has arrived.
-        var hasMore = false
-        /// When all that was sent since has arrived or is lost.
-        var arrivesBy: Instant
-        var managers: [ObjectID]
-        var removed: [ObjectID: Timestamp]
-        /// The last report heard; an earlier one that was overtaken on its way says nothing new.
-        var reportNumber: UInt64 = 0
-    }
+    private typealias Session = LeaderSession
 
     package let claim: LeaderClaim
     package private(set) var startedAt: Instant
@@ -63,6 +48,7 @@ package struct Dispatcher: Sendable {
     private var knownNodes: [ObjectID] = []
     private var nextNumber: UInt64 = 1
     private var directory = EndpointDirectory()
+    private var sentEndpoints = SentEndpoints()
     /// The services that were created, removed or changed since the last ``storeChanged``.
     private var reshaped: Set<ObjectID> = []
 
@@ -75,11 +61,14 @@ package struct Dispatcher: Sendable {
 
     /// The position at which the node holds what the store says now; nil while that has not been sent in full.
     func position(of node: ObjectID) -> StreamPosition? {
-        sessions[node].flatMap { $0.hasMore ? nil : StreamPosition(session: $0.id, version: $0.version) }
+        sessions[node].flatMap { $0.isCurrent ? StreamPosition(session: $0.id, version: $0.version) : nil }
     }
 
     /// Sends the node nothing more until it opens a new session.
-    package mutating func endSession(of node: ObjectID) { sessions[node] = nil }
+    package mutating func endSession(of node: ObjectID) {
+        sessions[node] = nil
+        sentEndpoints.forget(node)
+    }
 
     // MARK: Down
 
@@ -97,6 +86,8 @@ package struct Dispatcher: Sendable {
         let period = store.cluster?.spec.dispatcher?.heartbeatPeriod ?? 0
         stretch = period > 0 ? Duration.nanoseconds(period) / configuration.heartbeatPeriod : 1
         if nodes == nil { directory.forgetAll() }
+        let levels = managers.lazy.compactMap { store.nodes[$0]?.description.featureLevel }
+        sentEndpoints.storeChanged(isRelayable: levels.allSatisfy { $0 >= EndpointChanges.level })
         for service in services {
             if let changed = tasks?.byService[service] {
                 directory.update(service, tasks: changed.sorted(), in: store)
@@ -116,7 +107,9 @@ package struct Dispatcher: Sendable {
         for node in joined { messages.append(Outgoing(node: node, message: .leader(claim))) }
         for node in stale.isEmpty ? nodes?.sorted() ?? store.nodes.ids : store.nodes.ids where sessions[node] != nil {
             guard store.nodes.contains(node) else { continue }
-            if nodes?.contains(node) == false {
+            if sessions[node]?.isFull(window: configuration.updateWindow) == true {
+                sessions[node]?.isBehind = true
+            } else if nodes?.contains(node) == false {
                 messages += refreshEndpoints(node, stale, store, managers: managers, at: now)
             } else if let changed = tasks?.byNode[node],
                 let sent = refreshTasks(changed.sorted(), of: node, services, store, managers: managers, at: now)
@@ -128,12 +121,13 @@ package struct Dispatcher: Sendable {
         }
         // Only the news: all names, each time one of a thousand nodes joins, would be gigabytes.
         for node in joined.isEmpty ? [] : knownNodes {
+            if sessions[node]?.isBehind == true { messages += refresh(node, store, managers: managers, at: now) }
             guard var session = sessions[node] else { continue }
             messages.append(next(&session, AssignmentDelta(), node, admitted: joined, at: now))
         }
         if hasSameNodes, nodes != nil { return messages }
         for node in sessions.keys.filter({ !store.nodes.contains($0) }).sorted() {
-            sessions[node] = nil
+            endSession(of: node)
             lastHeard[node] = nil
             messages.append(Outgoing(node: node, message: .nodeUnknown(claim)))
         }
@@ -153,6 +147,7 @@ package struct Dispatcher: Sendable {
         partArrived: Bool = false, at now: Instant
     ) -> [Outgoing] {
         guard var session = sessions[node], !session.hasMore || partArrived else { return [] }
+        let wasBehind = exchange(&session.isBehind, with: false)
         let delta: AssignmentDelta
         if let services,
             let changes = SessionChanges(for: node, services: services, sent: session.sent, store, &directory),
@@ -169,7 +164,8 @@ package struct Dispatcher: Sendable {
         let removed = store.removedNodes
         // Only the news: a thousand nodes are told whenever one of hundreds goes.
         let fresh = session.removed == removed ? [] : removed.keys.filter { session.removed[$0] == nil }.sorted()
-        guard partArrived || !delta.isEmpty || session.managers != managers || !fresh.isEmpty else { return [] }
+        let isNews = !delta.isEmpty || session.managers != managers || !fresh.isEmpty
+        guard partArrived || wasBehind || isNews else { return [] }
         (session.managers, session.removed) = (managers, removed)
         return [next(&session, delta, node, removed: fresh, at: now)]
     }
@@ -243,8 +239,9 @@ package struct Dispatcher: Sendable {
         _ session: inout Session, _ delta: AssignmentDelta, _ node: ObjectID, removed: [ObjectID] = [],
         admitted: [ObjectID] = [], at now: Instant
     ) -> Outgoing {
+        let short = sentEndpoints.shorten(delta, for: node, session.sent)
         let update = AssignmentUpdate(
-            session: session.id, base: .version(session.version), version: session.version + 1, delta: delta,
+            session: session.id, base: .version(session.version), version: session.version + 1, delta: short,
             hasMore: session.hasMore, managers: session.managers, removed: removed, admitted: admitted)
         session.version += 1
         session.arrivesBy = max(session.arrivesBy, now + configuration.updatePatience + transferTime(of: delta))
@@ -263,7 +260,7 @@ package struct Dispatcher: Sendable {
     /// An update that changes nothing, to a node that was given up while its session lasted: by the gap before it the
     /// node sees at once, and not after its next beats, whether it has missed any.
     package mutating func catchUp(_ node: ObjectID, at now: Instant) -> [Outgoing] {
-        guard var session = sessions[node] else { return [] }
+        guard var session = sessions[node], !session.isBehind else { return [] }
         return [next(&session, AssignmentDelta(), node, at: now)]
     }
 
@@ -273,17 +270,24 @@ package struct Dispatcher: Sendable {
         guard var session = sessions[node] else { return [] }
         let assignment = Assignment(of: store, node: node, &directory)
         session.version += 1
-        session.sent = [:]
+        (session.sent, session.isBehind, session.acknowledged) = ([:], false, session.version - 1)
         let delta = beginning(
             of: AssignmentDelta(changed: assignment.items), for: node, &session,
             directory.fingerprints(of: assignment, in: store))
         session.arrivesBy = now + configuration.updatePatience + transferTime(of: delta)
         (session.managers, session.removed) = (managers, store.removedNodes)
-        sessions[node] = session
+        begin(session, with: assignment)
         let update = AssignmentUpdate(
             session: session.id, base: .nothing, version: session.version, delta: delta, hasMore: session.hasMore,
             managers: managers, removed: session.removed.keys.sorted(), admitted: store.nodes.ids)
         return [Outgoing(node: node, message: .update(update))]
+    }
+
+    /// Stores a session whose last update builds on no earlier one.
+    private mutating func begin(_ session: Session, with assignment: Assignment) {
+        sessions[assignment.nodeID] = session
+        guard session.isIncremental else { return sentEndpoints.forget(assignment.nodeID) }
+        sentEndpoints.reset(assignment.nodeID, to: session.hasMore ? [] : assignment.services, session.sent)
     }
 
     // MARK: Up
@@ -301,15 +305,16 @@ package struct Dispatcher: Sendable {
             return outcome
         }
         switch message {
-        case .open(let attempt, let held, _, _):
-            outcome.messages = open(node, attempt, held, store, managers: managers, at: now)
+        case .open(let attempt, let held, _, let level):
+            outcome.messages = open(node, attempt, held, level, store, managers: managers, at: now)
         case .beat(let id, let version, _):
             guard let session = known(id, node, &outcome) else { break }
             lastHeard[node] = now
             outcome.messages.append(Outgoing(node: node, message: .beatAnswered(id)))
+            sessions[node]?.acknowledged = max(session.acknowledged, min(version, session.version))
             if version >= session.version {
                 sessions[node]?.arrivesBy = now
-                guard session.hasMore else { break }
+                guard !session.isCurrent else { break }
                 outcome.messages += refresh(node, store, managers: managers, partArrived: true, at: now)
             } else if now >= session.arrivesBy {
                 outcome.messages += sendAll(node, store, managers: managers, at: now)
@@ -349,8 +354,8 @@ package struct Dispatcher: Sendable {
     }
 
     private mutating func open(
-        _ node: ObjectID, _ attempt: UInt64, _ held: [AssignmentKey: UInt64], _ store: ObjectStore,
-        managers: [ObjectID], at now: Instant
+        _ node: ObjectID, _ attempt: UInt64, _ held: [AssignmentKey: UInt64], _ level: FeatureLevel,
+        _ store: ObjectStore, managers: [ObjectID], at now: Instant
     ) -> [Outgoing] {
         lastHeard[node] = now
         let asked = sessions[node].flatMap { $0.attempt == attempt ? $0 : nil }
@@ -366,12 +371,13 @@ package struct Dispatcher: Sendable {
         let delta = beginning(of: assignment.delta(from: held, to: fingerprints), for: node, &session, fingerprints)
         // One question, one session: whichever copy comes first opens it, and the others change nothing. Not so when
         // one is only the first part, which ends elsewhere each time.
-        if let asked, !asked.hasMore, !session.hasMore { session = asked }
+        if let asked, asked.isCurrent, !session.hasMore { session = asked }
+        session.isIncremental = level >= EndpointChanges.level && node != claim.nodeID
         session.answeredBy = now + transferTime(of: delta)
         session.arrivesBy = max(session.arrivesBy, session.answeredBy + configuration.updatePatience)
         // The session of a first part has to last until the node, however far it is, can ask for the next.
         if session.hasMore { session.answeredBy = session.arrivesBy }
-        sessions[node] = session
+        begin(session, with: assignment)
         let update = AssignmentUpdate(
             session: session.id, base: .held(attempt: attempt), version: session.version, delta: delta,
             hasMore: session.hasMore, managers: managers, removed: removed.keys.sorted(), admitted: store.nodes.ids)

@@ -65,7 +65,9 @@ struct EndpointDirectory: Sendable {
                 service.endpoints.put(endpoint)
                 if !endpoint.addresses.keys.allSatisfy(entry.networks.contains) { keepsNetworks = false }
             } else {
-                keepsNetworks = false
+                // Only a network that the service has left can go with a task.
+                let isOwn = entry.networks.allSatisfy { service.networks.contains($0) || service.virtualIPs[$0] != nil }
+                if !isOwn { keepsNetworks = false }
                 service.endpoints.remove(id: taskID)
             }
         }

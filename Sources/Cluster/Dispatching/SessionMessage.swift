@@ -155,6 +155,8 @@ package struct DispatchConfiguration: Sendable {
     /// More of an assignment than about so many bytes goes in parts, each when the one before has arrived. Any link
     /// carries one within ``transferMax``, even the largest config, which is a part by itself.
     package var updateBytesMax = 1 << 20
+    /// A node is sent at most this many updates that it has not acknowledged. It acknowledges each half of them.
+    package var updateWindow: UInt64 = 64
     /// What a node's link carries at least: 1 Mbit/s. Over a slower one the same may be sent more than once.
     package var linkBytesPerSecond = 125_000
     /// However large it is, what has not arrived after so long is lost.

@@ -16,14 +16,6 @@ package final class AgentStateStore: Sendable {
     /// Between two attempts on a disk that is full.
     package static let retryPause: Duration = .seconds(5)
 
-    /// The endpoints of a service are written whole, so larger services are written less often: 2 ms of pause for each
-    /// endpoint that was written, and at most 2 s.
-    package static func writePause(after delta: AssignmentDelta) -> Duration {
-        var endpoints = 0
-        for case .endpoints(let service) in delta.changed { endpoints += service.endpoints.count }
-        return min(max(writePause, .milliseconds(2) * endpoints), .seconds(2))
-    }
-
     private let pending = PendingAssignment()
     private let worker: AgentStateWorker
 
@@ -42,11 +34,14 @@ package final class AgentStateStore: Sendable {
     package func save(_ held: HeldAssignment) {
         guard pending.put(held) else { return }
         let worker = self.worker
-        Task { await worker.run() }
+        Task(executorPreference: worker.thread) { await worker.run() }
     }
 
     /// Writes what waits without a pause, if the disk takes it.
-    package func flush() async { await worker.flush() }
+    package nonisolated(nonsending) func flush() async { await worker.flush() }
+
+    /// Also merges the saved changes into their lists. Releases before 0.4 can read the file only in that form.
+    package func compact() async { await worker.compact() }
 
     /// Writes what waits, if the disk takes it, and closes the file.
     package func shutdown() async { await worker.shutdown() }
@@ -83,7 +78,7 @@ private final class PendingAssignment: Sendable {
 
 /// The file: one row for each item, and one that says what items there must be.
 private actor AgentStateWorker {
-    private nonisolated let thread = BlockingThread()
+    nonisolated let thread = BlockingThread()
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe thread.asUnownedSerialExecutor() }
     private let path: String
     private let seal: RecordSeal
@@ -94,6 +89,7 @@ private actor AgentStateWorker {
     private var written: (head: Head, items: [AssignmentKey: UInt64])?
     /// The assignment that `written` describes, if this process wrote it.
     private var writtenAssignment: Assignment?
+    private var journal = EndpointJournal()
     private var hasWarned = false
     private var isClosed = false
 
@@ -115,10 +111,13 @@ private actor AgentStateWorker {
 
     func load() -> HeldAssignment? {
         do throws(SwarmError) {
-            guard let (head, items, fingerprints) = try read() else { return nil }
+            guard let (head, content, fingerprints) = try read() else { return nil }
             var assignment = Assignment(nodeID: head.nodeID)
-            assignment.apply(AssignmentDelta(changed: items))
-            (written, writtenAssignment) = ((head, fingerprints), nil)
+            assignment.apply(content)
+            journal = EndpointJournal()
+            for changes in content.endpointChanges { _ = journal.append(changes) }
+            // The fingerprint of a list says nothing of its changes.
+            (written, writtenAssignment) = ((head, fingerprints), content.endpointChanges.isEmpty ? nil : assignment)
             return HeldAssignment(epoch: head.epoch, assignment: assignment)
         } catch {
             warn(
@@ -131,28 +130,32 @@ private actor AgentStateWorker {
     }
 
     /// Returns the fingerprints as they are stored: another release may compute others for the same endpoints.
-    private func read() throws(SwarmError) -> (Head, [AssignmentItem], [AssignmentKey: UInt64])? {
+    private func read() throws(SwarmError) -> (Head, AssignmentDelta, [AssignmentKey: UInt64])? {
         let connection = try open()
         guard let row = try connection.query("SELECT record FROM held").first else { return nil }
         guard case .blob(let sealed) = row[0] else { throw damaged("head", "it is malformed") }
         let head: Head = try decode(try seal.open(sealed, at: Self.headPlace), "head")
         var items: [AssignmentItem] = []
+        var changes: [(number: UInt64, value: EndpointChanges)] = []
         var fingerprints: [AssignmentKey: UInt64] = [:]
+        var found = Head(nodeID: head.nodeID, epoch: head.epoch)
         try connection.forEachRow("SELECT key, fingerprint, record FROM item ORDER BY key") { row throws(SwarmError) in
-            guard case .text(let text) = row[0], case .integer(let number) = row[1], case .blob(let sealed) = row[2],
-                let key = AssignmentKey(text: text)
+            guard case .text(let text) = row[0], case .integer(let stored) = row[1], case .blob(let sealed) = row[2]
             else { throw damaged("table of items", "a row is malformed") }
-            let place = Self.place(of: key, UInt64(bitPattern: number))
-            let item = try decode(key, try seal.open(sealed, at: place))
-            guard item.key == key else { throw damaged(place.name, "it is not the expected record") }
-            fingerprints[key] = UInt64(bitPattern: number)
+            let number = UInt64(bitPattern: stored)
+            let bytes = try seal.open(sealed, at: Self.place(of: text, number))
+            (found.count, found.digest) = (found.count + 1, found.digest &+ Self.digest(text, number))
+            if text.hasPrefix(EndpointJournal.prefix) { return changes.append((number, try decode(bytes, text))) }
+            guard let key = AssignmentKey(text: text) else { throw damaged("table of items", "a row is malformed") }
+            let item = try decode(key, bytes)
+            guard item.key == key else { throw damaged(text, "it is not the expected record") }
+            fingerprints[key] = number
             items.append(item)
         }
-        var expected = head
-        (expected.count, expected.digest) = (items.count, 0)
-        for (key, fingerprint) in fingerprints { expected.digest &+= Self.digest(key, fingerprint) }
-        guard expected == head else { throw damaged("table of items", "\(items.count) of \(head.count) are there") }
-        return (head, items, fingerprints)
+        guard found == head else { throw damaged("table of items", "\(found.count) of \(head.count) are there") }
+        var content = AssignmentDelta(changed: items)
+        content.endpointChanges = changes.sorted { $0.number < $1.number }.map(\.value)
+        return (head, content, fingerprints)
     }
 
     private func decode(_ key: AssignmentKey, _ bytes: [UInt8]) throws(SwarmError) -> AssignmentItem {
@@ -178,9 +181,9 @@ private actor AgentStateWorker {
     func run() async {
         while !isClosed, let held = pending.take() {
             do throws(SwarmError) {
-                let delta = try write(held)
+                try write(held)
                 hasWarned = false
-                try? await Task.sleep(for: AgentStateStore.writePause(after: delta))
+                await thread.idle(for: AgentStateStore.writePause)
             } catch {
                 if !hasWarned { warn(error) }
                 hasWarned = true
@@ -197,48 +200,74 @@ private actor AgentStateWorker {
         if (try? write(held)) == nil { pending.putBack(held) }
     }
 
-    /// Returns what was written.
-    private func write(_ held: HeldAssignment) throws(SwarmError) -> AssignmentDelta {
+    func compact() {
+        flush()
+        guard !isClosed, let epoch = written?.head.epoch, let assignment = writtenAssignment else { return }
+        // On a full disk the changes stay, which this release can read.
+        try? write(HeldAssignment(epoch: epoch, assignment: assignment), rewriting: journal.services)
+    }
+
+    /// - Parameter services: unchanged ones, whose lists are written all the same.
+    private func write(_ held: HeldAssignment, rewriting services: [ObjectID] = []) throws(SwarmError) {
         let connection = try open()
         var head = Head(nodeID: held.assignment.nodeID, epoch: held.epoch)
         // Equal versions mean equal items within one epoch only.
         let isKnown = written?.head.nodeID == head.nodeID && written?.head.epoch == head.epoch
         var fingerprints: [AssignmentKey: UInt64] = [:]
-        if let former = written.take(), isKnown { (head, fingerprints) = former }
+        if let former = written.take(), isKnown { (head, fingerprints) = former } else { journal = EndpointJournal() }
         let former = isKnown ? writtenAssignment : nil
-        let delta = former.map(held.assignment.delta(since:)) ?? held.assignment.delta(from: fingerprints)
+        var delta = former.map(held.assignment.delta(since:)) ?? held.assignment.delta(from: fingerprints)
+        delta.changed += services.compactMap { held.assignment.services[id: $0] }.map { .endpoints($0) }
+        var rows = Rows()
+        for changes in delta.endpointChanges {
+            if let service = held.assignment.services[id: changes.serviceID],
+                !journal.hasRoom(for: changes, of: service)
+            {
+                delta.changed.append(.endpoints(service))
+            } else {
+                let row = journal.append(changes)
+                rows.added.append((row.key, row.number, Self.encode(changes)))
+            }
+        }
         for key in delta.removed + delta.changed.map(\.key) {
-            if let fingerprint = fingerprints.removeValue(forKey: key) { head.digest &-= Self.digest(key, fingerprint) }
+            if let fingerprint = fingerprints.removeValue(forKey: key) { rows.removed.append((key.text, fingerprint)) }
+            if case .endpoints(let id) = key { rows.removed += journal.removeRows(of: id).map { ($0.key, $0.number) } }
         }
         for item in delta.changed {
             let fingerprint = item.fingerprint
             fingerprints[item.key] = fingerprint
-            head.digest &+= Self.digest(item.key, fingerprint)
+            rows.added.append((item.key.text, fingerprint, Self.encode(item)))
         }
-        head.count = fingerprints.count
-        if !isKnown || !delta.isEmpty { try commit(delta, fingerprints, head, replacesAll: !isKnown, to: connection) }
+        if !isKnown || !delta.isEmpty {
+            // Other nodes' tasks must outlast the daemon's crash. After the machine's they are outdated anyway.
+            let isSynced = !isKnown || !delta.changed.isEmpty || !delta.removed.isEmpty
+            try connection.execute(isSynced ? "PRAGMA synchronous=FULL" : "PRAGMA synchronous=NORMAL")
+            try commit(rows, &head, replacesAll: !isKnown, to: connection)
+        }
         (written, writtenAssignment) = ((head, fingerprints), held.assignment)
-        return delta
+    }
+
+    private struct Rows {
+        var removed: [(key: String, fingerprint: UInt64)] = []
+        var added: [(key: String, fingerprint: UInt64, record: [UInt8])] = []
     }
 
     private func commit(
-        _ delta: AssignmentDelta, _ fingerprints: [AssignmentKey: UInt64], _ head: Head, replacesAll: Bool,
-        to connection: SQLiteConnection
+        _ rows: Rows, _ head: inout Head, replacesAll: Bool, to connection: SQLiteConnection
     ) throws(SwarmError) {
+        head.count += rows.added.count - rows.removed.count
+        for row in rows.removed { head.digest &-= Self.digest(row.key, row.fingerprint) }
+        for row in rows.added { head.digest &+= Self.digest(row.key, row.fingerprint) }
+        let record = seal.close(Self.encode(head), at: Self.headPlace)
         try connection.transaction { () throws(SwarmError) in
             if replacesAll { try connection.execute("DELETE FROM item") }
-            for key in delta.removed { try connection.execute("DELETE FROM item WHERE key = ?", [.text(key.text)]) }
-            for item in delta.changed {
-                let fingerprint = fingerprints[item.key] ?? item.fingerprint
-                let place = Self.place(of: item.key, fingerprint)
+            for row in rows.removed { try connection.execute("DELETE FROM item WHERE key = ?", [.text(row.key)]) }
+            for row in rows.added {
+                let sealed = seal.close(row.record, at: Self.place(of: row.key, row.fingerprint))
                 try connection.execute(
                     "INSERT OR REPLACE INTO item VALUES (?, ?, ?)",
-                    [
-                        .text(item.key.text), .integer(Int64(bitPattern: fingerprint)),
-                        .blob(seal.close(Self.encode(item), at: place)),
-                    ])
+                    [.text(row.key), .integer(Int64(bitPattern: row.fingerprint)), .blob(sealed)])
             }
-            let record = seal.close(Self.encode(head), at: Self.headPlace)
             try connection.execute("INSERT OR REPLACE INTO held VALUES (1, ?)", [.blob(record)])
         }
     }
@@ -281,7 +310,7 @@ private actor AgentStateWorker {
 
     func shutdown() {
         // What is lost here the next session brings.
-        flush()
+        compact()
         (isClosed, connection) = (true, nil)
     }
 
@@ -303,16 +332,16 @@ private actor AgentStateWorker {
 
     private static let headPlace = Place("head", kind: 3, [])
 
-    private static func place(of key: AssignmentKey, _ fingerprint: UInt64) -> Place {
-        var place = Place(key.text, kind: 4, [fingerprint])
-        place.bytes += Array(key.text.utf8)
+    private static func place(of key: String, _ fingerprint: UInt64) -> Place {
+        var place = Place(key, kind: 4, [fingerprint])
+        place.bytes += Array(key.utf8)
         return place
     }
 
     /// FNV-1a; the sum over all items does not depend on their order.
-    private static func digest(_ key: AssignmentKey, _ fingerprint: UInt64) -> UInt64 {
+    private static func digest(_ key: String, _ fingerprint: UInt64) -> UInt64 {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for byte in key.text.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        for byte in key.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
         for byte in RecordSeal.bigEndian(fingerprint) { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
         return (hash ^ hash >> 29) &* 0x94D0_49BB_1331_11EB
     }

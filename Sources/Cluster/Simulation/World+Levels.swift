@@ -99,6 +99,7 @@ extension World {
                 }
             }
         case .toAgent(.update(let update)), .relayToAgent(.update(let update), _):
+            if plan.levels == .rollingUpgrade, !update.delta.endpointChanges.isEmpty { return true }
             return update.delta.changed.contains { item in
                 if case .task(let task) = item { Self.isNewer(.task(task)) } else { false }
             }

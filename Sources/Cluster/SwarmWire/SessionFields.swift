@@ -59,8 +59,10 @@ extension WireWriter {
             byte(2)
             try optional(claim) { writer, claim throws(SwarmError) in writer.leaderClaim(claim) }
         case .update(let update):
-            byte(3)
+            let changes = update.delta.endpointChanges
+            byte(changes.isEmpty ? 3 : 9)
             try assignmentUpdate(update)
+            if !changes.isEmpty { try list(changes) { writer, item throws(SwarmError) in try writer.object(item) } }
         case .beatAnswered(let session):
             byte(4)
             sessionID(session)
@@ -217,6 +219,12 @@ extension WireReader {
         case 6: return .sessionUnknown(try sessionID())
         case 7: return .nodeUnknown(try leaderClaim())
         case 8: return .confirmRoutes(StreamPosition(session: try sessionID(), version: try number()))
+        case 9:
+            var update = try assignmentUpdate()
+            update.delta.endpointChanges = try list { reader throws(SwarmError) in
+                try reader.object(EndpointChanges.self)
+            }
+            return .update(update)
         default: throw unknown("dispatch message \(kind)")
         }
     }

@@ -78,6 +78,34 @@ import Testing
         await writing.shutdown()
     }
 
+    @Test func `a task's change is saved alone, survives a crash, and is merged at the end`() async throws {
+        let writing = store(Rings.first)
+        var held = HeldAssignment(epoch: 2, assignment: assignment())
+        var endpoint = held.assignment.services[0].endpoints[0]
+        var journalSizes: [Int] = []
+        for step in 0..<100 {
+            (endpoint.taskID, endpoint.containerID) = ("e\(step % 7)", "c\(step)")
+            held.assignment.services[0].endpoints[id: endpoint.id] = step % 5 == 4 ? nil : endpoint
+            writing.save(held)
+            await writing.flush()
+            guard step % 25 == 24 else { continue }
+            let copy = "\(scratch.path)/copy\(step)"
+            for suffix in ["", "-wal"] { Files.write(copy + suffix, Files.read(path + suffix)) }
+            let query = "SELECT key FROM item WHERE key LIKE 'changes/%'"
+            journalSizes.append(try SQLiteConnection(path: copy).query(query).count)
+            for _ in 0..<2 {
+                let reading = AgentStateStore(path: copy, ring: KeyRing(purpose: .secret, primary: Rings.first)) {
+                    Issue.record($0)
+                }
+                #expect(await reading.load() == held)
+                await reading.shutdown()
+                #expect(try SQLiteConnection(path: copy).query(query).isEmpty)
+            }
+        }
+        #expect(journalSizes.allSatisfy((1...64).contains))
+        await writing.shutdown()
+    }
+
     @Test func `what was saved last is loaded`() async throws {
         let writing = store(Rings.first)
         #expect(await writing.load() == nil)

@@ -46,7 +46,7 @@ package struct TracedTasks: Sendable {
     /// The traces that a node needs with this change: those of its own tasks, and of the endpoints that it balances.
     package func traces(for delta: AssignmentDelta) -> [TaskTrace] {
         guard !entries.isEmpty else { return [] }
-        var ids: Set<ObjectID> = []
+        var ids: Set<ObjectID> = Set(delta.endpointChanges.map(\.serviceID))
         for item in delta.changed {
             switch item.key {
             case .task(let id), .endpoints(let id): ids.insert(id)

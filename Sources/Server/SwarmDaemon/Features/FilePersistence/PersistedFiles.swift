@@ -44,7 +44,7 @@ final class PersistedFiles {
 
     /// Polls the files until the task is cancelled.
     func run() async {
-        while await context.clock.sleep(for: SaveSchedule.pollInterval) {
+        while await context.clock.tick(every: SaveSchedule.pollInterval) {
             updateWatches()
             for watch in watches.values where watch.work == nil && !watch.hasExited {
                 watch.work = Task {
