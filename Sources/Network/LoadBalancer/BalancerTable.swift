@@ -21,6 +21,8 @@ package struct BalancerTable: Sendable, Equatable {
         package var number: UInt32
         package var slots: [IPv4Address]
         package var policy = BalancingPolicy()
+        /// The addresses of `slots`, ascending.
+        var sorted: [IPv4Address] = []
 
         package var mark: UInt32 { UInt32(slots.count) << 20 | number }
         package var bucket: UInt32 { number % BalancerTable.buckets }
@@ -73,13 +75,13 @@ package struct BalancerTable: Sendable, Equatable {
         }
         let waiting = shadowed.sorted().compactMap { wanted[id: $0] }
         shadowed = []
-        for change in changes { if let service = change.new { put(service, replacing: change.old) } }
-        for service in waiting { put(service, replacing: nil) }
+        for change in changes { if let service = change.new { put(service) } }
+        for service in waiting { put(service) }
         // Not given out in the same step, in which the old service's elements still exist.
         if !freed.isEmpty { freeNumbers = (freeNumbers + freed).sorted(by: >) }
     }
 
-    private mutating func put(_ service: VirtualService, replacing old: VirtualService?) {
+    private mutating func put(_ service: VirtualService) {
         var entry =
             entries[id: service.virtualIP]
             ?? Entry(id: service.virtualIP, serviceID: service.id, number: takeNumber(), slots: [])
@@ -87,26 +89,18 @@ package struct BalancerTable: Sendable, Equatable {
             shadowed.insert(service.id)
             return
         }
-        if let old, old.backends.count == entry.slots.count, service.backends.count <= Self.slotsMax,
-            let added = Self.additions(to: old.backends, in: service.backends)
-        {
-            entry.slots += added
-        } else {
-            entry.slots = Self.rearrange(entry.slots, for: Array(Set(service.backends).sorted().prefix(Self.slotsMax)))
-        }
+        let backends = Self.usable(service.backends)
+        entry.slots = SlotOrder.rearrange(entry.slots, from: entry.sorted, to: backends)
+        entry.sorted = backends
         entry.policy = service.policy
         if !entry.slots.isEmpty, entry.policy.isPlain { classes.insert(ClassKey(entry)) }
         entries.put(entry)
     }
 
-    /// Nil unless `new` is strictly ascending and has all of `old`. Starts take this way, which hashes nothing.
-    private static func additions(to old: [IPv4Address], in new: [IPv4Address]) -> [IPv4Address]? {
-        var (added, kept): ([IPv4Address], Int) = ([], 0)
-        for index in new.indices {
-            guard index == 0 || new[index - 1] < new[index] else { return nil }
-            if kept < old.count, old[kept] == new[index] { kept += 1 } else { added.append(new[index]) }
-        }
-        return kept == old.count ? added : nil
+    /// Ascending and without duplicates, as most lists are already.
+    private static func usable(_ backends: [IPv4Address]) -> [IPv4Address] {
+        let isAscending = backends.indices.dropFirst().allSatisfy { backends[$0 - 1].value < backends[$0].value }
+        return Array((isAscending ? backends : Set(backends).sorted()).prefix(slotsMax))
     }
 
     private mutating func takeNumber() -> UInt32 {
@@ -115,32 +109,15 @@ package struct BalancerTable: Sendable, Equatable {
         return nextNumber - 1
     }
 
-    /// Newcomers fill the gaps of those who left, then the last slots do; everybody else stays.
-    static func rearrange(_ slots: [IPv4Address], for backends: [IPv4Address]) -> [IPv4Address] {
-        let wanted = Set(backends)
-        let present = Set(slots)
-        var newcomers = backends.filter { !present.contains($0) }[...]
-        var result = slots
-        var index = 0
-        while index < result.count {
-            if wanted.contains(result[index]) {
-                index += 1
-            } else if let newcomer = newcomers.popFirst() {
-                result[index] = newcomer
-                index += 1
-            } else {
-                let last = result.removeLast()
-                if index < result.count { result[index] = last }
-            }
-        }
-        return result + newcomers
-    }
-
     /// The addresses that were behind a service in `old` and are no longer behind it.
     package func departed(since old: BalancerTable) -> [IPv4Address] {
-        entries.changes(since: old.entries)
-            .filter { $0.new?.allBackends.starts(with: $0.old?.allBackends ?? []) != true }
-            .flatMap { Set($0.old?.allBackends ?? []).subtracting($0.new?.allBackends ?? []) }.sorted()
+        entries.changes(since: old.entries).flatMap { change -> Set<IPv4Address> in
+            let (before, after) = (change.old?.allBackends ?? [], change.new?.allBackends ?? [])
+            func moved(_ list: [IPv4Address], _ other: [IPv4Address]) -> [IPv4Address] {
+                list.indices.filter { $0 >= other.count || list[$0] != other[$0] }.map { list[$0] }
+            }
+            return Set(moved(before, after)).subtracting(moved(after, before))
+        }.sorted()
     }
 
     /// The virtual addresses that get their first task: flows that were refused must be forgotten.

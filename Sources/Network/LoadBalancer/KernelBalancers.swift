@@ -47,7 +47,10 @@ package struct KernelBalancers: Sendable, Equatable {
     }
 
     private static func backends(ofChain name: Substring, in table: [String: [Substring]]) -> Set<IPv4Address> {
-        let lines: [Substring] = ["", "_stable", "_canary"].flatMap { table["chain \(name)\($0)"] ?? [] }
+        var lines: [Substring] = ["", "_stable", "_canary"].flatMap { table["chain \(name)\($0)"] ?? [] }
+        for word in Self.words(lines) where word.hasPrefix("@\(name)_") {
+            lines += table["map \(word.dropFirst().prefix { $0 != ":" })"] ?? []
+        }
         let words: Set<Substring> = Set(lines.flatMap { $0.split { !$0.isNumber && $0 != "." } })
         return Set(words.compactMap { IPv4Address(String($0)) })
     }

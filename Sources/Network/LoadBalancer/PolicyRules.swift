@@ -5,6 +5,10 @@ import SwarmCore
 /// They are in a NAT chain, so only a connection's first packet meets them. A packet that leaves them untranslated is
 /// addressed to the namespace itself, which refuses it at once.
 struct PolicyRules {
+    /// More slots than this are in a ``SlotMap``. Fewer are in the rule, because libnftables reads every named map's
+    /// definition for each change.
+    private static let inlineSlotsMax: Int = 8
+
     /// Of the first chain. The others' names begin with it.
     var name: String
     var backends: [IPv4Address]
@@ -35,11 +39,12 @@ struct PolicyRules {
                 ).name
                 objects.stateful.append(.init(kind: "counter", name: counter, body: ""))
                 let counting: [String] = addresses.isEmpty ? [] : ["counter name \"\(counter)\""]
-                objects.chains.append(RuleChain(name: "\(name)_\(side)", rules: counting + translation(to: addresses)))
+                let own: [String] = counting + translation(to: addresses, in: "\(name)_\(side)", &objects.maps)
+                objects.chains.append(RuleChain(name: "\(name)_\(side)", rules: own))
             }
             rules += split(canary)
         } else {
-            rules += translation(to: backends)
+            rules += translation(to: backends, in: name, &objects.maps)
         }
         objects.chains.append(RuleChain(name: name, rules: rules))
         return objects
@@ -73,25 +78,31 @@ struct PolicyRules {
         return ["numgen inc mod 100 \(RuleText.set(turns)) \(toCanary)", toStable]
     }
 
-    private func translation(to addresses: [IPv4Address]) -> [String] {
+    private func translation(to addresses: [IPv4Address], in chain: String, _ maps: inout [SlotMap]) -> [String] {
         guard !addresses.isEmpty else { return [] }
         let isHashed: Bool = policy.hashesSource && addresses.count > 1
         let slots: [IPv4Address] = isHashed ? SourceHash.assignment(of: addresses) : addresses
         let rules: [String] = families.map { family in
-            let texts: [IPv4Address: String] = Dictionary(
-                addresses.map { ($0, (family == .ip6 ? ipv6?.address(for: $0).description : nil) ?? $0.description) }
-            ) { first, _ in first }
-            var target: String = texts[slots[0]] ?? ""
-            if addresses.count > 1 {
-                let choice: String =
-                    isHashed ? "jhash \(family) saddr mod \(slots.count) seed 0x5eed" : "numgen inc mod \(slots.count)"
-                target = "\(choice) map " + RuleText.set(slots.enumerated().map { "\($0) : \(texts[$1] ?? "")" })
+            let mapping: IPv6Mapping? = family == .ip6 ? ipv6 : nil
+            func text(_ address: IPv4Address) -> String {
+                mapping?.address(for: address).description ?? address.description
+            }
+            let choice: String =
+                isHashed ? "jhash \(family) saddr mod \(slots.count) seed 0x5eed" : "numgen inc mod \(slots.count)"
+            var (marking, target): (String, String) = ("", text(slots[0]))
+            if slots.count > Self.inlineSlotsMax {
+                let map: SlotMap = SlotMap(name: "\(chain)_slots_\(family)", slots: slots, ipv6: mapping)
+                maps.append(map)
+                // A named map needs a key with a type, which a generated number lacks.
+                (marking, target) = (" meta mark set \(choice)", "meta mark map @\(map.name)")
+            } else if slots.count > 1 {
+                target = "\(choice) map " + RuleText.set(slots.enumerated().map { "\($0) : \(text($1))" })
             } else if family == .ip6, port != nil {
                 target = "[\(target)]"
             }
             // The family comes first, or a packet of one family would also advance the other's counter.
             let condition: String = (ipv6 == nil ? "" : family.condition + " ") + (port == nil ? "" : RuleText.hasPorts)
-            return "\(condition) dnat \(family) to \(target)\(port.map { " : \($0)" } ?? "")"
+            return "\(condition)\(marking) dnat \(family) to \(target)\(port.map { " : \($0)" } ?? "")"
         }
         // A packet that is in a rule while the kernel replaces it finds the rule's map empty. Its client must send it
         // again, and not be refused.

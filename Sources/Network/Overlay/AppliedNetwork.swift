@@ -31,8 +31,11 @@ struct AppliedNetwork {
             before.remotes[address] = network.remotes[address]
             after.remotes[address] = new.remotes[address]
         }
-        return (
-            NetworkPlanner.forwarding(before, members, tunnel), NetworkPlanner.forwarding(after, newMembers, newTunnel)
-        )
+        var (former, next): (DesiredTunnel?, DesiredTunnel?) = (tunnel, newTunnel)
+        if former == next {
+            former?.peers = []
+            next = former
+        }
+        return (NetworkPlanner.forwarding(before, members, former), NetworkPlanner.forwarding(after, newMembers, next))
     }
 }

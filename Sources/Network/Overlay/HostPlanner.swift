@@ -37,6 +37,7 @@ struct HostPlanner {
             var table: GatewayTable = GatewayTable(
                 uplink: connection.uplink, translatesEgress: !connection.isRouted,
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
+            if let old = observed.networks[network.id]?.gatewayTable { table.keepSlots(of: old) }
             table.ipv6 = network.ipv6
             if network.vni == nil, !network.isIngress {
                 table.hostPath = HostPath(gateway: network.gateway, isHostAddress: connection.isRouted)

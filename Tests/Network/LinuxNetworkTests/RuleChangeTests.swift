@@ -87,7 +87,7 @@ import Testing
                 }
                 services.put(
                     VirtualService(
-                        id: "s\(number)", virtualIP: vip, backends: backends(number * 10...number * 10 + 3),
+                        id: "s\(number)", virtualIP: vip, backends: backends(number * 20...number * 20 + 17),
                         policy: policy("s\(number)")))
             }
             let ports = services.flatMap { service in
@@ -104,6 +104,7 @@ import Testing
             balancer.members = Set(backends(10...13))
             gateway = GatewayTable(
                 uplink: Uplink(number: 0), translatesEgress: true, nodeAddress: address("10.0.1.254"), forwarded: ports)
+            gateway.keepSlots(of: old.gateway)
             gateway.ipv6 = balancer.ipv6
             host.admission = PortAdmission(ports)
             var commands = try #require(balancer.transactions(from: old.balancer))
@@ -134,7 +135,7 @@ import Testing
             try kernel.run(command)
         }
         let rest = try kernel.run("list ruleset")
-        for word in ["chain policy", "chain udp", "admit_", "counter", "limit", "_next"] {
+        for word in ["chain policy", "chain udp", "admit_", "counter", "limit", "_next", "_slots_"] {
             #expect(!rest.contains(word))
         }
     }

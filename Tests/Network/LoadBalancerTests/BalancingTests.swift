@@ -31,6 +31,36 @@ import Testing
         #expect(table.transactions(from: old)?.joined().split(separator: "\n").count == 3)
     }
 
+    @Test(arguments: [false, true])
+    func `one task of a published service changes a few elements of its rule's map`(isHashed: Bool) {
+        func table(_ backends: [IPv4Address]) -> GatewayTable {
+            var port = PublishedPort(
+                transport: .tcp, publishedPort: 80, targetPort: 80, mode: .ingress, backends: backends)
+            port.policy.hashesSource = isHashed
+            return GatewayTable(uplink: Uplink(number: 0), translatesEgress: true, forwarded: [port])
+        }
+        var old = table(addresses(2..<500))
+        for range in [3..<500, 1..<500, 2..<501] as [Range<UInt32>] {
+            var new = table(addresses(range))
+            new.keepSlots(of: old)
+            #expect((1..<1000).contains(new.transactions(from: old).joined().utf8.count))
+            old = new
+        }
+    }
+
+    @Test func `slots hold exactly the tasks, in whatever order those come`() {
+        var random = SeededGenerator(seed: 3)
+        var (slots, old): ([IPv4Address], [IPv4Address]) = ([], [])
+        for step in 0..<300 {
+            var new = (0..<Int.random(in: 0..<30, using: &random)).map { _ in
+                IPv4Address(UInt32.random(in: 0..<40, using: &random))
+            }
+            if step % 3 > 0 { new.sort() }
+            (slots, old) = (SlotOrder.rearrange(slots, from: old, to: new), new)
+            #expect(slots.sorted() == new.sorted())
+        }
+    }
+
     @Test func `an address that two services claim passes to the second when the first goes`() {
         let first = VirtualService(id: "a", virtualIP: IPv4Address(1), backends: addresses(2..<3))
         let second = VirtualService(id: "b", virtualIP: IPv4Address(1), backends: addresses(3..<4))

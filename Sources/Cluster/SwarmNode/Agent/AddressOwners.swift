@@ -14,22 +14,23 @@ struct AddressOwners: Sendable {
     private(set) var network = ProtectedNetwork()
     /// An address may have several claims: a local task's and its service's, or two while it changes hands.
     private var claims: [IPv4Address: [Owner: PolicyEndpoint]] = [:]
+    /// Two tasks of one service may have an address too.
+    private var claimCounts: [IPv4Address: [Owner: Int]] = [:]
     /// Members with equal rules share a list.
     private var lists: [PolicyMember.Rules: (id: UInt32, users: Int)] = [:]
 
     init(networkID: ObjectID) { self.networkID = networkID }
 
+    /// Addresses that stay may be left out of both members, if their identity and rules are the same.
     mutating func replace(_ owner: Owner, _ old: PolicyMember?, with new: PolicyMember?, nextList: inout UInt32) {
         let (before, after) = (old?.addresses[networkID], new?.addresses[networkID])
         // The new list is retained first, so that an unchanged one is not parsed again.
         let list = after == nil ? nil : new?.rules.map { retain($0, nextList: &nextList) }
         if before != nil, let rules = old?.rules { release(rules) }
-        for address in (before ?? []).subtracting(after ?? []) { claim(address, by: owner, nil) }
-        guard let new, let after else { return }
-        let isSame = old?.identity == new.identity && old?.rules == new.rules
-        for address in isSame ? after.subtracting(before ?? []) : after {
-            claim(address, by: owner, PolicyEndpoint(id: address, identity: new.identity, list: list))
+        for address in after ?? [] {
+            claim(address, by: owner, new.map { PolicyEndpoint(id: address, identity: $0.identity, list: list) })
         }
+        for address in before ?? [] { claim(address, by: owner, nil) }
     }
 
     private mutating func retain(_ rules: PolicyMember.Rules, nextList: inout UInt32) -> UInt32 {
@@ -52,7 +53,10 @@ struct AddressOwners: Sendable {
 
     private mutating func claim(_ address: IPv4Address, by owner: Owner, _ endpoint: PolicyEndpoint?) {
         var all = claims[address] ?? [:]
-        all[owner] = endpoint
+        let count: Int = (claimCounts[address]?[owner] ?? 0) + (endpoint == nil ? -1 : 1)
+        claimCounts[address, default: [:]][owner] = count > 0 ? count : nil
+        if endpoint != nil || count <= 0 { all[owner] = endpoint }
+        if all.isEmpty { claimCounts[address] = nil }
         claims[address] = all.isEmpty ? nil : all
         network.endpoints[id: address] = Self.winner(of: all)
     }

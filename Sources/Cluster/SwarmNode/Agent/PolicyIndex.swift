@@ -5,7 +5,7 @@ import SwarmModel
 
 /// Derives the node's ``DesiredPolicy`` from its assignment and its tasks.
 ///
-/// A change costs as much as the changed service has tasks. Only networks with an allow list are indexed.
+/// A changed task is indexed without the others of its service. Only networks with an allow list are indexed.
 struct PolicyIndex: Sendable {
     /// One task of this node.
     struct LocalTask: Sendable, Equatable {
@@ -55,7 +55,7 @@ struct PolicyIndex: Sendable {
         overlays = current
         for change in assignment.services.changes(since: services) {
             guard !guarded.isEmpty || change.new?.optionLabels?[AllowRule.label] != nil else { continue }
-            let (old, new) = (change.old.map(member), change.new.map(member))
+            let (old, new): (PolicyMember?, PolicyMember?) = members(change.old, change.new)
             replace(.service(change.id), old, with: new)
         }
         services = assignment.services
@@ -67,6 +67,22 @@ struct PolicyIndex: Sendable {
         for (id, task) in tasks where task.member.rules != nil {
             for network in task.member.addresses.keys { guarded[network, default: []].insert(.task(id)) }
         }
+    }
+
+    /// Without the unchanged tasks, unless the service's identity, rules or networks may have changed.
+    private func members(_ old: ServiceEndpoints?, _ new: ServiceEndpoints?) -> (PolicyMember?, PolicyMember?) {
+        if var before = old, var after = new, !after.name.isEmpty,
+            let changes = EndpointChanges(from: before, to: after)
+        {
+            let ids: [ObjectID] = changes.changed.map(\.id) + changes.removed
+            let former: [TaskEndpoint] = ids.compactMap { before.endpoints[id: $0] }
+            let own: Set<ObjectID> = Set(after.networks).union(after.virtualIPs.keys)
+            if (former + changes.changed).allSatisfy({ own.isSuperset(of: $0.addresses.keys) }) {
+                (before.endpoints, after.endpoints) = (KeyedList(former), KeyedList(changes.changed))
+                return (member(before), member(after))
+            }
+        }
+        return (old.map(member), new.map(member))
     }
 
     private func member(_ service: ServiceEndpoints) -> PolicyMember { PolicyMember(service, overlays: overlays) }

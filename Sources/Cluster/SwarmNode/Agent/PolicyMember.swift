@@ -14,8 +14,8 @@ struct PolicyMember: Sendable, Equatable {
 
     var identity: PolicyIdentity
     var rules: Rules?
-    /// By network. A service without tasks has an empty set on each of its networks.
-    var addresses: [ObjectID: Set<IPv4Address>] = [:]
+    /// By network. A service without tasks has an empty list on each of its networks.
+    var addresses: [ObjectID: [IPv4Address]] = [:]
 
     /// Only overlays count, because addresses on other networks mean nothing beyond their node.
     init(_ service: ServiceEndpoints, overlays: Set<ObjectID>) {
@@ -31,7 +31,7 @@ struct PolicyMember: Sendable, Equatable {
         }
         for endpoint in service.endpoints where !endpoint.isExternal {
             for (network, address) in endpoint.addresses where overlays.contains(network) {
-                addresses[network, default: []].insert(address)
+                addresses[network, default: []].append(address)
             }
         }
     }

@@ -30,6 +30,11 @@ struct ServiceNetworkIndex: Sendable {
         let node: IPv4Address
     }
 
+    private struct ListedTask: Sendable, Hashable {
+        let service: ObjectID
+        let id: ObjectID
+    }
+
     private typealias TaskChange = (old: TaskNetworking.Sources, new: TaskNetworking.Sources)
 
     private var input = Input()
@@ -42,6 +47,7 @@ struct ServiceNetworkIndex: Sendable {
     private var claims: [ObjectID: [IPv4Address: [Claim]]] = [:]
     /// By data-path address: the number of tasks there.
     private var taskCounts: [IPv4Address: Int] = [:]
+    private var tasksByNode: [ObjectID: Set<ListedTask>] = [:]
     private var ports = KeyedList<Ports>()
     private var servicesWithLostTasks: Set<ObjectID> = []
     private var dualStackPublishers: Set<ObjectID> = []
@@ -60,26 +66,33 @@ struct ServiceNetworkIndex: Sendable {
     mutating func update(to new: Input) {
         // A task of these services may be affected although it has not changed itself.
         var affected = Set(new.excluded.symmetricDifference(input.excluded).compactMap { servicesByExternalID[$0] })
-        if new.surroundings != input.surroundings { affected.formUnion(entries.keys) }
-        var stale = affected.union(new.services.changes(since: input.services).map(\.id))
+        let nodes: Set<ObjectID>? = new.surroundings.changedNodes(since: input.surroundings)
+        if nodes == nil { affected.formUnion(entries.keys) }
+        // By service: the tasks of nodes that came, moved, died or returned.
+        var moved: [ObjectID: [ObjectID]] = [:]
+        for node in nodes ?? [] {
+            for task in tasksByNode[node] ?? [] { moved[task.service, default: []].append(task.id) }
+        }
+        var stale = affected.union(new.services.changes(since: input.services).map(\.id)).union(moved.keys)
         if new.localEndpoints != input.localEndpoints {
             for (id, endpoints) in new.localEndpoints where input.localEndpoints[id] != endpoints { stale.insert(id) }
             stale.formUnion(input.localEndpoints.keys.lazy.filter { new.localEndpoints[$0] == nil })
         }
-        for id in stale.sorted() { update(id, to: new, readsAllTasks: affected.contains(id)) }
+        for id in stale.sorted() { update(id, to: new, also: moved[id] ?? [], readsAllTasks: affected.contains(id)) }
         input = new
     }
 
-    private mutating func update(_ id: ObjectID, to next: Input, readsAllTasks: Bool) {
+    private mutating func update(_ id: ObjectID, to next: Input, also tasks: [ObjectID], readsAllTasks: Bool) {
         let (old, new) = (input.services[id: id], next.services[id: id])
         let before = TaskNetworking.Context(old, excluded: input.excluded, in: input.surroundings)
         let after = TaskNetworking.Context(new, excluded: next.excluded, in: next.surroundings)
         let changes: [ObjectID: TaskChange] = Self.changes(
             listed: (old?.endpoints ?? [], new?.endpoints ?? []),
             local: (old == nil ? [] : input.localEndpoints[id] ?? [], new == nil ? [] : next.localEndpoints[id] ?? []),
-            includesUnchanged: readsAllTasks || old?.networks != new?.networks)
+            also: tasks, includesUnchanged: readsAllTasks || old?.networks != new?.networks)
         var entry = entries.removeValue(forKey: id) ?? ServiceNetworking(serviceID: id)
         for (task, change) in changes {
+            move(ListedTask(service: id, id: task), from: change.old.listed?.nodeID, to: change.new.listed?.nodeID)
             let (was, now) = (TaskNetworking(change.old, in: before), TaskNetworking(change.new, in: after))
             guard was != now else { continue }
             entry.replace(was, with: now)
@@ -108,14 +121,23 @@ struct ServiceNetworkIndex: Sendable {
         if hasPorts, entry.dualStackCount > 0 { dualStackPublishers.insert(id) } else { dualStackPublishers.remove(id) }
     }
 
+    private mutating func move(_ task: ListedTask, from old: ObjectID?, to new: ObjectID?) {
+        guard old != new else { return }
+        if let old, tasksByNode[old]?.remove(task) != nil, tasksByNode[old]?.isEmpty == true { tasksByNode[old] = nil }
+        if let new { tasksByNode[new, default: []].insert(task) }
+    }
+
     /// By task.
     private static func changes(
         listed: (old: KeyedList<TaskEndpoint>, new: KeyedList<TaskEndpoint>),
-        local: (old: KeyedList<TaskEndpoint>, new: KeyedList<TaskEndpoint>), includesUnchanged: Bool
+        local: (old: KeyedList<TaskEndpoint>, new: KeyedList<TaskEndpoint>), also tasks: [ObjectID],
+        includesUnchanged: Bool
     ) -> [ObjectID: TaskChange] {
         var changes: [ObjectID: TaskChange] = [:]
         guard includesUnchanged else {
-            for id in (listed.new.changes(since: listed.old) + local.new.changes(since: local.old)).map(\.id) {
+            let changed: [ObjectID] = (listed.new.changes(since: listed.old) + local.new.changes(since: local.old)).map(
+                \.id)
+            for id in changed + tasks {
                 changes[id] = (
                     .init(listed: listed.old[id: id], local: local.old[id: id]),
                     .init(listed: listed.new[id: id], local: local.new[id: id])

@@ -11,6 +11,14 @@ struct NetworkSurroundings: Sendable, Equatable {
     var peers: [ObjectID: IPv4Address] = [:]
     /// Nodes that gossip reports dead.
     var unreachable: Set<ObjectID> = []
+
+    /// The nodes whose tasks are affected; nil if any task may be.
+    func changedNodes(since old: NetworkSurroundings) -> Set<ObjectID>? {
+        guard nodeID == old.nodeID, networks == old.networks else { return nil }
+        let nodes: Set<ObjectID> = unreachable.symmetricDifference(old.unreachable)
+        guard peers != old.peers else { return nodes }
+        return nodes.union([peers.keys, old.peers.keys].joined().filter { peers[$0] != old.peers[$0] })
+    }
 }
 
 /// The sum of one service's ``TaskNetworking`` values. Adding or removing one reads none of the others.

@@ -17,6 +17,8 @@ package struct GatewayTable: Sendable, Equatable {
         package var targetPort: UInt16?
         package var policy: BalancingPolicy
         package var isDualStack: Bool
+        /// The backends in the kernel's order.
+        var slots: [IPv4Address]
 
         /// Canaries included.
         package var allBackends: [IPv4Address] { backends + (policy.canary?.backends ?? []) }
@@ -56,11 +58,21 @@ package struct GatewayTable: Sendable, Equatable {
             if first.key == port.key {
                 pools[port.key] = Pool(
                     backends: port.backends, targetPort: port.targetPort, policy: port.policy.behindHost,
-                    isDualStack: port.isDualStack)
+                    isDualStack: port.isDualStack, slots: port.backends)
             } else {
                 pools[first.key]?.targetPort = nil
                 (targets[first.key], targets[port.key]) = (first.targetPort, port.targetPort)
             }
+        }
+    }
+
+    /// Leaves the tasks in the slots that they have in `old`, so that the change from it is small.
+    package mutating func keepSlots(of old: GatewayTable) {
+        for (key, pool) in pools {
+            guard let former = old.pools[key] else { continue }
+            pools[key]?.slots =
+                pool.backends == former.backends
+                ? former.slots : SlotOrder.rearrange(former.slots, from: former.backends, to: pool.backends)
         }
     }
 
@@ -82,7 +94,11 @@ package struct GatewayTable: Sendable, Equatable {
         let chains = objects(of: changed).changes(from: old.objects(of: changed), in: table)
         var first: [String] = targetMap.changes(from: old.targetMap, in: table) + chains.updates
         first += portMap.changes(from: old.portMap, in: table)
-        for (new, former) in zip(baseChains, old.baseChains) where new != former { first += new.rewrite(in: table) }
+        var frame: GatewayTable = old
+        (frame.ports, frame.pools, frame.targets) = (ports, pools, targets)
+        if frame != self {
+            for (new, former) in zip(baseChains, old.baseChains) where new != former { first += new.rewrite(in: table) }
+        }
         return RuleText.transactions(first, chains.deletions)
     }
 
@@ -91,7 +107,7 @@ package struct GatewayTable: Sendable, Equatable {
         for key in keys.sorted() {
             guard let pool = pools[key] else { continue }
             let rules: PolicyRules = PolicyRules(
-                name: key.chainName, backends: pool.backends, policy: pool.policy, ipv6: pool.isDualStack ? ipv6 : nil,
+                name: key.chainName, backends: pool.slots, policy: pool.policy, ipv6: pool.isDualStack ? ipv6 : nil,
                 port: pool.targetPort.map { String($0) } ?? "\(RuleText.port) map @targets")
             objects += rules.objects
         }

@@ -10,15 +10,17 @@ struct RuleObjects: Sendable, Equatable {
     /// A chain comes after the chains that it jumps to.
     var chains: [RuleChain] = []
     var stateful: [Stateful] = []
+    var maps: [SlotMap] = []
 
     static func += (left: inout RuleObjects, right: RuleObjects) {
         left.chains += right.chains
         left.stateful += right.stateful
+        left.maps += right.maps
     }
 
     var declaration: String {
         stateful.map { "  \($0.kind) \($0.name) { \($0.body) }\n" }.joined()
-            + chains.map(\.declaration).joined()
+            + maps.map(\.declaration).joined() + chains.map(\.declaration).joined()
     }
 
     /// The commands from `old` to these objects. Unchanged chains keep their round-robin counters.
@@ -30,6 +32,8 @@ struct RuleObjects: Sendable, Equatable {
         let (names, kept, known) = (Set(chains.map(\.name)), Set(stateful), Set(old.stateful))
         var updates: [String] = stateful.filter { !known.contains($0) }
             .map { "add \($0.kind) \(table) \($0.name) { \($0.body) }" }
+        var unusedMaps: [String: SlotMap] = Dictionary(old.maps.map { ($0.name, $0) }) { first, _ in first }
+        for map in maps { updates += map.changes(from: unusedMaps.removeValue(forKey: map.name), in: table) }
         for chain in chains where former[chain.name] != chain {
             updates += ["add chain \(table) \(chain.name)"] + chain.rewrite(in: table)
         }
@@ -38,6 +42,6 @@ struct RuleObjects: Sendable, Equatable {
         let deletions: [String] =
             unused.map { "delete chain \(table) \($0)" }
             + old.stateful.filter { !kept.contains($0) }.map { "delete \($0.kind) \(table) \($0.name)" }
-        return (updates, deletions)
+        return (updates, deletions + unusedMaps.keys.sorted().map { "delete map \(table) \($0)" })
     }
 }
