@@ -109,6 +109,10 @@ extension MembershipMachine {
         enlist(claim.subject)
         // A manager is about to be asked for a session, by nodes that have not called it, too.
         let search: [MembershipEffect] = contact.metadata.role == .manager ? [.locate(contact.address)] : []
+        // Handshakes from all members of a large cluster would silence a node that was only overloaded.
+        if usesRing, generator.next() % UInt64(clusterSize) >= UInt64(configuration.gossipFanout) {
+            return search + [.memberAlive(record.member)]
+        }
         // Whoever was dead knows of others that are; what this node holds for dead, it may know better.
         return search + [.memberAlive(record.member)] + exchange(with: contact.address, at: now)
     }
@@ -228,6 +232,7 @@ extension MembershipMachine {
         suspects.removeSorted(claim.subject)
         departed.insertSorted(claim.subject)
         queue.insert(claim)
+        nextReconnectAt = min(nextReconnectAt, now + configuration.reconnectInterval)
         forgetDeparted(at: now)
         guard before != status else { return [] }
         return [status == .left ? .memberLeft(record.member, isProven: isProven) : .memberDead(record.member)]

@@ -29,9 +29,14 @@ extension MembershipMachine {
             && (!departed.isEmpty || (hasJoined && !present.isEmpty && !seeds.isEmpty))
     }
 
-    /// A seed at which no present member is known: perhaps the other half of a split cluster.
-    private func isUnknown(_ seed: PeerAddress) -> Bool {
-        seed != contact.address && !present.contains { records[$0]?.member.contact.address == seed }
+    /// The seeds at which no present member is known: perhaps the other half of a split cluster.
+    private var unknownSeeds: [PeerAddress] {
+        var unknown = seeds.filter { $0 != contact.address }
+        for id in present where !unknown.isEmpty {
+            let address = records[id]?.member.contact.address
+            unknown.removeAll { $0 == address }
+        }
+        return unknown
     }
 
     mutating func exchange(with address: PeerAddress, at now: Instant) -> [MembershipEffect] {
@@ -152,7 +157,7 @@ extension MembershipMachine {
         if !present.isEmpty && nextExchangeAt <= now {
             let interval = configuration.exchangeInterval(members: clusterSize)
             nextExchangeAt = now + interval / 2 + randomShare(of: interval)
-            if let peer = pick(1, where: { $0.status == .alive }).first,
+            if !usesRing || ring.takeExchangeTurn(), let peer = pick(1, where: { $0.status == .alive }).first,
                 let address = records[peer]?.member.contact.address
             {
                 effects += exchange(with: address, at: now)
@@ -207,7 +212,9 @@ extension MembershipMachine {
         defer { reconnectTurn += 1 }
         let dead = departed.filter { records[$0]?.member.status == .dead }
         if reconnectTurn % 4 == 3 || dead.isEmpty {
-            let unknown = seeds.filter(isUnknown)
+            let unknown = unknownSeeds
+            // The search reads all members. A death brings the next one forward.
+            if usesRing, unknown.isEmpty, dead.isEmpty { nextReconnectAt = now + configuration.exchangeInterval }
             if !unknown.isEmpty && hasJoined && isStreamCaller {
                 return exchange(with: unknown[reconnectTurn / 4 % unknown.count], at: now)
             }

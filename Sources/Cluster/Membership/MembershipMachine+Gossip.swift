@@ -17,6 +17,7 @@ extension MembershipMachine {
             return [.senderDoubted(datagram.from, at: source)] + ask(at: source, now)
         }
         records[datagram.from]?.lastHeard = now
+        records[datagram.from]?.needsStream = false
         var effects: [MembershipEffect] = []
         for claim in datagram.claims { effects += absorb(claim, from: datagram.from, at: now) }
         effects += meetStranger(datagram.from, at: source, now)
@@ -39,6 +40,7 @@ extension MembershipMachine {
     mutating func gossip(at now: Instant) -> [MembershipEffect] {
         guard !queue.isEmpty, !present.isEmpty, nextGossipAt <= now else { return [] }
         nextGossipAt = now + configuration.gossipInterval
+        ring.noteRumour()
         var effects: [MembershipEffect] = []
         for target in pick(configuration.gossipFanout, where: { _ in true }) where !queue.isEmpty {
             guard let address = records[target]?.member.contact.address else { continue }

@@ -37,12 +37,27 @@ extension MembershipMachine {
             nextProbeAt = now
             effects += conclude(probe: current, at: now)
         }
-        if nextProbeAt <= now { effects += startProbe(at: now) }
+        if probeDueAt <= now { effects += startProbe(at: now) }
         return effects
     }
 
+    var usesRing: Bool { clusterSize >= RingWatch.smallestCluster }
+    var probeDueAt: Instant { usesRing && suspects.isEmpty ? max(nextProbeAt, ring.dueAt) : nextProbeAt }
+
+    /// The next member on the ring that nobody suspects.
+    private var successor: NodeID? {
+        let start = present.position(of: id).index
+        for offset in present.indices {
+            let candidate = present[(start + offset) % present.count]
+            if !suspects.position(of: candidate).isPresent { return candidate }
+        }
+        return nil
+    }
+
     private mutating func startProbe(at now: Instant) -> [MembershipEffect] {
-        guard let target = nextTarget(), let record = records[target] else {
+        let watched = usesRing && ring.dueAt <= now ? successor : nil
+        if watched != nil { ring.dueAt = now + configuration.probeInterval * RingWatch.intervals }
+        guard let target = watched ?? nextTarget(), let record = records[target] else {
             nextProbeAt = now + configuration.probeInterval
             return []
         }
@@ -83,6 +98,8 @@ extension MembershipMachine {
                 sequence: current.sequence, target: current.target, address: address)
             return send(body, to: helper, at: contact.address)
         }
+        ring.noteOverdue(current)
+        if usesRing, ring.isOverloaded(at: now), !record.needsStream { return effects }
         effects.append(.openStreamPing(sequence: current.sequence, target: current.target, to: address))
         return effects
     }
@@ -95,6 +112,8 @@ extension MembershipMachine {
             return []
         }
         statistics.failedProbes += 1
+        // Nobody watches the member after it now.
+        if usesRing, current.target == successor { ring.dueAt = now }
         health.change(by: current.helpers.count - current.nacks.count)
         return accuse(current.target, at: now)
     }
@@ -110,12 +129,18 @@ extension MembershipMachine {
 
     /// - Parameter speaker: nil when the target proved over a stream who it is.
     mutating func acknowledged(_ sequence: UInt64, by speaker: NodeID?, at now: Instant) {
+        if let speaker { ring.noteAnswer(sequence, by: speaker, at: now) }
         guard let probe, probe.sequence == sequence else { return }
         let target = probe.target
         // Numbers can be guessed: only the target itself and those that were asked to help may answer.
         guard speaker.map({ $0 == target || probe.helpers.contains($0) }) ?? true else { return }
         self.probe?.isAcknowledged = true
         records[target]?.lastHeard = now
+        if speaker == nil { records[target]?.needsStream = true }
+        guard usesRing else { return }
+        // Concluded at once, which saves a wake-up.
+        health.change(by: -1)
+        (self.probe, nextProbeAt) = (nil, probe.endsAt)
     }
 
     mutating func answerPing(

@@ -22,6 +22,8 @@ package struct MembershipMachine: Sendable {
         var departedAt: Instant?
         /// Another host at which the member proved over a stream who it is: a machine with several addresses.
         var provenHost: String?
+        /// It has answered over a stream, and no datagram has come from it since.
+        var needsStream = false
     }
 
     package let id: NodeID
@@ -49,6 +51,7 @@ package struct MembershipMachine: Sendable {
     var urgent: [NodeID] = []
     var probe: Probe?
     var nextProbeAt = Instant.zero
+    var ring = RingWatch()
     var relays: [Relay] = []
     var nextSequence: UInt64 = 1
 
@@ -130,7 +133,7 @@ package struct MembershipMachine: Sendable {
             consider(leaveAt)
             return next
         }
-        if let probe { consider(probe.nextStepAt) } else if !present.isEmpty { consider(nextProbeAt) }
+        if let probe { consider(probe.nextStepAt) } else if !present.isEmpty { consider(probeDueAt) }
         for suspect in suspects {
             if let record = records[suspect], let dies = deathDeadline(of: record) { consider(dies) }
         }
