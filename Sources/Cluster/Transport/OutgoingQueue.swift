@@ -6,6 +6,8 @@ struct OutgoingQueue {
     enum Delivery: Equatable {
         /// May be lost: the oldest makes room for the newest.
         case newestWins
+        /// As `newestWins`, but it goes ahead of all others, and makes room only after them.
+        case urgent
         /// Once or never: it makes room for nobody, but does not wait for ever.
         case once
         /// As `once`; its sender waits for the answer, and removes it when it waited long enough.
@@ -31,13 +33,20 @@ struct OutgoingQueue {
     mutating func append(_ item: Item) -> Int {
         var dropped = 0
         while items.count >= framesMax || (bytes + item.frame.size > bytesMax && !items.isEmpty) {
-            guard let oldest = items.firstIndex(where: { $0.delivery == .newestWins }) else {
+            let ordinary = items.firstIndex { $0.delivery == .newestWins }
+            guard let oldest = ordinary ?? items.firstIndex(where: { $0.delivery == .urgent }) else {
                 return dropped + 1
             }
             remove(at: oldest)
             dropped += 1
         }
-        items.append(item)
+        if item.delivery == .urgent, items.last?.delivery != .urgent {
+            var ahead: [Item] = []
+            while items.first?.delivery == .urgent { ahead.append(items.removeFirst()) }
+            for earlier in (ahead + [item]).reversed() { items.prepend(earlier) }
+        } else {
+            items.append(item)
+        }
         bytes += item.frame.size
         return dropped
     }
@@ -53,7 +62,7 @@ struct OutgoingQueue {
         let before = items.count
         removeAll {
             switch $0.delivery {
-            case .newestWins: $0.since + newestWins <= now
+            case .newestWins, .urgent: $0.since + newestWins <= now
             case .once: $0.since + once <= now
             case .call: false
             }

@@ -78,7 +78,7 @@ final class PeerConnection: ChannelInboundHandler {
     /// Ended by goodbyes: nothing was lost.
     var isDrained: Bool { heardGoodbye && goodbyeArrived }
     /// Bytes of messages that are being decoded elsewhere.
-    private var bytesInWork = 0
+    private(set) var bytesInWork = 0
 
     init(core: TransportCore, opener: Opener) {
         (self.core, self.opener, generation) = (core, opener, core.generation)
@@ -347,12 +347,22 @@ final class PeerConnection: ChannelInboundHandler {
         }
     }
 
+    /// A little late, so that an agent's own heartbeats make the connection's unnecessary.
+    var heartbeatDueAt: NIODeadline { lastSent + Self.heartbeatInterval + .milliseconds(50) }
+
+    /// Longer for each one that waits beside it, and after each that failed: a busy node would else finish none.
+    private func handshakeTimeout(among handshakes: Int) -> Duration {
+        var extra = handshakes / 8
+        if case .here(let nodeID, _) = opener { extra += core.peers[nodeID]?.failedRounds ?? 0 }
+        return core.configuration.handshakeTimeout * (1 + min(extra, 3))
+    }
+
     /// Heartbeats and timeouts.
-    func tick(_ now: NIODeadline) {
+    func tick(_ now: NIODeadline, handshakes: Int) {
         let configuration = core.configuration
         switch stage {
         case .handshake, .introducing:
-            guard openedAt + configuration.handshakeTimeout.timeAmount <= now else { return }
+            guard openedAt + handshakeTimeout(among: handshakes).timeAmount <= now else { return }
             end(SwarmError(.deadlineExceeded, "the handshake timed out"))
         case .stranger:
             guard openedAt + configuration.callTimeout.timeAmount <= now else { return }

@@ -11,8 +11,8 @@ import Synchronization
 /// Messages and calls between nodes over mutual TLS 1.3 (decision 13).
 ///
 /// One connection between two nodes carries both ways, whoever opened it: a node that nobody can reach is spoken to
-/// over the connection that it opened. Messages of a peer are handed on in their order, in two streams: consensus,
-/// and everything else, which is decoded on a thread of its own so that large objects do not delay elections.
+/// over the connection that it opened. Messages of a peer are handed on in their order, in two streams: urgent
+/// ones (``MessagePriority``), and all others, which have a thread of their own so that they do not delay elections.
 package final class PeerTransport: Sendable {
     package struct Configuration: Sendable {
         package var listenHost = "0.0.0.0"
@@ -122,7 +122,8 @@ package final class PeerTransport: Sendable {
 
     /// Never blocks. What finds no room is dropped and counted.
     package func send(_ message: PeerMessage, to route: PeerRoute) {
-        if case .raft = message.withoutFields {
+        let priority = MessagePriority(of: message)
+        if priority == .urgent || priority == .small && !shared.hasJobs {
             encode(message, to: route)
         } else {
             guard shared.beginJob(max: configuration.mailboxFramesMax) else { return }
@@ -136,7 +137,8 @@ package final class PeerTransport: Sendable {
     private func encode(_ message: PeerMessage, to route: PeerRoute) {
         let delivery: OutgoingQueue.Delivery
         switch PeerMessageCodec.Kind(of: message) {
-        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent: delivery = .newestWins
+        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent:
+            delivery = MessagePriority(of: message) == .urgent ? .urgent : .newestWins
         case .request, .ask, .answer, .refused: delivery = .once
         }
         do throws(SwarmError) {
@@ -259,7 +261,8 @@ final class SharedState: Sendable {
         return true
     }
 
-    func endJob() { jobs.subtract(1, ordering: .relaxed) }
+    func endJob() { jobs.subtract(1, ordering: .releasing) }
+    var hasJobs: Bool { jobs.load(ordering: .acquiring) > 0 }
 
     func count(_ change: (inout PeerTransport.Statistics) -> Void) { counters.withLock { change(&$0) } }
 

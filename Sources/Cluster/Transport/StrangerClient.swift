@@ -10,6 +10,9 @@ import SwarmWire
 ///
 /// It judges the manager by a rule of its own, as the hash in a join token, before it says anything.
 package enum StrangerClient {
+    /// The `underlying` error if the manager was reached, and closed the connection or did not answer in time.
+    package struct Unanswered: Error { package init() {} }
+
     static let connectTimeout = TimeAmount.seconds(2)
     static let answerBytesMax = 1 << 20
 
@@ -47,7 +50,8 @@ package enum StrangerClient {
                             .failure(
                                 SwarmError(
                                     .deadlineExceeded,
-                                    "\(endpoint) did not answer \(call.name) within \(timeout)")))
+                                    "\(endpoint) did not answer \(call.name) within \(timeout)",
+                                    underlying: Unanswered())))
                     }
                 }
             }
@@ -125,15 +129,22 @@ private final class StrangerHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        finish(
-            .failure(
-                SwarmError(
-                    .unavailable, "\(endpoint) ended the connection before it answered", cause: words(error)))
-        )
+        var failure = interruption
+        failure.cause = words(error)
+        // Another kind of server listens there.
+        if case NIOSSLError.handshakeFailed(.sslError(let stack)) = error, !stack.contains(.eofDuringHandshake) {
+            failure.underlying = nil
+        }
+        finish(.failure(failure))
+    }
+
+    private var interruption: SwarmError {
+        let text = "\(endpoint) ended the connection before it answered"
+        return SwarmError(.unavailable, text, underlying: StrangerClient.Unanswered())
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        finish(.failure(SwarmError(.unavailable, "\(endpoint) ended the connection before it answered")))
+        finish(.failure(interruption))
         context.fireChannelInactive()
     }
 

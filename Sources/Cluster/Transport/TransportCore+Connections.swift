@@ -141,6 +141,7 @@ extension TransportCore {
             peer.dial == nil, peer.retry == nil
         else { return false }
         if current.generation != generation || current.isRedialAsked { return true }
+        if peer.addresses.contains(endpoint.host + ":" + String(endpoint.port)) { return false }
         let endpoints = peer.addresses.compactMap { Endpoint($0, defaultPort: configuration.defaultPort) }
         return !endpoints.isEmpty && !endpoints.contains(endpoint)
     }

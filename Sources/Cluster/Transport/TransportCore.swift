@@ -41,7 +41,7 @@ final class TransportCore {
     var peers: [String: Peer] = [:]
     var connections: [ObjectIdentifier: PeerConnection] = [:]
     var server: (any Channel)?
-    var ticker: RepeatedTask?
+    var ticker: Scheduled<Void>?
     var isShutDown = false
     /// Completed when the last connection has closed.
     var closed: EventLoopPromise<Result<Void, SwarmError>>?
@@ -84,7 +84,7 @@ final class TransportCore {
             .map { channel in
                 let core = bound.value
                 core.server = channel
-                core.startTicking()
+                core.scheduleTick(at: .now() + Self.tickInterval)
                 core.logger.info("listening for peers", metadata: ["address": "\(place)"])
                 return .success(UInt16(channel.localAddress?.port ?? 0))
             }
@@ -121,16 +121,22 @@ final class TransportCore {
 
     var userTimeout: Int32 { Int32(clamping: configuration.unacknowledgedMax.wholeNanoseconds / 1_000_000) }
 
-    private func startTicking() {
+    private func scheduleTick(at deadline: NIODeadline) {
         let bound = NIOLoopBound(self, eventLoop: loop)
-        ticker = loop.scheduleRepeatedTask(initialDelay: Self.tickInterval, delay: Self.tickInterval) { _ in
-            bound.value.tick()
-        }
+        ticker = loop.scheduleTask(deadline: deadline) { bound.value.tick() }
     }
 
     private func tick() {
+        guard !isShutDown else { return }
         let now = NIODeadline.now()
-        for connection in connections.values { connection.tick(now) }
+        // While all connections are ready, only their heartbeats need a tick.
+        var next = now + PeerConnection.heartbeatInterval
+        defer { scheduleTick(at: max(next, now + Self.tickInterval)) }
+        let handshakes = connections.values.count { $0.stage != .ready }
+        for connection in connections.values {
+            connection.tick(now, handshakes: handshakes)
+            next = min(next, connection.stage == .ready ? connection.heartbeatDueAt : now)
+        }
         for (nodeID, peer) in peers {
             if peer.current == nil { dropStale(peer, now) }
             if let current = peer.current, current.isUsable, peer.queue.isEmpty, peer.calls.isEmpty,
@@ -271,8 +277,11 @@ final class TransportCore {
             return
         }
         guard kind == .raft else {
-            decodeElsewhere(bytes, principal, connection)
-            return
+            guard bytes.count <= MessagePriority.smallBytesMax, let message = try? PeerMessageCodec.decode(bytes),
+                connection.bytesInWork == 0 || MessagePriority(of: message) == .urgent
+            else { return decodeElsewhere(bytes, principal, connection) }
+            shared.count { $0.framesReceived += 1 }
+            return callbacks.receive(message, principal)
         }
         let message = try PeerMessageCodec.decode(bytes)
         guard case .raft(let raft, _) = message.withoutFields, raft.from == NodeMachine.memberID(of: principal.nodeID)

@@ -45,6 +45,19 @@ import Testing
         }
     }
 
+    @Test func `a join is retried for a limited time, and adds one node`() async throws {
+        try await MemoryCluster.with(managers: 1, spare: 2) { cluster in
+            let token = try #require(try await cluster.object.joinTokens?.worker)
+            cluster.network.lostGrants = 3
+            try await cluster.join(cluster.hosts[1], token: token)
+            #expect(cluster.hosts[1].state.state == .active)
+            #expect(try await cluster.hosts[0].node.driver.read().nodes.sorted.count == 2)
+            cluster.network.lostGrants = .max
+            await #expect(throws: SwarmError.self) { try await cluster.join(cluster.hosts[2], token: token) }
+            #expect(cluster.hosts[2].state.state == .inactive)
+        }
+    }
+
     @Test func `a refused join or init leaves nothing behind`() async throws {
         try await MemoryCluster.with(managers: 1, spare: 1) { cluster in
             let host = cluster.hosts[1]

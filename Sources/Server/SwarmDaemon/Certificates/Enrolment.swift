@@ -35,13 +35,22 @@ final class Enrolment {
         let role = try JoinTokenPair(worker: tokens.worker, manager: tokens.manager).role(of: asked.token)
         let request = try X509Request.received(ClusterCall.bytes(ofBase64: asked.request))
         let (host, advertised) = (HostAndPort.host(of: address), HostAndPort.host(of: asked.address))
-        var generator = SecureRandom()
+        // The same for each attempt of one join, so that a lost answer leaves no second node in the list.
+        let hash = SHA256()
+        hash.update(request.publicKey.subjectPublicKeyInfo + asked.token.utf8)
+        var generator = DigestWords(bytes: hash.finish()[...])
         let join = NodeJoin(
             nodeID: Identifier.random(using: &generator), role: role == .manager ? "manager" : "worker",
             availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
             address: advertised.isEmpty ? host : advertised)
         var certificate = try await issuer.issue(request, to: join.nodeID, by: cluster, role: join.role)
-        try await driver.register(join, as: Principal(.tcp(address: address), role: .admin))
+        do throws(SwarmError) {
+            try await driver.register(join, as: Principal(.tcp(address: address), role: .admin))
+        } catch {
+            // The leader is busy or was lost. The node tries again after this code.
+            guard [.unavailable, .deadlineExceeded].contains(error.code) else { throw error }
+            throw SwarmError(.notLeader, error.message, cause: error.cause)
+        }
         // A root rotation waits only for registered nodes, so the root may have changed just before. Without a leader
         // to ask, the node is admitted all the same: it is already registered.
         if let changed = (try? await driver.read())?.cluster, changed.rootEpoch != cluster.rootEpoch {
@@ -59,6 +68,15 @@ final class Enrolment {
             roots: certificate.roots, gossipKeys: cluster.gossipKeys ?? [],
             dataPathPort: UInt16(clamping: cluster.dataPathPort), epoch: epoch, rootEpoch: certificate.rootEpoch,
             peers: [own] + peers, seenAddress: host)
+    }
+
+    private struct DigestWords: RandomNumberGenerator {
+        var bytes: ArraySlice<UInt8>
+
+        mutating func next() -> UInt64 {
+            defer { bytes = bytes.dropFirst(8) }
+            return bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        }
     }
 
     func challenge() -> [UInt8] {

@@ -1,5 +1,6 @@
 import ClusterSecurity
 import LibCrypto
+import Logging
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -8,6 +9,9 @@ import Transport
 /// The joining node's side of `swarm join`: trades a join token for a certificate.
 @NodeLoop
 struct JoinClient {
+    /// No attempt starts later.
+    private static let retrySeconds: Int = 60
+
     private let context: NodeContext
     private let request: SwarmJoining
     private let key = P256PrivateKey.generate()
@@ -57,17 +61,31 @@ struct JoinClient {
             gossipPort: context.configuration.gossipPort)
     }
 
-    /// Tries each address in turn, and throws the last failure.
+    /// Tries each address in turn, and again while a manager is busy or has no leader. Throws the last failure.
     private func askManagers(_ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
         var failure = SwarmError(.invalidArgument, "at least 1 RemoteAddr is required to join")
-        for remote in request.remoteAddresses {
-            do throws(SwarmError) { return try await ask(HostAndPort.withPort(remote), token) } catch {
-                // Another manager would find the same fault in this node or its token.
-                guard [.unavailable, .notLeader, .deadlineExceeded].contains(error.code) else { throw error }
-                failure = Self.inDockersWords(error)
+        var backoff: Backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(5))
+        var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        var isBusy: Bool = false
+        let deadline: Instant = context.clock.now() + .seconds(Self.retrySeconds)
+        while true {
+            for remote in request.remoteAddresses {
+                do throws(SwarmError) { return try await ask(HostAndPort.withPort(remote), token) } catch {
+                    // Another manager would find the same fault in this node or its token.
+                    guard [.unavailable, .notLeader, .deadlineExceeded].contains(error.code) else { throw error }
+                    if error.code == .notLeader || error.underlying is StrangerClient.Unanswered { isBusy = true }
+                    failure = Self.inDockersWords(error)
+                }
             }
+            guard isBusy else { throw failure }
+            guard context.clock.now() < deadline, await context.clock.sleep(for: backoff.next(using: &generator)) else {
+                throw SwarmError(
+                    failure.code,
+                    "no manager accepted the join within \(Self.retrySeconds) s; check the address, and run "
+                        + "\"swarmctl doctor\" on a manager", cause: failure.description)
+            }
+            context.logger.info("retrying the join", metadata: ["error": "\(failure)"])
         }
-        throw failure
     }
 
     private func ask(_ address: String, _ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {

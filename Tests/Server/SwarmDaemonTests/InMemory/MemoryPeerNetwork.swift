@@ -14,6 +14,8 @@ final class MemorySwitch {
     var listeners: [String: PeerListener] = [:]
     /// This host cannot call this node, as if the node were behind NAT.
     var blockedCall: (host: String, node: String) = ("", "")
+    /// So many answers to joins are lost on their way back.
+    var lostGrants = 0
     let clock: ManualClock
     /// Who asked for each open gossip exchange, and under which ticket.
     private var exchanges: [UInt64: (host: String, ticket: UInt64)] = [:]
@@ -94,7 +96,10 @@ struct MemoryPeerNetwork: PeerNetwork {
             throw SwarmError(.unavailable, "\(address) cannot be reached")
         }
         try trust(listener.identity.chain.map(\.der))
-        return try await listener.answer(call, nil, host + ":40000").get()
+        let answer = try await listener.answer(call, nil, host + ":40000").get()
+        guard call.name == ClusterCall.enrol.name, network.lostGrants > 0 else { return answer }
+        network.lostGrants -= 1
+        throw SwarmError(.unavailable, "the connection was reset", underlying: StrangerClient.Unanswered())
     }
 
     func isHostUp(_ address: PeerAddress, within timeout: Duration) -> Bool? { true }
