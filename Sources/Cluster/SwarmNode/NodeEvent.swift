@@ -96,6 +96,8 @@ package struct NodeStep: Sendable {
     package var leaderTerm: Term?
     /// Nil unless this node is the Raft leader.
     package var leaderCommitIndex: LogIndex?
+    /// Whether it has also taken office.
+    package var isLeader = false
 }
 
 /// A node to be reached, with the addresses at which it was last known, best first.

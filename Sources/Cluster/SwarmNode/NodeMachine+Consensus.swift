@@ -17,6 +17,7 @@ extension NodeMachine {
         (lastSnapshot, savedAuthority) = (state.snapshotIndex, authority)
         // Somebody who was removed may be the first to speak.
         session.removed = Set((store.cluster?.removedNodes ?? [:]).keys)
+        peerRevision += 1
         recoveredIndex = state.entries.last?.index ?? state.snapshotIndex
         let effects = interpret(raft.receive(.recovered(state), at: now), at: now, time)
         session.start(at: now)

@@ -12,6 +12,7 @@ extension NodeMachine {
         var effects: [NodeEffect] = []
         // Before a node counts as alive again, so that nothing goes to where it was.
         if verdicts.contains(where: \.changesAddresses) {
+            peerRevision += 1
             effects += absorb(agent.receive(.peers(dataPathAddresses), at: time), at: now, time)
         }
         for verdict in verdicts {
@@ -29,6 +30,7 @@ extension NodeMachine {
                     session.managerReturned(member.id, audience: gossip?.clusterSize ?? 1, at: now)
                 }
             case .memberDead(let member):
+                peerRevision += 1
                 effects += givenUp(member, at: now, time)
                 mustCheck(member.id)
             case .memberLeft(let member, let isProven):
@@ -39,13 +41,13 @@ extension NodeMachine {
             case .memberUpdated(let member): manager?.nodesToCheck.insert(member.id)
             }
         }
-        session.candidates =
-            gossip?.members.filter {
-                $0.isPresent && $0.contact.metadata.role == .manager && $0.id != nodeID && !isExpelled($0.id)
-            }
-            .map(\.id)
-            ?? []
-        if session.nextDeadline == nil, session.session == nil, !session.candidates.isEmpty {
+        if exchange(&candidateRevision, with: peerRevision) != peerRevision {
+            let (own, removed) = (nodeID, session.removed)
+            session.candidates = (gossip?.members ?? []).filter {
+                $0.isPresent && $0.contact.metadata.role == .manager && $0.id != own && !removed.contains($0.id)
+            }.map(\.id)
+        }
+        if session.session == nil, session.nextDeadline == nil, !session.candidates.isEmpty {
             session.start(at: now)
         }
         return effects
@@ -76,7 +78,7 @@ extension NodeMachine {
             (named.contains(member.id) ? 0 : 1, member.contact.metadata.role == .manager ? 0 : 1, member.id)
         }
         return (gossip?.members ?? [])
-            .filter { $0.isPresent && $0.id != nodeID && !isExpelled($0.id) }
+            .filter { [nodeID, gone = session.removed] in $0.isPresent && $0.id != nodeID && !gone.contains($0.id) }
             .sorted { rank($0) < rank($1) }
     }
 
@@ -96,12 +98,11 @@ extension NodeMachine {
         for member in gossip?.members ?? [] {
             let metadata = member.contact.metadata
             let candidates = [metadata.dataPathAddress] + metadata.addresses + [member.contact.address.host]
-            let address = candidates.lazy.compactMap { IPv4Address($0) }.first
+            let address = candidates.reduce(IPv4Address?.none) { $0 ?? IPv4Address($1) }
             addresses[member.id] = member.status == .left ? nil : address
         }
-        return addresses.filter { id, _ in
-            id != nodeID && !isExpelled(id) && session.admitted?.contains(id) ?? true
-        }
+        let (own, removed, admitted) = (nodeID, session.removed, session.admitted)
+        return addresses.filter { id, _ in id != own && !removed.contains(id) && admitted?.contains(id) ?? true }
     }
 
     private mutating func revived(_ id: ObjectID, at now: Instant, _ time: Timestamp) -> [NodeEffect] {

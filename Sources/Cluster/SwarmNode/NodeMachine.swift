@@ -87,6 +87,10 @@ package struct NodeMachine: Sendable {
 
     // Gossip
     package internal(set) var deadNodes: Set<ObjectID> = []
+    /// Rises whenever ``likelyPeers`` may have changed.
+    package internal(set) var peerRevision = 1
+    /// The revision from which the session's candidates were chosen.
+    var candidateRevision = 0
     var leftNodes: Set<ObjectID> = []
     /// Members whose daemon is silent, until it is known what became of their machine.
     var hosts: [ObjectID: HostWatch] = [:]
@@ -244,7 +248,7 @@ package struct NodeMachine: Sendable {
             // A node that agrees with itself alone has all of it in its log.
             assignment: voters.count > 1 || !isManager ? takeAssignment() : nil,
             attachments: agent.containerAttachments, leaderTerm: raft.leader == nil ? nil : raft.hardState.term,
-            leaderCommitIndex: raft.isLeader ? raft.commitIndex : nil)
+            leaderCommitIndex: raft.isLeader ? raft.commitIndex : nil, isLeader: manager != nil)
     }
 
     private mutating func handle(_ event: NodeEvent, at now: Instant, time: Timestamp) -> [NodeEffect] {
@@ -424,6 +428,7 @@ package struct NodeMachine: Sendable {
     mutating func follow(_ event: AgentSession.Event, at now: Instant, _ time: Timestamp) -> [NodeEffect] {
         var effects: [NodeEffect] = []
         let (before, removed, admitted) = (session.leader, session.removed, session.admitted)
+        let managers = session.managers
         for effect in session.receive(event, at: now) {
             switch effect {
             case .send(let message, let node): effects += post(.toManager(message), to: node)
@@ -443,6 +448,7 @@ package struct NodeMachine: Sendable {
             }
         }
         if session.leader != before { expectNoMoreAnswers(at: now) }
+        if (session.removed, session.admitted, session.managers) != (removed, admitted, managers) { peerRevision += 1 }
         if session.admitted != admitted { effects += limitMembers(at: now, time: time) }
         if session.removed != removed || session.admitted != admitted {
             effects += absorb(agent.receive(.peers(dataPathAddresses), at: time), at: now, time)

@@ -11,7 +11,7 @@ extension ContainerdRuntimeService {
     /// Removes containers, tasks, snapshots, pipes, mounts and directories that have no record.
     ///
     /// Containers that are being created have none yet and are left alone.
-    func sweep() async {
+    func sweep(includesShims: Bool = true) async {
         guard isAdopted else { return }
         var orphans: Set<String> = []
         for id in await containerdIdentifiers() where isOrphan(id) { orphans.insert(id) }
@@ -23,7 +23,7 @@ extension ContainerdRuntimeService {
             logger.info("removing an orphaned container", metadata: ["container.id": "\(id)"])
             await discard(id)
         }
-        await endOrphanedShims()
+        if includesShims { await endOrphanedShims() }
         removeOrphanedControlGroups(olderThan: Self.controlGroupAgeMin)
     }
 

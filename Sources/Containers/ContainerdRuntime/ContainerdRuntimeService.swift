@@ -390,8 +390,9 @@ package actor ContainerdRuntimeService {
             unmountPluginVolumes()
             beats += 1
             if hasLeftovers || beats % Self.sweepBeats == 0 {
-                hasLeftovers = false
-                await sweep()
+                // The search for shims reads every process of the machine.
+                let includesShims = exchange(&hasLeftovers, with: false) || beats % (10 * Self.sweepBeats) == 0
+                await sweep(includesShims: includesShims)
             }
             if hasGarbage {
                 hasGarbage = false

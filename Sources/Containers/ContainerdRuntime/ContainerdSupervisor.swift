@@ -19,6 +19,7 @@ package actor ContainerdSupervisor {
     private var isStarting = false
     private var processID: pid_t?
 
+    private static let poller = DescriptorPoller()
     /// How long a containerd may take to make its socket.
     private static let startTimeout = Duration.seconds(120)
 
@@ -182,7 +183,12 @@ package actor ContainerdSupervisor {
         var backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(5))
         var generator = SystemRandomNumberGenerator()
         while !Task.isCancelled && !isStopping {
-            try? await Task.sleep(for: .milliseconds(200))
+            if let processID, let handle = SharedDescriptor(clinux_pidfd_open(processID)), isAlive(processID) {
+                _ = await Self.poller.wait(for: .readable, on: [handle.number])
+                withExtendedLifetime(handle) {}
+            }
+            // Also paces the loop where the kernel gives no handle.
+            try? await Task.sleep(for: .milliseconds(100))
             guard !isStopping, let current = processID, !isAlive(current) else { continue }
             logger.warning("containerd exited; restarting it", metadata: ["process.id": "\(current)"])
             do {

@@ -85,6 +85,9 @@ package actor KernelNetwork {
     var firewall: HostFirewall
     /// Rises whenever another program changes the host's nftables chains.
     private var firewallChanges = 0
+    private var reportedRevision: FirewallRevision?
+    /// Yields when ``firewallRevision`` has changed, at most once a second. It has one reader.
+    package nonisolated let firewallEvents = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     var ipv6: KernelIPv6
     var policy: KernelPolicy
     /// By network: the table that hands connections to the daemon.
@@ -199,6 +202,11 @@ package actor KernelNetwork {
             FirewallRevision(
                 tunnelPort: $0.port, changes: firewallChanges, legacyFingerprint: firewall.legacyFingerprint)
         }
+    }
+
+    func reportFirewallChange() {
+        let revision = firewallRevision
+        if exchange(&reportedRevision, with: revision) != revision { firewallEvents.continuation.yield() }
     }
 
     /// Sets whether the host tracks tunnel packets, unless the firewall has changed since `revision`.

@@ -1,3 +1,5 @@
+import HostSystem
+
 /// Repairs a node's networking as soon as another program changes it.
 package enum NetworkWatcher {
     /// A firewall reload comes as a burst of changes, which one repair should cover.
@@ -10,28 +12,29 @@ package enum NetworkWatcher {
     private static let routeInterval: Duration = .seconds(5)
 
     /// Returns when the task is cancelled or the network is shut down.
-    package static func run(_ network: KernelNetwork) async {
+    package static func run(_ network: isolated KernelNetwork) async {
         let poller: EventPoller = EventPoller()
         var (nextPoll, nextRouteCheck): (ContinuousClock.Instant, ContinuousClock.Instant) = (.now, .now)
-        while !Task.isCancelled, case let sockets = await network.eventSockets, !sockets.isEmpty {
+        while !Task.isCancelled, case let sockets = network.eventSockets, !sockets.isEmpty {
             let wait: Double = max(0, (nextPoll - .now) / .milliseconds(1))
             let ready: [EventSocket] = await poller.wait(for: sockets, milliseconds: Int32(wait) + 1)
-            if await network.readEvents(ready) {
+            if network.readEvents(ready) {
                 try? await Task.sleep(for: settleTime)
-                await network.readEvents(network.eventSockets)
-                let hasFailed: Bool = await network.repairDamage(isThorough: false).hasFailed
+                network.readEvents(network.eventSockets)
+                let hasFailed: Bool = network.repairDamage(isThorough: false).hasFailed
                 try? await Task.sleep(for: hasFailed ? pauseAfterFailure : pause)
             } else if !ready.isEmpty {
                 // Our own changes: let their notifications accumulate instead of waking up for each.
                 try? await Task.sleep(for: pause)
             }
             if ContinuousClock.now >= nextPoll {
-                nextPoll = .now + pollInterval
-                await network.repairSettings()
+                nextPoll = .now + Ticks.delay(every: pollInterval)
+                network.repairSettings()
+                network.reportFirewallChange()
             }
             if ContinuousClock.now >= nextRouteCheck {
                 nextRouteCheck = .now + routeInterval
-                await network.removeUnusedHostRoutes()
+                network.removeUnusedHostRoutes()
             }
         }
     }

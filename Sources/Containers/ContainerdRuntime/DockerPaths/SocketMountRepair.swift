@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 package import Logging
 import Ports
 import SwarmCore
@@ -58,7 +59,7 @@ package struct SocketMountRepair: Sendable {
                         metadata: ["container.id": "\(target.containerID)", "error": "\(error)"])
                 }
             }
-        } while (try? await Task.sleep(for: Self.interval)) != nil
+        } while await Ticks.next(every: Self.interval)
     }
 
     static func fileName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }

@@ -1,5 +1,6 @@
 import ContainerdAPI
 import GRPCCore
+import HostSystem
 import Logging
 import SwarmCore
 import SwiftProtobuf
@@ -26,7 +27,7 @@ actor ContainerdMonitor {
         while true {
             // A probe may outlast many ticks: a late answer still shows that containerd is only slow.
             if probe == nil { probe = Task { await ask() } }
-            do { try await Task.sleep(for: tick) } catch { return }
+            guard await Ticks.next(every: tick) else { return }
             let observation: ContainerdWatchdog.Observation =
                 exchange(&hasAnswered, with: false) ? .answered : await supervisor?.activity() ?? .unknown
             switch watchdog.receive(observation) {

@@ -27,7 +27,7 @@ struct ManagerClient {
     /// The other managers, the leader first.
     func routes() -> [PeerRoute] {
         guard let machine = driver.machine, let session = driver.session else { return [] }
-        var peers = machine.knownPeers.filter(\.isManager)
+        var peers = driver.knownPeers.filter(\.isManager)
         for peer in session.record.peers where peer.isManager && !peers.contains(where: { $0.nodeID == peer.nodeID }) {
             peers.append(peer)
         }

@@ -136,7 +136,7 @@ final class NodeCalls {
     func sendDirectly(
         _ call: PeerCall, to node: ObjectID, timeout: Duration
     ) async throws(SwarmError) -> [UInt8] {
-        if node == driver.machine?.nodeID { return try await answerLocally(call, timeout: timeout).get() }
+        if node == driver.nodeID { return try await answerLocally(call, timeout: timeout).get() }
         // A newer manager may have this node relay a call that it does not know.
         let (client, level) = (DirectClient(driver: driver), server.entries[call.name]?.level ?? Self.relay.level)
         return try await client.send(

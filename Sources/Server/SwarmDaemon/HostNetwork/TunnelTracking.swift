@@ -6,20 +6,23 @@ import Reports
 
 /// Keeps VXLAN packets out of the host's connection table, unless the host's firewall might then drop them.
 enum TunnelTracking {
-    private static let interval: Duration = .seconds(1)
     /// For a firewall that could not be read.
     private static let retryDelay: Duration = .seconds(60)
 
     /// Reads the firewall after each change to it, until the task is cancelled.
     static func run(_ network: KernelNetwork, logger: Logger) async {
-        var checked: FirewallRevision?
-        var retryAt: ContinuousClock.Instant?
+        var retry: Task<Void, any Error>?
         var loggedReason: String?
-        while (try? await Task.sleep(for: interval)) != nil {
-            guard let revision = await network.firewallRevision,
-                revision != checked || retryAt.map({ $0 <= .now }) == true, let host = await readFirewalls()
-            else { continue }
-            (checked, retryAt) = (revision, host.firewallErrors.isEmpty ? nil : .now + retryDelay)
+        defer { retry?.cancel() }
+        for await _ in network.firewallEvents.stream {
+            retry?.cancel()
+            guard let revision = await network.firewallRevision, let host = await readFirewalls() else { continue }
+            if !host.firewallErrors.isEmpty {
+                retry = Task {
+                    try await Task.sleep(for: retryDelay)
+                    network.firewallEvents.continuation.yield()
+                }
+            }
             let reason: String? = reasonToTrack(HostPort(revision.tunnelPort, "udp"), on: host)
             await network.setTunnelTracking(reason != nil, for: revision)
             if let reason, reason != loggedReason {

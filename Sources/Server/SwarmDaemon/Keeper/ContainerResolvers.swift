@@ -4,6 +4,7 @@ import Logging
 import NameService
 import SwarmCore
 import SwarmNode
+import Synchronization
 
 /// Opens the containers' DNS sockets, and gives them to the keeper together with the records.
 actor ContainerResolvers {
@@ -15,6 +16,8 @@ actor ContainerResolvers {
     private var inherited: Set<String>
     /// The last view, while `resolvers` matches it completely. Most views differ from it only in their records.
     private var served: NameSpaceView?
+    /// The same once the keeper has its records too.
+    private nonisolated let synchronized: Mutex<NameSpaceView?> = Mutex(nil)
 
     init(_ keeper: KeeperSupervisor, namespacePath: @escaping @Sendable (String) -> String, logger: Logger) async {
         let found: [String: KeeperState.Resolver] = await keeper.currentState().resolvers
@@ -22,8 +25,11 @@ actor ContainerResolvers {
         (resolvers, inherited) = (found, Set(found.keys))
     }
 
+    nonisolated func isServing(_ view: NameSpaceView) -> Bool { synchronized.withLock { $0 == view } }
+
     /// Replaces the records, and closes the resolvers that `view` does not list, so that their namespaces can go.
     func withdraw(allBut view: NameSpaceView) async {
+        synchronized.withLock { $0 = nil }
         await keeper.update(directory: view.directory, close(allBut: view))
     }
 
@@ -53,6 +59,7 @@ actor ContainerResolvers {
         }
         served = failures.isEmpty ? view : nil
         await keeper.update(directory: view.directory, changes)
+        if failures.isEmpty { synchronized.withLock { $0 = view } }
         return failures
     }
 

@@ -2,6 +2,7 @@ import ContainerdRuntime
 import DNSServer
 import Dispatch
 import Glibc
+import HostSystem
 import Logging
 import NameService
 import SwarmCore
@@ -11,7 +12,7 @@ import Synchronization
 ///
 /// `@unchecked Sendable`: the variables belong to `queue`, whose order is the order of the messages.
 final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
-    private static let checkInterval: DispatchTimeInterval = .seconds(2)
+    private static let checkInterval: Duration = .seconds(2)
     /// The least time between two starts, for a keeper that fails again and again.
     private static let launchInterval: DispatchTimeInterval = .milliseconds(500)
     /// A killed daemon stays connected until the kernel has ended its last thread. The attempts are 100 ms apart.
@@ -134,7 +135,7 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     }
 
     private func checkPeriodically() {
-        queue.asyncAfter(deadline: .now() + Self.checkInterval) { [self] in
+        queue.asyncAfter(deadline: .now() + Ticks.delay(every: Self.checkInterval) / .seconds(1)) { [self] in
             check()
             checkPeriodically()
         }

@@ -30,7 +30,7 @@ final class SessionRepair {
 
     func updateRecord() {
         guard let machine = driver.machine, let session = driver.session else { return }
-        let peers = Array(machine.knownPeers.prefix(NodeRecord.peersMax))
+        let peers = Array(driver.knownPeers.prefix(NodeRecord.peersMax))
         // A node that sees nobody keeps the peers that it knew last.
         if !peers.isEmpty, peers != session.record.peers { session.updateRecord { $0.peers = peers } }
         if let serving = machine.servingExternalEndpoints, serving != session.record.servingEndpoints ?? [] {

@@ -116,7 +116,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
 
     /// Does the periodic checks until the task is cancelled.
     func maintain() async {
-        while await context.clock.sleep(for: Self.maintenanceInterval) {
+        while await context.clock.tick(every: Self.maintenanceInterval) {
             repair.updateRecord()
             certificates.check()
             rotator.check()

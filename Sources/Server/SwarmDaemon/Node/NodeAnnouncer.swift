@@ -36,7 +36,7 @@ final class NodeAnnouncer {
 
     /// Does nothing if the managers are up to date. A later call retries after a failure.
     func announce() {
-        guard let session = driver.session, driver.machine?.session.session != nil, !isAnnouncing else { return }
+        guard let session = driver.session, driver.sessionID != nil, !isAnnouncing else { return }
         let identity = session.identity
         let content = Content(
             address: session.record.advertiseAddress,
@@ -66,7 +66,7 @@ final class NodeAnnouncer {
             isRuntimeResponsive = await context.runtime.isResponsive()
             await context.runtime.refreshDevices()
             announce()
-        } while await context.clock.sleep(for: Self.runtimeInterval)
+        } while await context.clock.tick(every: Self.runtimeInterval)
     }
 
     private func send(_ announcement: NodeAnnouncement, of nodeID: ObjectID) async throws(SwarmError) {

@@ -44,10 +44,13 @@ final class NodeDriver {
     var observeGossip: (@NodeLoop (MembershipEvent) -> Void)?
     /// Answers the bulk connections of other nodes.
     var serveBulk: BulkTransport.Serve = { _ throws(SwarmError) in throw ClusterCallServer.unimplemented("transfer") }
-    private(set) var machine: NodeMachine?
+    private var holder: MachineHolder?
+    /// A copy, which is costly. Frequent callers use the properties for single parts.
+    var machine: NodeMachine? { holder?.machine }
     private(set) var session: SwarmSession?
     /// Cached after each step. Every request asks, and even a comparison with nil would copy the machine.
     private(set) var isManager = false
+    private(set) var isLeader = false
     /// The term of the known leader after the last step; nil on a worker and during an election.
     private(set) var leaderTerm: Term?
     /// Counts sessions. Answers to an earlier session's effects are ignored.
@@ -76,7 +79,7 @@ final class NodeDriver {
     private let loadExchange: NodeLoadExchange
 
     /// The nodes' measured loads. Only the leader has any.
-    var nodeLoads: [ObjectID: NodeLoad] { loadExchange.loads(on: machine?.nodeID) }
+    var nodeLoads: [ObjectID: NodeLoad] { loadExchange.loads(on: nodeID) }
 
     init(_ context: NodeContext) {
         (self.context, clock) = (context, context.clock)
@@ -93,7 +96,7 @@ final class NodeDriver {
     }
 
     func attach(_ session: SwarmSession, _ machine: NodeMachine) {
-        (self.session, self.machine) = (session, machine)
+        (self.session, holder) = (session, MachineHolder(machine))
         // These came before there was a machine to receive them.
         arrived = []
     }
@@ -101,7 +104,7 @@ final class NodeDriver {
     /// Stops the machine, and fails everything that waits for it.
     func detach() {
         generation += 1
-        (machine, session, isManager, diskError, arrived) = (nil, nil, false, nil, [])
+        (holder, session, isManager, isLeader, diskError, arrived) = (nil, nil, false, false, nil, [])
         requests.failAll(SwarmError(.unavailable, "this node has left the swarm"))
         for key in watchers.keys { finishWatching(key, false) }
         timer?.cancel()
@@ -112,7 +115,7 @@ final class NodeDriver {
     /// the machine would take their errors for those of its tasks.
     func stop() async {
         isStopped = true
-        await session?.agentState.flush()
+        await session?.agentState.compact()
     }
 
     // MARK: Stepping
@@ -162,8 +165,8 @@ final class NodeDriver {
         arrived.removeAll(keepingCapacity: true)
         let now = clock.now()
         // In place, because the machine is large.
-        guard let step = machine?.step(events, at: now, time: clock.timestamp()) else { return }
-        (isManager, leaderTerm) = (step.isManager, step.leaderTerm)
+        guard let step = holder?.machine.step(events, at: now, time: clock.timestamp()) else { return }
+        (isManager, isLeader, leaderTerm) = (step.isManager, step.isLeader, step.leaderTerm)
         tracer?.willPerform(step.effects)
         if let assignment = step.assignment { session?.agentState.save(assignment) }
         for effect in step.effects { perform(effect) }
@@ -176,11 +179,11 @@ final class NodeDriver {
     }
 
     /// Keeps a timer that fires before the deadline. Most events move the deadline a little, and a new timer for each
-    /// would cost more than the machine's own work.
+    /// would cost more than the machine's own work. One that is much too early would wake an idle node for nothing.
     private func setTimer(_ deadline: Instant?) {
         self.deadline = deadline
         guard let deadline else { return }
-        if let timer, timer.at <= deadline { return }
+        if let timer, timer.at <= deadline, deadline - timer.at < .milliseconds(50) { return }
         timer?.cancel()
         let generation = generation
         let delay = max(deadline - clock.now(), .milliseconds(1))
@@ -399,7 +402,13 @@ final class NodeDriver {
     }
 
     /// The objects that this node has now, without asking the leader.
-    var store: ObjectStore { machine?.store ?? ObjectStore() }
+    var store: ObjectStore { holder?.machine.store ?? ObjectStore() }
+    var nodeID: ObjectID? { holder?.machine.nodeID }
+    var epoch: UInt64? { holder?.machine.epoch }
+    /// The agent's session with the leader.
+    var sessionID: SessionID? { holder?.machine.session.session }
+    var assignedTasks: TaskList { holder?.machine.agent.assignment?.tasks ?? TaskList() }
+    var knownPeers: [NodeRecord.Peer] { holder?.knownPeers ?? [] }
 }
 
 extension PeerMessage {

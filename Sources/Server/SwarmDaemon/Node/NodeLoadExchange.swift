@@ -62,7 +62,7 @@ final class NodeLoadExchange {
     /// Empty if the leader does not answer in time.
     static func fetch(_ calls: NodeCalls, _ driver: NodeDriver) async -> [ObjectID: NodeLoad] {
         guard let leader = driver.machine?.leaderID else { return [:] }
-        guard leader != driver.machine?.nodeID else { return driver.nodeLoads }
+        guard leader != driver.nodeID else { return driver.nodeLoads }
         return (try? await calls.call(call, on: leader, true, timeout: .seconds(1)).get()) ?? [:]
     }
 

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -14,6 +15,17 @@ actor NodeLoop {
 
     private nonisolated let executor = eventLoop.executor
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe executor.asUnownedSerialExecutor() }
+
+    /// Lets heartbeats, votes and gossip go ahead of the daemon's other threads, containerd and the runtime.
+    ///
+    /// A daemon that may not do this, as in a user namespace, runs at the usual priority.
+    static func raisePriority() {
+        eventLoop.execute {
+            // SCHED_RESET_ON_FORK: threads and containers that descend from this one must not inherit the priority.
+            var parameters: sched_param = sched_param()
+            if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-10) }
+        }
+    }
 
     /// Runs `body` on the loop: at once if the caller is already on it.
     static func enter(_ body: @escaping @NodeLoop () -> Void) {

@@ -13,16 +13,16 @@ struct NodeView {
     nonisolated init(_ driver: NodeDriver) { self.driver = driver }
 
     /// Nil outside a swarm.
-    var nodeID: ObjectID? { driver.machine?.nodeID }
+    var nodeID: ObjectID? { driver.nodeID }
     var isManager: Bool { driver.isManager }
-    var isLeader: Bool { driver.machine?.isLeader == true }
+    var isLeader: Bool { driver.isLeader }
     var leaderID: ObjectID? { driver.machine?.leaderID }
     var leaderTerm: Term? { driver.leaderTerm }
     /// Changes whenever the node opens or closes its session with a swarm.
     var generation: Int { driver.generation }
     /// This manager's copy, which may be behind. ``read()`` returns a current one.
     var store: ObjectStore { driver.store }
-    var assignedTasks: TaskList { driver.machine?.agent.assignment?.tasks ?? TaskList() }
+    var assignedTasks: TaskList { driver.assignedTasks }
     var advertisedLevels: [ObjectID: FeatureLevel] { driver.machine?.advertisedLevels ?? [:] }
     var managers: ManagerClient { ManagerClient(driver: driver) }
 

@@ -19,13 +19,14 @@ struct KernelContainerNetwork: ContainerNetwork {
         "engine_daemon_network_actions_seconds", help: "Time that a change of the node's networks took.",
         labels: [("action", "update")])
 
-    func apply(
+    @NodeLoop func apply(
         _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String]) {
         let began = ContinuousClock.now
         defer { updates.record(began.duration(to: .now)) }
         // Names go before their addresses do, and a new namespace is served only once it exists.
-        await resolvers.withdraw(allBut: names)
+        let isServed: Bool = resolvers.isServing(names)
+        if !isServed { await resolvers.withdraw(allBut: names) }
         let encryptionFailure = await encryptor.prepare(for: networking)
         var report = await kernel.apply(networking, onNamespace: onNamespace)
         if let encryptionFailure {
@@ -40,7 +41,7 @@ struct KernelContainerNetwork: ContainerNetwork {
                 failures[container] = failures[container] ?? reason
             }
         }
-        failures.merge(await resolvers.serve(names)) { first, _ in first }
+        if !isServed { failures.merge(await resolvers.serve(names)) { first, _ in first } }
         return (failures, report.ports)
     }
 

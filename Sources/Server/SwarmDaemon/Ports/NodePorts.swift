@@ -37,6 +37,12 @@ protocol NodeClock: Sendable {
     @NodeLoop func schedule(after delay: Duration, _ body: @escaping @NodeLoop () -> Void) -> CancelTimer
     /// Returns false if the task was cancelled first.
     @discardableResult func sleep(for delay: Duration) async -> Bool
+    /// Like ``sleep(for:)`` for a periodic job, but may return sooner to share a wake-up with other jobs.
+    @NodeLoop func tick(every interval: Duration) async -> Bool
+}
+
+extension NodeClock {
+    @NodeLoop func tick(every interval: Duration) async -> Bool { await sleep(for: interval) }
 }
 
 typealias CancelTimer = @NodeLoop () -> Void
@@ -120,7 +126,7 @@ protocol PeerLinks: Sendable {
 protocol ContainerNetwork: Sendable {
     /// Returns why containers, by id, and published ports could not be set up.
     /// `onNamespace` is called earlier, on any thread, for each container whose namespace was created.
-    func apply(
+    @NodeLoop func apply(
         _ networking: DesiredNetworking, _ names: NameSpaceView, onNamespace: @Sendable (String) -> Void
     ) async -> (containers: [String: String], ports: [PublishedPort.Key: String])
     func subnet(ofNetwork id: String) async -> IPv4Subnet?

@@ -1,6 +1,7 @@
 import ClusterSecurity
 import ContainerdRuntime
 import FoundationEssentials
+import HostSystem
 import NIOCore
 import Persistence
 import SwarmCore
@@ -16,6 +17,19 @@ struct LoopClock: NodeClock {
     }
 
     func sleep(for delay: Duration) async -> Bool { (try? await Task.sleep(for: delay)) != nil }
+
+    /// Wakes only the loop, whereas `Task.sleep` wakes two more threads.
+    @NodeLoop func tick(every interval: Duration) async -> Bool {
+        let timer: Scheduled<Void> = NodeLoop.eventLoop.scheduleTask(in: TimeAmount(Ticks.delay(every: interval))) {}
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+                timer.futureResult.whenComplete { _ in continuation.resume() }
+            }
+        } onCancel: {
+            timer.cancel()
+        }
+        return !Task.isCancelled
+    }
 }
 
 /// The Raft log on disk, encrypted with the node's storage keys.

@@ -32,7 +32,7 @@ final class NodeTracer {
 
     /// Returns nil unless the event is a traced request.
     func span(forWrite event: inout NodeEvent) -> WriteSpan? {
-        WriteSpan(&event, tracer: tracer, isLeader: driver.machine?.isLeader == true)
+        WriteSpan(&event, tracer: tracer, isLeader: driver.isLeader)
     }
 
     /// Reads a step's commits before its other effects are performed, which may send or start the new tasks.
@@ -41,7 +41,7 @@ final class NodeTracer {
         tasks.removeExpired(at: now)
         for case .committed(let commit) in effects {
             let spans = commits.apply(commit, store: driver.store, at: now, tasks: &tasks)
-            guard !spans.isEmpty, driver.machine?.isLeader == true else { continue }
+            guard !spans.isEmpty, driver.isLeader else { continue }
             for span in spans { tracer.record(span) }
         }
     }

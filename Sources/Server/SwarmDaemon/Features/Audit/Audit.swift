@@ -143,7 +143,7 @@ final class Audit: DaemonFeature {
 
     /// Retries what could not be written or reported, and writes the counts of a flood.
     private func maintain() async {
-        while await context.clock.sleep(for: LocalNode.maintenanceInterval) {
+        while await context.clock.tick(every: LocalNode.maintenanceInterval) {
             let older = driver.store.nodes.count {
                 $0.spec.role == "manager" && $0.description.featureLevel < .security
             }
@@ -154,7 +154,7 @@ final class Audit: DaemonFeature {
 
     private func fetch() async {
         var dueAt = context.clock.now()
-        while await context.clock.sleep(for: LocalNode.maintenanceInterval) {
+        while await context.clock.tick(every: LocalNode.maintenanceInterval) {
             guard driver.isManager, dueAt <= context.clock.now() else { continue }
             await replication.fetch(within: Self.fetchLimit)
             dueAt = context.clock.now() + Self.fetchInterval

@@ -45,7 +45,7 @@ final class ScheduledBackups {
     /// Runs until it is cancelled.
     func run() async {
         guard settings.directory != nil else { return }
-        while await context.clock.sleep(for: Self.checkInterval) { await check(at: context.clock.timestamp()) }
+        while await context.clock.tick(every: Self.checkInterval) { await check(at: context.clock.timestamp()) }
     }
 
     /// Writes a backup if one is due.

@@ -62,13 +62,13 @@ final class SwarmBackupUploads {
     /// Runs until it is cancelled.
     func run() async {
         guard settings.target != nil else { return }
-        while await context.clock.sleep(for: .seconds(1)) { await check(at: context.clock.timestamp()) }
+        while await context.clock.tick(every: .seconds(1)) { await check(at: context.clock.timestamp()) }
     }
 
     /// Sends a backup if one is due.
     func check(at now: Timestamp) async {
         guard let name = settings.target, let passphraseFile = settings.passphraseFile,
-            let cluster = backups.managedCluster, let node = driver.machine?.nodeID
+            let cluster = backups.managedCluster, let node = driver.nodeID
         else {
             (current, error) = (nil, nil)
             return

@@ -32,7 +32,7 @@ final class EdgeIssuer {
 
     func run() async {
         ACMETransport.removeLeftovers(context)
-        while await context.clock.sleep(for: Self.interval) {
+        while await context.clock.tick(every: Self.interval) {
             guard view.leaderTerm != nil, store.isEnabled else {
                 (hosts, lastCheck) = ([:], nil)
                 advisor.stop()

@@ -76,7 +76,7 @@ final class OverlayKeyClient {
 
     private func perform(_ request: KeyRequest, on leader: ObjectID) async -> Result<KeyUpdate, SwarmError> {
         do throws(SwarmError) {
-            if leader == driver.machine?.nodeID { return .success(try await server.exchange(request, from: leader)) }
+            if leader == driver.nodeID { return .success(try await server.exchange(request, from: leader)) }
             let client = DirectClient(driver: driver)
             let route = try client.route(to: leader)
             return .success(

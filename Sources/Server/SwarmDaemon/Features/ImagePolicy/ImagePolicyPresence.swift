@@ -63,8 +63,8 @@ final class ImagePolicyPresence {
     /// Queries a manager once for each new session with the leader, until the task is cancelled.
     func follow() async {
         var refreshed: SessionID?
-        while await context.clock.sleep(for: Self.checkInterval) {
-            guard let session = driver.machine?.session.session, session != refreshed else { continue }
+        while await context.clock.tick(every: Self.checkInterval) {
+            guard let session = driver.sessionID, session != refreshed else { continue }
             if await refresh() != nil { refreshed = session }
         }
     }

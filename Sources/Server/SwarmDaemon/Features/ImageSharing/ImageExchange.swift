@@ -67,7 +67,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
         var request: BlobRead = request
         if request.reader != nil { try caller.require(.manager) }
         let reader: String = request.reader ?? caller.nodeID
-        if request.holder == driver.machine?.nodeID { return try await serve(request, to: reader) }
+        if request.holder == driver.nodeID { return try await serve(request, to: reader) }
         try await directory.authorize(reader, for: ImageCalls.key(request.image))
         request.reader = reader
         return try await send(request)
@@ -80,7 +80,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
 
     private func authorize(_ node: String, for key: ImageKey) async throws(SwarmError) {
         if driver.isManager, directory.isEntitled(node, to: key) { return }
-        if driver.machine?.isLeader == true { return try await directory.authorize(node, for: key) }
+        if driver.isLeader { return try await directory.authorize(node, for: key) }
         let request: ImageCalls.Authorize = ImageCalls.Authorize(image: key.name, node: node)
         try await ManagerClient(driver: driver).call(ImageCalls.authorize, request, timeout: SwarmSession.callTimeout)
     }
@@ -101,14 +101,14 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     private func askLeaderFirst(_ request: ImageCalls.Locate, timeout: Duration) async throws(SwarmError)
         -> ImageLocation
     {
-        if let node = driver.machine?.nodeID, driver.machine?.isLeader == true {
+        if let node = driver.nodeID, driver.isLeader {
             return try await directory.locate(request, for: node)
         }
         return try await ManagerClient(driver: driver).call(ImageCalls.locate, request, timeout: timeout)
     }
 
     func read(_ request: BlobRead, viaManager: Bool) async throws(SwarmError) -> [UInt8] {
-        if request.holder == driver.machine?.nodeID { return try await serve(request, to: request.holder) }
+        if request.holder == driver.nodeID { return try await serve(request, to: request.holder) }
         guard viaManager else { return try await send(request) }
         return try await ManagerClient(driver: driver).call(ImageCalls.read, request, timeout: Self.readTimeout)
     }
@@ -116,7 +116,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     func objections(to removal: ImageRemovalQuery) async -> [String: String] {
         guard driver.session != nil || context.paths.hasRecord else { return [:] }
         do throws(SwarmError) {
-            guard let node = driver.machine?.nodeID else {
+            guard let node = driver.nodeID else {
                 throw SwarmError(.unavailable, "this node is locked or cut off")
             }
             if driver.isManager { return try await directory.objections(to: removal, on: node) }

@@ -32,7 +32,7 @@ final class ImageReplicator {
     func run() async {
         var (images, nodes): (Set<ImageKey>, Set<ObjectID>) = ([], [])
         var (index, nextSurvey): (UInt64, Instant) = (0, context.clock.now())
-        while await context.clock.sleep(for: Self.checkInterval) {
+        while await context.clock.tick(every: Self.checkInterval) {
             guard view.isLeader else {
                 if index != 0 { Self.uncopied.set(0) }
                 (images, nodes, index) = ([], [], 0)

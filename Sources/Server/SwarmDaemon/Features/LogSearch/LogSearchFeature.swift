@@ -43,7 +43,7 @@ final class LogSearchFeature: DaemonFeature {
     }
 
     func run(_ api: NodeAPI) async {
-        repeat { await prune() } while await node.context.clock.sleep(for: Self.pruneInterval)
+        repeat { await prune() } while await node.context.clock.tick(every: Self.pruneInterval)
     }
 
     func swarmErased() {

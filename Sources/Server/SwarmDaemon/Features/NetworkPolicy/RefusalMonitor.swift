@@ -21,7 +21,7 @@ actor RefusalMonitor {
 
     /// Returns when the task is cancelled.
     func run() async {
-        while await clock.sleep(for: Self.interval) { await collect() }
+        while await clock.tick(every: Self.interval) { await collect() }
     }
 
     func refusals() async -> [Refusal] {

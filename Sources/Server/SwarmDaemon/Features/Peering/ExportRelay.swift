@@ -85,7 +85,7 @@ final class ExportRelay {
             + ready.filter { ($0.isCanary == true) != prefersCanary }
         let all: [Candidate] = preferred.compactMap { endpoint in
             var candidate: Candidate = Candidate(task: endpoint.taskID, node: endpoint.nodeID)
-            guard endpoint.nodeID != store.driver.machine?.nodeID else { return candidate }
+            guard endpoint.nodeID != store.driver.nodeID else { return candidate }
             candidate.address = current.nodes[endpoint.nodeID].flatMap { store.address(of: $0) }
             return candidate.address == nil ? nil : candidate
         }

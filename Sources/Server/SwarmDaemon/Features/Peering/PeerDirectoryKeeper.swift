@@ -51,7 +51,7 @@ final class PeerDirectoryKeeper {
     }
 
     /// Whether the node has a session with a leader in which it has not asked yet.
-    var needsQuery: Bool { !isQuerying && driver.machine?.session.session.map { $0 != queriedSession } == true }
+    var needsQuery: Bool { !isQuerying && driver.sessionID.map { $0 != queriedSession } == true }
 
     func inherit(_ zone: NetworkZone?) { inheritedZone = zone }
 
@@ -87,7 +87,7 @@ final class PeerDirectoryKeeper {
     func queryIfNeeded() {
         guard needsQuery else { return }
         isQuerying = true
-        Task { [session = driver.machine?.session.session, generation = driver.generation] in
+        Task { [session = driver.sessionID, generation = driver.generation] in
             do throws(SwarmError) {
                 let update: Update = try await ask()
                 if generation == driver.generation, await receive(update) { queriedSession = session }
@@ -103,7 +103,7 @@ final class PeerDirectoryKeeper {
     /// What a manager tells the other nodes.
     func update(from store: ObjectStore) -> Update {
         Update(
-            revision: PeerDirectory.Revision(epoch: driver.machine?.epoch ?? 0, index: store.index),
+            revision: PeerDirectory.Revision(epoch: driver.epoch ?? 0, index: store.index),
             directory: PeerStore.directory(in: store).forWorkers)
     }
 

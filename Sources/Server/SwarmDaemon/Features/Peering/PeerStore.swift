@@ -75,13 +75,13 @@ struct PeerStore: Sendable {
 
     /// Where a node of this swarm accepts links.
     @NodeLoop func address(of node: Node) -> GatewayAddress? {
-        let own: String? = node.id == driver.machine?.nodeID ? driver.session?.record.advertiseAddress : nil
+        let own: String? = node.id == driver.nodeID ? driver.session?.record.advertiseAddress : nil
         return [own, node.status.addr].lazy.compactMap { text in
             text.flatMap { try? GatewayAddress(parsing: HostAndPort.host(of: $0), defaultPort: port) }
         }.first
     }
 
-    @NodeLoop private var epoch: UInt64 { driver.machine?.epoch ?? 0 }
+    @NodeLoop private var epoch: UInt64 { driver.epoch ?? 0 }
 
     /// Lets `change` edit one record and return its name. It runs again if that record has changed meanwhile.
     @discardableResult

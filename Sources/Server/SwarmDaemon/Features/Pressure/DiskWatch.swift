@@ -62,10 +62,10 @@ actor DiskWatch {
                 pause = min(max(space.timeToReserve, .milliseconds(.now < fillsUntil ? 5 : 250)), pause)
             }
             if .now >= nextReview {
-                nextReview = .now + .seconds(2)
+                nextReview = .now + .milliseconds(1900)
                 await review()
             }
-            try? await Task.sleep(for: pause)
+            if pause < .seconds(2) { try? await Task.sleep(for: pause) } else { await Ticks.next(every: pause) }
         }
     }
 

@@ -45,7 +45,7 @@ actor MemoryWatch {
                 }
                 previous = reading.available
             }
-            try? await Task.sleep(for: pause)
+            if pause < .seconds(2) { try? await Task.sleep(for: pause) } else { await Ticks.next(every: pause) }
         }
     }
 

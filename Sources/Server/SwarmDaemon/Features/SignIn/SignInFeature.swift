@@ -20,7 +20,7 @@ struct SignInFeature: DaemonFeature {
     }
 
     func run(_ api: NodeAPI) async {
-        while await node.context.clock.sleep(for: Self.sweepInterval) {
+        while await node.context.clock.tick(every: Self.sweepInterval) {
             guard node.view.isLeader else { continue }
             do { try await Self.sweep(node.view.store, api) } catch {
                 node.context.logger.debug("failed to delete an ended session", metadata: ["error": "\(error)"])

@@ -96,7 +96,7 @@ final class WebhookSender: DaemonFeature {
     }
 
     private func followLog() {
-        let current: (String, UInt64) = (driver.session?.identity.principal.clusterID ?? "", driver.machine?.epoch ?? 0)
+        let current: (String, UInt64) = (driver.session?.identity.principal.clusterID ?? "", driver.epoch ?? 0)
         if current != log { (log, queue) = (current, WebhookQueue()) }
     }
 
@@ -109,7 +109,7 @@ final class WebhookSender: DaemonFeature {
         let metrics: WebhookMetrics = WebhookMetrics()
         var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         while !Task.isCancelled {
-            let isLeader: Bool = driver.machine?.isLeader == true
+            let isLeader: Bool = driver.isLeader
             if isLeader, !hasTakenOver {
                 await mergeOtherQueues()
                 hasTakenOver = true
@@ -124,7 +124,8 @@ final class WebhookSender: DaemonFeature {
                     "dropped webhook events", metadata: ["count": "\(count)", "reason": "\(reason)"])
             }
             guard let message else {
-                await context.clock.sleep(for: Self.idleInterval)
+                _ = await context.clock.tick(
+                    every: driver.isManager ? Self.idleInterval : LocalNode.maintenanceInterval)
                 continue
             }
             let (outcome, text) = await client.send(message, at: context.clock.timestamp())
@@ -155,7 +156,7 @@ final class WebhookSender: DaemonFeature {
     private var otherManagers: [ObjectID] {
         var managers: [ObjectID] = []
         driver.store.nodes.forEach { node in
-            guard node.spec.role == "manager", node.status.state != "down", node.id != driver.machine?.nodeID,
+            guard node.spec.role == "manager", node.status.state != "down", node.id != driver.nodeID,
                 node.description.featureLevel >= Self.progress.level
             else { return }
             managers.append(node.id)
@@ -166,8 +167,8 @@ final class WebhookSender: DaemonFeature {
     /// Tells the other managers which events they no longer need to keep.
     private func reportProgress() async {
         var (last, repeatAt): (Progress?, Instant) = (nil, context.clock.now())
-        while await context.clock.sleep(for: Self.reportInterval) {
-            guard hasTakenOver, driver.machine?.isLeader == true, let epoch = driver.machine?.epoch else { continue }
+        while await context.clock.tick(every: Self.reportInterval) {
+            guard hasTakenOver, driver.isLeader, let epoch = driver.epoch else { continue }
             let progress: Progress = Progress(epoch: epoch, index: queue.finishedIndex(lastCommit: lastCommit))
             guard progress != last || repeatAt <= context.clock.now() else { continue }
             (last, repeatAt) = (progress, context.clock.now() + Self.repeatInterval)

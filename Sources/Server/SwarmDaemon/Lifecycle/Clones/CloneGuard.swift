@@ -86,7 +86,7 @@ final class CloneGuard {
 
     func tick() {
         guard let session = driver.session else { return }
-        if driver.machine?.session.session != nil {
+        if driver.sessionID != nil {
             hasServed = true
             if notedAt.map({ context.clock.now() - $0 >= Self.noteInterval }) != false {
                 notedAt = context.clock.now()

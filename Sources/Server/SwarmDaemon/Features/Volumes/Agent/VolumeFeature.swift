@@ -55,8 +55,7 @@ final class VolumeFeature: DaemonFeature {
     func volumeWasRemoved() { local?.agent.reportSoon(evenIfEmpty: false) }
 
     func didStep() {
-        // This runs after every step, and a copy of the machine is costly.
-        guard node.driver.machine?.session.session != nil, let epoch = node.driver.machine?.epoch else { return }
+        guard node.driver.sessionID != nil, let epoch = node.driver.epoch else { return }
         let generation = UInt64(node.driver.generation)
         guard reportedSession?[0] != generation || reportedSession?[1] != epoch else { return }
         reportedSession = [generation, epoch]
@@ -95,7 +94,7 @@ final class VolumeFeature: DaemonFeature {
                     .call(VolumeCalls.named, names, timeout: Self.callTimeout)
             }
             let store: ObjectStore = try await node.driver.read()
-            guard let own = store.nodes[node.driver.machine?.nodeID ?? ""] else { return names }
+            guard let own = store.nodes[node.driver.nodeID ?? ""] else { return names }
             return VolumeDispatch(store).named(among: names, on: own)
         } catch {
             // The managers are of an earlier release.
@@ -108,7 +107,7 @@ final class VolumeFeature: DaemonFeature {
     }
 
     private func send(_ report: VolumeReport) async throws(SwarmError) -> VolumeOrders {
-        guard let id = node.driver.machine?.nodeID else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        guard let id = node.driver.nodeID else { throw SwarmError(.unavailable, SwarmText.notMember) }
         guard node.driver.isManager else {
             return try await ManagerClient(driver: node.driver).call(
                 VolumeCalls.report, report, timeout: Self.callTimeout)
@@ -153,13 +152,13 @@ final class VolumeFeature: DaemonFeature {
     // MARK: The leader
 
     func didCommit(_ commit: Commit) {
-        guard node.driver.machine?.isLeader == true else { return }
+        guard node.driver.isLeader else { return }
         wake(VolumeDispatch(node.driver.store).nodes(concernedBy: commit))
     }
 
     func tick() {
         ticks += 1
-        guard node.driver.machine?.isLeader == true, ticks.isMultiple(of: Self.ticksPerReminder) else { return }
+        guard node.driver.isLeader, ticks.isMultiple(of: Self.ticksPerReminder) else { return }
         wake(VolumeDispatch(node.driver.store).awaitedNodes)
     }
 
