@@ -15,6 +15,9 @@ package final class NFTablesContext: Sendable {
     /// The upper half of the netlink port of every context, which tells our own changes from other programs'.
     static let portPrefix: UInt32 = 0x7377_0000
     private static let nextPort = Atomic<UInt16>(0)
+    /// libnftables keeps the ruleset's generation in a global variable. Contexts of two namespaces that read at once
+    /// make each other start over, without end.
+    private static let library = Mutex(())
     private static let bindAttempts: Int = 64
     /// Errors quote whole lines of rules.
     private static let errorLengthMax: Int = 600
@@ -56,8 +59,10 @@ package final class NFTablesContext: Sendable {
     @discardableResult
     package func run(_ commands: String) throws(SwarmError) -> String {
         channel.commands.withLock { $0 = commands }
-        channel.requested.post()
-        try channel.awaitAnswer()
+        try Self.library.withLock { _ throws(SwarmError) in
+            channel.requested.post()
+            try channel.awaitAnswer()
+        }
         return channel.output.withLock { $0 }
     }
 
