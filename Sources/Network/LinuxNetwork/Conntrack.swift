@@ -107,10 +107,12 @@ actor FlowSweeper {
         // A network that is gone by now has taken its flows along.
         if let namespace, !isNetworkNamespace(namespace) { return }
         do throws(SwarmError) {
-            let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
-                try NetlinkSocket(NETLINK_NETFILTER)
+            let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) -> NetlinkSocket? in
+                // The walk costs as much for a namespace without flows.
+                let count = Sysctl.readFile("/proc/sys/net/netfilter/nf_conntrack_count")
+                return count?.first == "0" ? nil : try NetlinkSocket(NETLINK_NETFILTER)
             }
-            try socket.forget(transport, ipv6: ipv6, where: isStale)
+            try socket?.forget(transport, ipv6: ipv6, where: isStale)
         } catch {
             logger.warning("failed to delete stale conntrack entries", metadata: ["error": "\(error)"])
         }

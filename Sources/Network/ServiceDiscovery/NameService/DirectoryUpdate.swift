@@ -53,16 +53,30 @@ package struct DirectoryUpdate: Sendable, Codable {
             (id, name, isInternal, ipv6) = (new.id, new.name, new.isInternal, new.ipv6)
             containers = ListEdit(from: old?.containers ?? [], to: new.containers)
             for change in new.services.changes(since: old?.services ?? []) {
-                guard var record = change.new else {
+                guard let record = change.new else {
                     removedServices.append(change.id)
                     continue
                 }
-                let edit: ListEdit<EndpointRecord> = ListEdit(from: change.old?.endpoints ?? [], to: record.endpoints)
-                let fallbacks: ListEdit<EndpointRecord>? =
-                    record.fallbacks.isEmpty ? nil : ListEdit(from: change.old?.fallbacks ?? [], to: record.fallbacks)
-                (record.endpoints, record.fallbacks) = ([], [])
-                services.append(ServiceEdit(record: record, endpoints: edit, fallbacks: fallbacks))
+                var former: ServiceRecord? = change.old
+                // An edit holds all records between its changes, so a few changes of a long list get one each.
+                let changes: [KeyedList<EndpointRecord>.Change] =
+                    former.map { record.endpoints.changes(since: $0.endpoints) } ?? []
+                for single in changes.dropLast() where changes.count * 8 < record.endpoints.count {
+                    var step: ServiceRecord = former ?? record
+                    step.endpoints[id: single.id] = single.new
+                    add(step, after: exchange(&former, with: step))
+                }
+                add(record, after: former)
             }
+        }
+
+        private mutating func add(_ new: ServiceRecord, after old: ServiceRecord?) {
+            let edit: ListEdit<EndpointRecord> = ListEdit(from: old?.endpoints ?? [], to: new.endpoints)
+            let fallbacks: ListEdit<EndpointRecord>? =
+                new.fallbacks.isEmpty ? nil : ListEdit(from: old?.fallbacks ?? [], to: new.fallbacks)
+            var record: ServiceRecord = new
+            (record.endpoints, record.fallbacks) = ([], [])
+            services.append(ServiceEdit(record: record, endpoints: edit, fallbacks: fallbacks))
         }
 
         func applied(to old: NetworkZone?) -> NetworkZone {

@@ -3,6 +3,21 @@ import SwarmCore
 import Testing
 
 @Suite struct DirectoryUpdateTests {
+    @Test func `changes at both ends of a long list leave out the records between them`() throws {
+        func directory(_ numbers: Range<UInt32>) -> ServiceDirectory {
+            let endpoints = numbers.map {
+                EndpointRecord(address: IPv4Address($0), taskName: "t", containerName: "c\($0)", containerID: "i")
+            }
+            let service = ServiceRecord(name: "s", aliases: [], endpoints: endpoints)
+            return ServiceDirectory(networks: ["n": NetworkZone(id: "n", name: "n", services: [service])])
+        }
+        var copy = directory(100..<600)
+        let update = DirectoryUpdate(from: copy, to: directory(102..<601))
+        update.apply(to: &copy)
+        #expect(copy == directory(102..<601))
+        #expect(try Packed.encode(update).count < 2000)
+    }
+
     @Test func `updates reproduce any series of directories`() {
         var generator = SeededGenerator(seed: 1)
         func numbers() -> [UInt32] { (0..<4).filter { _ in Int.random(in: 0..<4, using: &generator) > 0 } }
