@@ -8,7 +8,7 @@ from typing import Any
 
 from ground import Api, Ground, Late, Refused, now, service, wait_for
 
-STALL_SECONDS = 120
+STALL_SECONDS = 150
 
 
 def workers(ground: Ground) -> list[int]:

@@ -88,7 +88,7 @@ package struct MembershipConfiguration: Sendable {
     /// Machines in one room: a dead node of two to nine is held for dead by all after about 1.2 s.
     ///
     /// Measured over 115 seeds (`DetectionTests`), from the crash to the last survivor's verdict: median 1.11 to
-    /// 1.17 s, slowest 1.35 s; with 10 % loss median 1.15 s, slowest 1.32 s; 32 members 1.5 s, 128 members 1.6 s.
+    /// 1.17 s, slowest 1.35 s; with 10 % loss median 1.15 s, slowest 1.32 s.
     /// The parts: up to half a second until somebody probes it, 0.2 s until that probe has failed, 0.6 s of
     /// confirmed suspicion, and 1.15 s of silence towards everybody since it was last heard, whichever is later.
     /// The last rule is what lets a pause of one second pass: of 80 under 10 % loss, one was taken for a death.
@@ -118,7 +118,8 @@ package struct MembershipConfiguration: Sendable {
     /// Shortest suspicion in a cluster of that size.
     func suspicionMin(members count: Int) -> Duration {
         let scale = max(1, Logarithm.base2(Double(max(count, 1))) / Logarithm.base2(10))
-        return probeInterval * Double(suspicionMultiplier) * scale
+        // Up to 128 members a refutation spreads in far less, and a death must be known within ten intervals.
+        return probeInterval * Double(suspicionMultiplier) * (count <= 128 ? min(scale, 1.6) : scale)
     }
 
     func exchangeInterval(members count: Int) -> Duration {

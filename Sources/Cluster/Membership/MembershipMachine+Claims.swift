@@ -110,7 +110,7 @@ extension MembershipMachine {
         // A manager is about to be asked for a session, by nodes that have not called it, too.
         let search: [MembershipEffect] = contact.metadata.role == .manager ? [.locate(contact.address)] : []
         // Handshakes from all members of a large cluster would silence a node that was only overloaded.
-        if usesRing, generator.next() % UInt64(clusterSize) >= UInt64(configuration.gossipFanout) {
+        if isLarge, generator.next() % UInt64(clusterSize) >= UInt64(configuration.gossipFanout) {
             return search + [.memberAlive(record.member)]
         }
         // Whoever was dead knows of others that are; what this node holds for dead, it may know better.
@@ -242,13 +242,14 @@ extension MembershipMachine {
     func deathDeadline(of record: Record) -> Instant? {
         guard !mutations.contains(.suspectsForEver) else { return nil }
         return record.suspicion.map { suspicion in
+            let start = suspicion.startedAt + delay * 4
             guard !suspicion.isDeclaredElsewhere else {
                 // Others took their time; whoever lives needs a moment to say so here.
                 let patience = min(suspicion.shortest, configuration.probeInterval * 2)
-                return max(suspicion.startedAt + patience, record.lastHeard + configuration.silenceMin)
+                return max(start + patience, record.lastHeard + configuration.silenceMin)
             }
             return max(
-                suspicion.startedAt + suspicion.timeout,
+                start + suspicion.timeout,
                 record.lastHeard + configuration.silenceMin * health.factor)
         }
     }

@@ -41,7 +41,7 @@ extension MembershipMachine {
 
     mutating func exchange(with address: PeerAddress, at now: Instant) -> [MembershipEffect] {
         guard exchanges.count < configuration.exchangesMax, address != contact.address,
-            !exchanges.contains(where: { $0.address == address })
+            !exchanges.contains(where: { $0.address == address }), !isLarge || congestion.admitsExchange(at: now)
         else { return [] }
         let ticket = takeSequence()
         exchanges.append(OpenExchange(ticket: ticket, address: address, failsAt: now + configuration.exchangeTimeout))
@@ -152,7 +152,8 @@ extension MembershipMachine {
         var effects: [MembershipEffect] = []
         if needsJoin && nextJoinAt <= now {
             nextJoinAt = now + configuration.joinRetryInterval
-            for _ in 0..<min(configuration.seedsAtOnce, seeds.count) { effects += exchange(with: takeSeed(), at: now) }
+            let count = isLarge && nextSeed == 0 ? 1 : configuration.seedsAtOnce
+            for _ in 0..<min(count, seeds.count) { effects += exchange(with: takeSeed(), at: now) }
         }
         if !present.isEmpty && nextExchangeAt <= now {
             let interval = configuration.exchangeInterval(members: clusterSize)
@@ -240,7 +241,8 @@ extension MembershipMachine {
     mutating func meetStranger(_ stranger: NodeID, at source: PeerAddress, _ now: Instant) -> [MembershipEffect] {
         guard phase == .active, records[stranger] == nil, isAdmitted(stranger), mayMeetStrangersAt <= now
         else { return [] }
-        mayMeetStrangersAt = now + configuration.joinRetryInterval
+        // Among many members, a rumour will soon tell.
+        mayMeetStrangersAt = now + (isLarge ? configuration.exchangeInterval : configuration.joinRetryInterval)
         return exchange(with: source, at: now)
     }
 }

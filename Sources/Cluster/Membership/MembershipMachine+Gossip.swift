@@ -39,8 +39,8 @@ extension MembershipMachine {
     /// Rumours to a few random members each interval, as long as there are any.
     mutating func gossip(at now: Instant) -> [MembershipEffect] {
         guard !queue.isEmpty, !present.isEmpty, nextGossipAt <= now else { return [] }
-        nextGossipAt = now + configuration.gossipInterval
-        ring.noteRumour()
+        nextGossipAt = now + configuration.gossipInterval + min(delay * 2, .seconds(1))
+        ring.disturb()
         var effects: [MembershipEffect] = []
         for target in pick(configuration.gossipFanout, where: { _ in true }) where !queue.isEmpty {
             guard let address = records[target]?.member.contact.address else { continue }

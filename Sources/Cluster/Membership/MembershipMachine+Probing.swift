@@ -63,9 +63,12 @@ extension MembershipMachine {
         }
         let sequence = takeSequence()
         statistics.probes += 1
+        congestion.noteProbe(sequence, of: target, at: now)
         probe = Probe(
-            target: target, sequence: sequence, asksHelpersAt: now + configuration.probeTimeout * health.factor,
-            endsAt: now + configuration.probeInterval * health.factor)
+            target: target, sequence: sequence,
+            asksHelpersAt: now + configuration.probeTimeout * health.factor + delay * 2,
+            endsAt: now + configuration.probeInterval * health.factor + delay * 4)
+        if isLarge { nextProbeAt = now + configuration.probeInterval * health.factor + delay }
         return [send(.ping(sequence: sequence, target: target), to: target, at: record.member.contact.address)]
     }
 
@@ -98,8 +101,8 @@ extension MembershipMachine {
                 sequence: current.sequence, target: current.target, address: address)
             return send(body, to: helper, at: contact.address)
         }
-        ring.noteOverdue(current)
-        if usesRing, ring.isOverloaded(at: now), !record.needsStream { return effects }
+        ring.disturb()
+        if isLarge, congestion.avoidsStreams, !record.needsStream { return effects }
         effects.append(.openStreamPing(sequence: current.sequence, target: current.target, to: address))
         return effects
     }
@@ -129,7 +132,7 @@ extension MembershipMachine {
 
     /// - Parameter speaker: nil when the target proved over a stream who it is.
     mutating func acknowledged(_ sequence: UInt64, by speaker: NodeID?, at now: Instant) {
-        if let speaker { ring.noteAnswer(sequence, by: speaker, at: now) }
+        congestion.noteAnswer(sequence, by: speaker, at: now)
         guard let probe, probe.sequence == sequence else { return }
         let target = probe.target
         // Numbers can be guessed: only the target itself and those that were asked to help may answer.
@@ -137,10 +140,10 @@ extension MembershipMachine {
         self.probe?.isAcknowledged = true
         records[target]?.lastHeard = now
         if speaker == nil { records[target]?.needsStream = true }
-        guard usesRing else { return }
+        guard isLarge else { return }
         // Concluded at once, which saves a wake-up.
         health.change(by: -1)
-        (self.probe, nextProbeAt) = (nil, probe.endsAt)
+        self.probe = nil
     }
 
     mutating func answerPing(

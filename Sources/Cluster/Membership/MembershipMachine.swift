@@ -52,6 +52,7 @@ package struct MembershipMachine: Sendable {
     var probe: Probe?
     var nextProbeAt = Instant.zero
     var ring = RingWatch()
+    var congestion: Congestion
     var relays: [Relay] = []
     var nextSequence: UInt64 = 1
 
@@ -79,6 +80,7 @@ package struct MembershipMachine: Sendable {
         (self.id, self.contact, self.configuration) = (id, contact, configuration)
         self.incarnation = min(max(incarnation, 1), MembershipConfiguration.incarnationMax)
         generator = SeededGenerator(seed: seed)
+        congestion = Congestion(threshold: configuration.probeTimeout)
     }
 
     // MARK: Inputs
@@ -158,6 +160,10 @@ package struct MembershipMachine: Sendable {
 
     /// This node and everybody who may still answer.
     package var clusterSize: Int { present.count + 1 }
+    /// Also counts members that are dead or not met yet: overload makes a cluster look smaller than it is.
+    package var isLarge: Bool { max(records.count + 1, admitted?.count ?? 0, seeds.count) >= RingWatch.smallestCluster }
+    /// How late things are in a large cluster; zero in a small one.
+    package var delay: Duration { isLarge ? congestion.delay : .zero }
     package var queuedRumours: Int { queue.count }
 
     // MARK: Steps
@@ -222,8 +228,9 @@ package struct MembershipMachine: Sendable {
     private mutating func noticeOwnPause(at now: Instant) {
         guard !mutations.contains(.ignoresOwnPauses) else { return }
         // What became due by the last event itself was due only then.
-        guard let due = nextDeadline.map({ max($0, clock) }), now - due > configuration.ownPauseThreshold
-        else { return }
+        guard let due = nextDeadline.map({ max($0, clock) }) else { return }
+        congestion.note(lateness: now - due)
+        guard now - due > configuration.ownPauseThreshold else { return }
         statistics.ownPauses += 1
         let missed = (now - due).wholeNanoseconds / max(configuration.probeInterval.wholeNanoseconds, 1)
         health.change(by: Int(min(missed, Int64(MembershipConfiguration.localHealthMax))))

@@ -11,16 +11,12 @@ struct RingWatch: Sendable {
     static let intervals: Int = 2
     /// While no rumour goes round and no probe is late, only one in so many periodic exchanges is made.
     private static let quietExchangeTurns: Int = 6
-    /// How long a late answer counts as a sign of overload.
-    private static let overloadMemory: Duration = .seconds(10)
 
     var dueAt: Instant = .zero
     private var skippedExchanges: Int = 0
     private var isDisturbed: Bool = false
-    private var overdue: (sequence: UInt64, target: NodeID)?
-    private var overloadEndsAt: Instant = .zero
 
-    mutating func noteRumour() { isDisturbed = true }
+    mutating func disturb() { isDisturbed = true }
 
     /// Whether the exchange that is due is worth its TLS handshake.
     mutating func takeExchangeTurn() -> Bool {
@@ -28,12 +24,4 @@ struct RingWatch: Sendable {
         return skippedExchanges == 0
     }
 
-    mutating func noteOverdue(_ probe: Probe) { (overdue, isDisturbed) = ((probe.sequence, probe.target), true) }
-
-    mutating func noteAnswer(_ sequence: UInt64, by speaker: NodeID, at now: Instant) {
-        if overdue?.sequence == sequence, overdue?.target == speaker { overloadEndsAt = now + Self.overloadMemory }
-    }
-
-    /// Datagrams are late, and not lost. A probe by stream would add a handshake to the load that delays them.
-    func isOverloaded(at now: Instant) -> Bool { now < overloadEndsAt }
 }

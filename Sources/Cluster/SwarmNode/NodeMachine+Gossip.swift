@@ -11,8 +11,8 @@ extension NodeMachine {
         guard let verdicts = gossip?.receive(event, at: now) else { return [] }
         var effects: [NodeEffect] = []
         // Before a node counts as alive again, so that nothing goes to where it was.
-        if verdicts.contains(where: \.changesAddresses) {
-            peerRevision += 1
+        if verdicts.contains(where: \.changesAddresses) { peerRevision += 1 }
+        if verdicts.contains(where: { [known = agent.peers] in $0.changesAddresses && !$0.confirms(known) }) {
             effects += absorb(agent.receive(.peers(dataPathAddresses), at: time), at: now, time)
         }
         for verdict in verdicts {
@@ -156,6 +156,12 @@ extension NodeMachine {
 }
 
 extension MembershipEffect {
+    /// Whether it only says that a member lives where it is known to, as each refuted suspicion does.
+    fileprivate func confirms(_ addresses: [ObjectID: IPv4Address]) -> Bool {
+        guard case .memberAlive(let member) = self else { return false }
+        return addresses[member.id]?.description == member.contact.metadata.dataPathAddress
+    }
+
     fileprivate var changesAddresses: Bool {
         switch self {
         case .memberAlive, .memberUpdated, .memberLeft: true

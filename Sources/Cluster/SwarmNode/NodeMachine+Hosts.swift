@@ -60,6 +60,9 @@ extension NodeMachine {
     mutating func hostAnswered(_ id: ObjectID, at now: Instant) {
         hosts[id]?.answeredAt = now
         hosts[id]?.silences = 0
+        // In a large swarm all nodes ask all suspects, so those that answer take turns.
+        let pause = min(Self.hostAskInterval * 2 * hosts.count, .seconds(10))
+        if gossip?.isLarge == true { hosts[id]?.askAt = now + pause }
     }
 
     mutating func hostSilent(_ id: ObjectID, at now: Instant, _ time: Timestamp) -> [NodeEffect] {
@@ -78,7 +81,8 @@ extension NodeMachine {
             if let givenUpAt = hosts[id]?.givenUpAt, now - givenUpAt >= Self.hostPatience {
                 effects += lost(id, hasLeft: false, at: now, time)
             } else if watch.askAt <= now {
-                hosts[id]?.askAt = now + Self.hostAskInterval
+                let delay = gossip?.delay ?? .zero
+                hosts[id]?.askAt = now + Self.hostAskInterval + delay * 2
                 effects.append(.askHost(id, watch.address))
             }
         }

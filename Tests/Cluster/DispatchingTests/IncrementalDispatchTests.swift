@@ -19,7 +19,9 @@ import Testing
 
     private mutating func deliver(_ messages: [Dispatcher.Outgoing]) {
         for outgoing in messages where outgoing.node == "w1" {
-            for case .send(let answer, _) in agent.receive(.received(outgoing.message, from: "m1"), at: .zero) {
+            var effects = agent.receive(.received(outgoing.message, from: "m1"), at: .zero)
+            if agent.nextDeadline == .zero { effects += agent.receive(.deadlineReached, at: .zero) }
+            for case .send(let answer, _) in effects {
                 deliver(dispatcher.receive(answer, from: "w1", store, managers: ["m1"], at: .zero).messages)
             }
         }

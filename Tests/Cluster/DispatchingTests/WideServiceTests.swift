@@ -70,7 +70,10 @@ import Testing
 
     @Test(arguments: [false, true])
     mutating func `whole lists go to an older node, and while an older manager may relay them`(isManager: Bool) {
-        if isManager { managers.append("w2") } else { agent.featureLevel = .operations }
+        var old = Node(id: "m2")
+        old.description.featureLevel = .operations
+        apply([.create(.node(old))])
+        if isManager { managers.append("m2") } else { agent.featureLevel = .operations }
         open()
         deliver(replace(0))
         #expect(isCurrent && received.map(\.changed.count) == [1] && received.flatMap(\.endpointChanges).isEmpty)

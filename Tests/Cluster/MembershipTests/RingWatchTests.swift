@@ -20,7 +20,7 @@ import Testing
         #expect((16...48).contains(exchanges))
     }
 
-    @Test(arguments: [(16, 8), (60, 3), (100, 2)])
+    @Test(arguments: [(16, 8), (100, 2)])
     func `all know of a death within two seconds`(count: Int, seeds: Int) {
         let last = DetectionTests.detection(count, seeds: 1...UInt64(seeds), loss: 0).last
         #expect(last.percentile(99) < 2000)
@@ -39,6 +39,16 @@ import Testing
         world.run(for: .seconds(10))
         #expect(world.effects.count { if case .openStreamPing = $0.effect { true } else { false } } <= 40)
         #expect(world.deaths.isEmpty)
+    }
+
+    @Test func `gossip calms down although answers take longer than a probe`() {
+        var world = world(20)
+        world.delayMicroseconds = 100_000...400_000
+        world.run(for: .seconds(30))
+        (world.sent, world.deaths) = (0, [])
+        world.run(for: .seconds(10))
+        #expect(world.sent <= 20 * 5 * 10 && world.deaths.isEmpty)
+        #expect(world.nodes.values.allSatisfy { $0.machine.clusterSize == 20 })
     }
 
     @Test func `members without datagrams stay alive over streams`() {

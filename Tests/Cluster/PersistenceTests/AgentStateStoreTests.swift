@@ -102,7 +102,7 @@ import Testing
                 #expect(try SQLiteConnection(path: copy).query(query).isEmpty)
             }
         }
-        #expect(journalSizes.allSatisfy((1...64).contains))
+        #expect(journalSizes.allSatisfy { (1...64).contains($0) })
         await writing.shutdown()
     }
 

@@ -24,12 +24,17 @@ actor ContainerdMonitor {
     /// Runs until the task is cancelled.
     func run(tick: Duration = ContainerdWatchdog.tick) async {
         defer { probe?.cancel() }
+        var starvedUntil: ContinuousClock.Instant = .now
         while true {
             // A probe may outlast many ticks: a late answer still shows that containerd is only slow.
             if probe == nil { probe = Task { await ask() } }
-            guard await Ticks.next(every: tick) else { return }
-            let observation: ContainerdWatchdog.Observation =
+            let due: ContinuousClock.Instant = .now + Ticks.delay(every: tick)
+            do { try await Task.sleep(until: due) } catch { return }
+            if .now - due > .milliseconds(500) { starvedUntil = .now + tick * 3 }
+            var observation: ContainerdWatchdog.Observation =
                 exchange(&hasAnswered, with: false) ? .answered : await supervisor?.activity() ?? .unknown
+            // containerd may be idle because this process has not had the time to ask it.
+            if observation == .idle, .now < starvedUntil { observation = .busy }
             switch watchdog.receive(observation) {
             case .reportUnresponsive:
                 let remedy: String = supervisor == nil ? "Restart it if this lasts" : "It is restarted if this lasts"

@@ -16,10 +16,12 @@ final class Enrolment {
     private let context: NodeContext
     private let driver: NodeDriver
     private let issuer: CertificateIssuer
+    private let queue: JoinQueue
     private var challenges: [[UInt8]: Instant] = [:]
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ issuer: CertificateIssuer) {
         (self.context, self.driver, self.issuer) = (context, driver, issuer)
+        queue = JoinQueue(context.clock, NodeView(driver))
     }
 
     func roots() throws(SwarmError) -> RootsAnswer {
@@ -43,6 +45,10 @@ final class Enrolment {
             nodeID: Identifier.random(using: &generator), role: role == .manager ? "manager" : "worker",
             availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
             address: advertised.isEmpty ? host : advertised)
+        // Older releases would not try again.
+        if await !queue.waitForPlace(for: join.nodeID), join.description.featureLevel >= .verification {
+            throw SwarmError(.notLeader, "the manager is busy with other joins; try again")
+        }
         var certificate = try await issuer.issue(request, to: join.nodeID, by: cluster, role: join.role)
         do throws(SwarmError) {
             try await driver.register(join, as: Principal(.tcp(address: address), role: .admin))

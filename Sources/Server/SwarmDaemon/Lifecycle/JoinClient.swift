@@ -10,7 +10,7 @@ import Transport
 @NodeLoop
 struct JoinClient {
     /// No attempt starts later.
-    private static let retrySeconds: Int = 60
+    private static let retrySeconds: Int = 120
 
     private let context: NodeContext
     private let request: SwarmJoining

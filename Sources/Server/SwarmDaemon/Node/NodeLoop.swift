@@ -23,7 +23,7 @@ actor NodeLoop {
         eventLoop.execute {
             // SCHED_RESET_ON_FORK: threads and containers that descend from this one must not inherit the priority.
             var parameters: sched_param = sched_param()
-            if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-10) }
+            if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-5) }
         }
     }
 
