@@ -53,7 +53,7 @@ extension BalancerTable {
             block("map \(name)", type, (elements[name] ?? []).map { "\($0.key) : \($0.value)" })
         }
         text += services.map(\.objects.declaration).joined()
-        var (pre, post): ([String], [String]) = ([], [])
+        var (pre, post): ([String], [String]) = ([], [RuleText.markRemoval])
         var backend = ["meta mark set meta mark & 0x000fffff"]
         var families: [(RuleFamily, String, String)] = [(.ip, "4", gateway.description)]
         if let ipv6 { families.append((.ip6, "6", ipv6.address(for: gateway).description)) }

@@ -48,6 +48,13 @@ import Testing
         }
     }
 
+    @Test func `both tables clear the mark before any rule can end their last chain`() {
+        let gateway = GatewayTable(uplink: Uplink(number: 0), translatesEgress: true)
+        for table in [gateway.replacement(), BalancerTable(gateway: IPv4Address(9)).replacement()] {
+            #expect(table.creation.contains("priority srcnat; policy accept;\n    meta mark set 0\n"))
+        }
+    }
+
     @Test func `slots hold exactly the tasks, in whatever order those come`() {
         var random = SeededGenerator(seed: 3)
         var (slots, old): ([IPv4Address], [IPv4Address]) = ([], [])

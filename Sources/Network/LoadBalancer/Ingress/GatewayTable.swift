@@ -136,7 +136,7 @@ package struct GatewayTable: Sendable, Equatable {
             families.append((.ip6, "\(uplink.networkAddress6)", "\(uplink.hostAddress6)", node))
         }
         let path: HostPath.Rules? = hostPath?.rules(on: uplink)
-        var (pre, post): ([String], [String]) = (path?.pre ?? [], path?.post ?? [])
+        var (pre, post): ([String], [String]) = (path?.pre ?? [], [RuleText.markRemoval] + (path?.post ?? []))
         for (family, own, host, node) in families {
             pre.append("iifname \(link) \(family) daddr \(own) \(RuleText.port) vmap @ports")
             // First, because a port may lead to an endpoint outside the swarm.

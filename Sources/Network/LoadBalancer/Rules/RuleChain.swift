@@ -58,6 +58,8 @@ package struct RuleMap<Key: Hashable & Comparable & Sendable, Value: Equatable &
 package enum RuleText {
     /// The protocols that have ports.
     package static let hasPorts: String = "meta l4proto { tcp, udp, sctp }"
+    /// Balancers choose a task by the packet's mark. A tunnel would pass that on to the host's routing rules.
+    static let markRemoval: String = "meta mark set 0"
     package static let port: String = "meta l4proto . th dport"
 
     /// Lowers the segment size that TCP handshakes through these links announce to what the routes to both ends carry.
