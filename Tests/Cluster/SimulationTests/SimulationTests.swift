@@ -102,7 +102,7 @@ import Testing
         (.keepsEndpointsOfTheDead, 6, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
         (.readsWithoutAsking, 1, 12, "a read saw"),
-        (.appliesPlansInPart, 70, 12, "slot"), (.keepsLostWrites, 68, 12, "belongs to"),
+        (.appliesPlansInPart, 70, 12, "slot"), (.keepsLostWrites, 80, 12, "belongs to"),
         (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 50, 25, "both led"),
         (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 10, 12, "a read saw"),
         (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 4, 12, "was acknowledged"),
