@@ -55,6 +55,11 @@ import Testing
             cluster.network.lostGrants = .max
             await #expect(throws: SwarmError.self) { try await cluster.join(cluster.hosts[2], token: token) }
             #expect(cluster.hosts[2].state.state == .inactive)
+            let join = Task { try await cluster.join(cluster.hosts[2], token: token) }
+            try await cluster.eventually("it joins") { cluster.hosts[2].state.state == .pending }
+            try await cluster.hosts[2].node.lifecycle.leave(force: false)
+            cluster.network.lostGrants = 0
+            await #expect(throws: SwarmError.self) { try await join.value }
         }
     }
 

@@ -91,10 +91,16 @@ final class ClusterLifecycle {
         return .created(nodeID)
     }
 
+    private enum EnrolmentState { case running, cancelled }
+    /// Set while a join asks the managers for a certificate.
+    private var enrolment: EnrolmentState?
+
     func join(_ request: SwarmJoining) async throws(SwarmError) {
         try await run(.join) { () async throws(SwarmError) in
             try self.requireNoStoredSwarm()
-            return try await JoinClient(self.context, request).enrol()
+            self.enrolment = .running
+            defer { self.enrolment = nil }
+            return try await JoinClient(self.context, request).enrol { self.enrolment == .cancelled }
         }
     }
 
@@ -122,6 +128,12 @@ final class ClusterLifecycle {
     }
 
     func leave(force: Bool) async throws(SwarmError) {
+        if enrolment != nil {
+            enrolment = .cancelled
+            // The attempt that is under way ends within its timeout.
+            while enrolment == .cancelled, await context.clock.sleep(for: .milliseconds(100)) {}
+            return
+        }
         let departure = Departure(driver)
         if !force { try await departure.awaitDemotion() }
         try await run(.leave(force: force)) { () throws(SwarmError) in

@@ -11,6 +11,7 @@ import Transport
 struct JoinClient {
     /// No attempt starts later.
     private static let retrySeconds: Int = 120
+    private static let cancellation = SwarmError(.unavailable, "the join was cancelled by \"swarm leave\"")
 
     private let context: NodeContext
     private let request: SwarmJoining
@@ -18,7 +19,7 @@ struct JoinClient {
 
     init(_ context: NodeContext, _ request: SwarmJoining) { (self.context, self.request) = (context, request) }
 
-    func enrol() async throws(SwarmError) -> ClusterLifecycle.Plan {
+    func enrol(unless isCancelled: @NodeLoop () -> Bool) async throws(SwarmError) -> ClusterLifecycle.Plan {
         guard !request.joinToken.isEmpty else {
             throw SwarmError(
                 .invalidArgument,
@@ -30,7 +31,8 @@ struct JoinClient {
             throw SwarmError(.unknown, error.message)
         }
         try await checkAddresses()
-        let grant = try await askManagers(token)
+        let grant = try await askManagers(token, isCancelled)
+        if isCancelled() { throw Self.cancellation }
         let identity = try NodeIdentity(
             key: key, chain: CertificateText.parse(grant.chain),
             trust: TrustBundle(pem: Array(grant.roots.utf8), clusterID: grant.clusterID), storageKeys: [.generate()])
@@ -62,7 +64,9 @@ struct JoinClient {
     }
 
     /// Tries each address in turn, and again while a manager is busy or has no leader. Throws the last failure.
-    private func askManagers(_ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
+    private func askManagers(_ token: JoinToken, _ isCancelled: @NodeLoop () -> Bool) async throws(SwarmError)
+        -> EnrolmentGrant
+    {
         var failure = SwarmError(.invalidArgument, "at least 1 RemoteAddr is required to join")
         var backoff: Backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(5))
         var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
@@ -70,11 +74,13 @@ struct JoinClient {
         let deadline: Instant = context.clock.now() + .seconds(Self.retrySeconds)
         while true {
             for remote in request.remoteAddresses {
+                if isCancelled() { throw Self.cancellation }
                 do throws(SwarmError) { return try await ask(HostAndPort.withPort(remote), token) } catch {
                     // Another manager would find the same fault in this node or its token.
                     guard [.unavailable, .notLeader, .deadlineExceeded].contains(error.code) else { throw error }
                     if error.code == .notLeader || error.underlying is StrangerClient.Unanswered { isBusy = true }
                     failure = Self.inDockersWords(error)
+                    context.logger.info("an attempt to join failed", metadata: ["error": "\(failure)"])
                 }
             }
             guard isBusy else { throw failure }
@@ -84,7 +90,6 @@ struct JoinClient {
                     "no manager accepted the join within \(Self.retrySeconds) s; check the address, and run "
                         + "\"swarmctl doctor\" on a manager", cause: failure.description)
             }
-            context.logger.info("retrying the join", metadata: ["error": "\(failure)"])
         }
     }
 
