@@ -13,7 +13,7 @@ struct EndpointJournal {
     }
 
     static let prefix: String = "changes/"
-    /// A list is written anew once its changes outnumber both this and its tasks.
+    /// A list is rewritten once its changes outnumber both this and its tasks.
     private static let smallestLimit: Int = 64
 
     private var sizes: [ObjectID: (rows: UInt64, tasks: Int)] = [:]
