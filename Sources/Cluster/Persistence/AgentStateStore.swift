@@ -203,8 +203,12 @@ private actor AgentStateWorker {
     func compact() {
         flush()
         guard !isClosed, let epoch = written?.head.epoch, let assignment = writtenAssignment else { return }
-        // On a full disk the changes stay, which this release can read.
-        try? write(HeldAssignment(epoch: epoch, assignment: assignment), rewriting: journal.services)
+        do throws(SwarmError) {
+            try write(HeldAssignment(epoch: epoch, assignment: assignment), rewriting: journal.services)
+        } catch {
+            let remedy = "this release can read the file; before a downgrade, free some space and restart swarmd"
+            warn(SwarmError(error.code, "\(error.message); \(remedy)"))
+        }
     }
 
     /// - Parameter services: unchanged ones, whose lists are written all the same.

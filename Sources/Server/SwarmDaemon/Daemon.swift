@@ -51,7 +51,7 @@ package enum Daemon {
         }
         OOMScore.protectThisProcess()
         DaemonProcess.startEventLoops()
-        NodeLoop.raisePriority()
+        NodeLoop.raisePriority(logger: logger)
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)

@@ -1,4 +1,5 @@
 import Glibc
+import Logging
 import NIOCore
 import NIOPosix
 
@@ -19,11 +20,14 @@ actor NodeLoop {
     /// Lets heartbeats, votes and gossip go ahead of the daemon's other threads, containerd and the runtime.
     ///
     /// A daemon that may not do this, as in a user namespace, runs at the usual priority.
-    static func raisePriority() {
+    static func raisePriority(logger: Logger) {
         eventLoop.execute {
             // SCHED_RESET_ON_FORK: threads and containers that descend from this one must not inherit the priority.
             var parameters: sched_param = sched_param()
+            errno = 0
             if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-5) }
+            guard errno != 0 else { return }
+            logger.notice("cannot raise the priority of heartbeats, so they may be late under load; grant CAP_SYS_NICE")
         }
     }
 

@@ -117,6 +117,11 @@ enum SwarmVerbs {
         body.RemoteAddrs = [AddressArgument.withPort(invocation.arguments[0])]
         body.JoinToken = flags.text("token") ?? ""
         body.Availability = try availability(flags)
+        let notice = Task { [console = invocation.console] in
+            try await Task.sleep(for: .seconds(10))
+            console.complain("Still waiting for the manager. See the daemon's log; \"swarm leave\" cancels the join.")
+        }
+        defer { notice.cancel() }
         try await invocation.client.post("/swarm/join", body: body)
         let isManager = try await invocation.client.info().swarm?.controlAvailable ?? false
         invocation.console.print("This node joined a swarm as a \(isManager ? "manager" : "worker").")
