@@ -63,7 +63,7 @@ extension AppliedEntry {
 extension RaftMachine {
     mutating func read(ticket: UInt64, at now: Instant) -> [RaftEffect] {
         guard reads.count < configuration.readsMax else { return [.rejected(ticket: ticket, .busy)] }
-        let failsAt = now + configuration.electionTimeout * 2
+        let failsAt = now + configuration.electionTimeout * 2 + readAllowance
         if role == .leader {
             if mutations.contains(.servesReadsUnconfirmed) {
                 return [.apply([.read(ticket: ticket, index: commitIndex, term: hardState.term)])]

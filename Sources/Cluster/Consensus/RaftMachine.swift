@@ -30,6 +30,8 @@ package struct RaftMachine: Sendable {
     var leaderHeardAt: Instant?
     /// How much longer than the election timeout each starved member may be silent. It affects no safety rule.
     package var allowances: [MemberID: Duration] = [:]
+    /// How much longer a read may wait for its confirmation.
+    package var readAllowance: Duration = .zero
     /// Who votes for this member in the present term; empty unless it has stood for election in it.
     var votes: Set<MemberID> = []
     /// Who would vote for it in the next one.

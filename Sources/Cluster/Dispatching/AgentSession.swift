@@ -70,6 +70,8 @@ package struct AgentSession: Sendable {
     private var generator: SeededGenerator
     private var nextOpenAt: Instant?
     private var nextBeatAt: Instant?
+    /// How much longer the leader may be silent.
+    package var allowance: Duration = .zero
     private var updatesSinceBeat: UInt64 = 0
     private var heardAt = Instant.zero
     /// The manager that passes on what this agent and a leader that it does not reach say to each other.
@@ -141,7 +143,9 @@ package struct AgentSession: Sendable {
     private var isOwnLeader: Bool { session?.leader.nodeID == nodeID }
 
     /// What the leader says waits behind the part of an assignment that is under way.
-    private var patience: Duration { incoming == nil ? configuration.leaderSilenceMax : configuration.transferMax }
+    private var patience: Duration {
+        incoming == nil ? configuration.leaderSilenceMax + allowance : configuration.transferMax
+    }
 
     package var nextDeadline: Instant? {
         var next = session == nil ? nextOpenAt : nil

@@ -35,6 +35,8 @@ package struct Dispatcher: Sendable {
     package private(set) var startedAt: Instant
     package let configuration: DispatchConfiguration
     package var mutations: DispatchMutations = []
+    /// How much longer messages may take, because the swarm is overloaded.
+    package var allowance: Duration = .zero
     /// By sender, statuses of tasks that it does not own: a sign of a node gone wrong.
     package private(set) var refusedStatuses: [ObjectID: Int] = [:]
     private var sessions: [ObjectID: Session] = [:]
@@ -316,7 +318,7 @@ package struct Dispatcher: Sendable {
                 sessions[node]?.arrivesBy = now
                 guard !session.isCurrent else { break }
                 outcome.messages += refresh(node, store, managers: managers, partArrived: true, at: now)
-            } else if now >= session.arrivesBy {
+            } else if now >= session.arrivesBy + allowance {
                 outcome.messages += sendAll(node, store, managers: managers, at: now)
             }
         case .routesConfirmed: break
@@ -360,7 +362,7 @@ package struct Dispatcher: Sendable {
         lastHeard[node] = now
         let asked = sessions[node].flatMap { $0.attempt == attempt ? $0 : nil }
         // It asks until it has an answer. More copies would only fill the link on which the first one is under way.
-        if let asked, now < asked.answeredBy { return [] }
+        if let asked, now < asked.answeredBy + allowance / 5 { return [] }
         let assignment = Assignment(of: store, node: node, &directory)
         let fingerprints = directory.fingerprints(of: assignment, in: store)
         let removed = store.removedNodes
@@ -431,6 +433,12 @@ package struct Dispatcher: Sendable {
         let doubted = heard + stretched(configuration.doubtAfter)
         let down = startOfSilence(of: node) + silenceMax(of: node, liveness)
         return doubted > now ? min(doubted, down) : down
+    }
+
+    /// Until when the overload explains a node's silence; nil if it does not.
+    package func endOfAllowance(of node: ObjectID, at now: Instant) -> Instant? {
+        let end = lastContact(with: node) + stretched(configuration.doubtAfter) + allowance
+        return allowance > .zero && now < end ? end : nil
     }
 
     /// Must precede questions about presence. `others` are the nodes that are not down, without the leader.

@@ -24,8 +24,7 @@ extension World {
         case .drain(let task, let event): "drain of \(task.prefix(5)): \(event)"
         case .peer(let message, let from): "hears \(from): \(describe(message))"
         case .gossip(let event): "gossip: \(describe(event))"
-        case .hostAnswered(let id): "finds \(id)'s machine there"
-        case .hostSilent(let id): "finds \(id)'s machine silent"
+        case .hostProbed(let id, let answer): "finds \(id)'s machine \(answer == .silent ? "silent" : "there")"
         case .leave: "leaves"
         case .standDown: "stands down"
         }

@@ -48,9 +48,9 @@ extension World {
                 there + back < NodeMachine.hostAnswerMax.wholeNanoseconds
             else {
                 let patience = NodeMachine.hostAnswerMax.wholeNanoseconds
-                return schedule(.event(node: node, boot: nodes[node].boot, .hostSilent(id)), after: patience)
+                return schedule(.event(node: node, boot: nodes[node].boot, .hostProbed(id, .silent)), after: patience)
             }
-            schedule(.event(node: node, boot: nodes[node].boot, .hostAnswered(id)), after: there + back)
+            schedule(.event(node: node, boot: nodes[node].boot, .hostProbed(id, .accepted)), after: there + back)
         case .eraseLog(let epoch):
             note("\(nodes[node].id) erases its log for epoch \(epoch)")
             nodes[node].epoch = epoch

@@ -39,10 +39,8 @@ package indirect enum NodeEvent: Sendable {
     /// never; everything else may be lost, doubled or reordered.
     case peer(PeerMessage, from: ObjectID)
     case gossip(MembershipEvent)
-    /// The machine of that node is there, whatever its daemon does: answers `.askHost`.
-    case hostAnswered(ObjectID)
-    /// It said nothing within ``NodeMachine/hostAnswerMax``: the other answer to `.askHost`.
-    case hostSilent(ObjectID)
+    /// The result of `.askHost`.
+    case hostProbed(ObjectID, HostAnswer)
     /// This node leaves: containers stop, the farewell is gossiped, leadership is handed over.
     case leave
     /// This node stops for a while: another manager leads meanwhile.
@@ -194,4 +192,14 @@ package struct NodeMutations: OptionSet, Sendable {
     package static let answersFromSpeculation = NodeMutations(rawValue: 1 << 9)
     /// The leader takes a task's routes for removed after a fixed delay.
     package static let waitsForNoConfirmation = NodeMutations(rawValue: 1 << 10)
+}
+
+/// What a node's kernel says to a connection to the daemon's port.
+package enum HostAnswer: Sendable {
+    /// The daemon exists, although it may be busy or stopped.
+    case accepted
+    /// The machine is there, and the daemon is not.
+    case refused
+    /// Nothing within ``NodeMachine/hostAnswerMax``.
+    case silent
 }

@@ -1,3 +1,4 @@
+import Consensus
 import Dispatching
 import Membership
 import SwarmCore
@@ -11,6 +12,7 @@ struct HostWatch: Sendable {
     var answeredAt: Instant?
     /// Questions without an answer in time since the last answer.
     var silences = 0
+    var hasRefused = false
     /// Since gossip has given the member up.
     var givenUpAt: Instant?
 
@@ -57,7 +59,16 @@ extension NodeMachine {
         return effects
     }
 
-    mutating func hostAnswered(_ id: ObjectID, at now: Instant) {
+    mutating func hostProbed(_ id: ObjectID, _ answer: HostAnswer, at now: Instant, _ time: Timestamp) -> [NodeEffect] {
+        if managerWatch.receive(answer, from: id) { raft.allowances[Self.memberID(of: id)] = nil }
+        guard answer != .silent else { return hostSilent(id, at: now, time) }
+        hosts[id]?.hasRefused = answer == .refused
+        if answer == .refused, gossip?.isLarge == true { manager?.nodesToCheck.insert(id) }
+        hostAnswered(id, at: now)
+        return []
+    }
+
+    private mutating func hostAnswered(_ id: ObjectID, at now: Instant) {
         hosts[id]?.answeredAt = now
         hosts[id]?.silences = 0
         // In a large swarm all nodes ask all suspects, so those that answer take turns.
@@ -65,7 +76,7 @@ extension NodeMachine {
         if gossip?.isLarge == true { hosts[id]?.askAt = now + pause }
     }
 
-    mutating func hostSilent(_ id: ObjectID, at now: Instant, _ time: Timestamp) -> [NodeEffect] {
+    private mutating func hostSilent(_ id: ObjectID, at now: Instant, _ time: Timestamp) -> [NodeEffect] {
         // A later question was answered before.
         guard let watch = hosts[id], watch.answeredAt.map({ now - $0 > Self.hostAnswerMax }) ?? true else { return [] }
         hosts[id]?.silences += 1

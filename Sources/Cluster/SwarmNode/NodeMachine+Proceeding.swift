@@ -111,7 +111,8 @@ extension NodeMachine {
         ClusterView(
             nodeID: nodeID, dead: deadNodes, left: leftNodes, configuration: raft.membership,
             isForced: isForced, managerAddresses: managerAddresses, absent: absentNodes,
-            alive: Set((gossip?.members ?? []).lazy.filter(\.isPresent).map(\.id)))
+            alive: Set((gossip?.members ?? []).lazy.filter(\.isPresent).map(\.id)),
+            exited: Set(hosts.filter(\.value.hasRefused).keys))
     }
 
     /// Where members of gossip serve their peers; what the store says of an address may be old.

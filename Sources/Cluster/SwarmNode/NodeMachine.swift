@@ -83,6 +83,8 @@ package struct NodeMachine: Sendable {
     var isDismissed = false
     var stalls: StallDetector
     var starvation: Starvation
+    var managerWatch: ManagerWatch
+    var overload = Overload()
     var demotions: [PendingDemotion] = []
 
     // Gossip
@@ -122,6 +124,7 @@ package struct NodeMachine: Sendable {
         facts = allocationFacts
         stalls = StallDetector(heartbeatInterval: setup.raft.heartbeatInterval)
         starvation = Starvation(electionTimeout: setup.raft.electionTimeout)
+        managerWatch = ManagerWatch(electionTimeout: setup.raft.electionTimeout)
         (epoch, isForced) = (setup.epoch, setup.isForced)
         generator = SeededGenerator(seed: seed)
         // Not from 1: what was asked before a restart may be answered after it, and is no answer to what is asked then.
@@ -228,15 +231,14 @@ package struct NodeMachine: Sendable {
         manager?.noticeOwnPause(at: now)
         let stall = stalls.step(at: now)
         // A node that has asked for no timer was idle, not stalled.
-        starvation.record(stall != nil && keepsTime && raft.nextDeadline != nil ? stall : nil, at: now)
-        raft.allowances[raft.id] = starvation.allowance
+        updateAllowances(stall: stall != nil && keepsTime && raft.nextDeadline != nil ? stall : nil, at: now)
         if let stall {
             raft.discount(stall: stall)
             departure?.discount(stall: stall)
         }
         var effects: [NodeEffect] = []
         for event in events { effects += handle(event, at: now, time: time) }
-        return effects + settle(at: now, time: time)
+        return effects + probeSilentManagers(at: now) + settle(at: now, time: time)
     }
 
     /// The same for a driver, with what it wants to know after every step.
@@ -277,8 +279,7 @@ package struct NodeMachine: Sendable {
         case .drain(let task, let event): drains.receive(event, of: task)
         case .peer(let message, let source): effects += receive(message, from: source, at: now, time: time)
         case .gossip(let event): effects += hear(event, at: now, time: time)
-        case .hostAnswered(let id): hostAnswered(id, at: now)
-        case .hostSilent(let id): effects += hostSilent(id, at: now, time)
+        case .hostProbed(let id, let answer): effects += hostProbed(id, answer, at: now, time)
         case .leave: effects += leave(at: now, time: time)
         case .standDown:
             guard raft.isLeader else { break }
@@ -360,9 +361,7 @@ package struct NodeMachine: Sendable {
             guard isManager || departure == nil else { return [] }
             extendDeparture(at: now)
             nodeIDs[message.from] = source
-            raft.allowances[message.from] = (try? fields.value(of: .stallAllowance)).map {
-                min(.nanoseconds(max($0, 0)), Starvation.maximumAllowance)
-            }
+            updateAllowance(of: source, message, fields, at: now)
             if case .append = message.body { isDismissed = false }
             let effects = interpret(raft.receive(.received(message), at: now), at: now, time)
             // A leader that counts on this node's vote may have missed the farewell, and let other voters go instead.

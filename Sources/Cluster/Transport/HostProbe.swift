@@ -2,11 +2,12 @@ import Glibc
 package import Membership
 import NIOCore
 import NIOPosix
+package import SwarmNode
 
 /// Whether a machine is there at all, by what its kernel says to a connection: accepted and refused are both answers.
 package enum HostProbe {
-    /// Whether a machine answers within `timeout`; nil when this one could not ask.
-    package static func isThere(_ address: PeerAddress, within timeout: Duration) async -> Bool? {
+    /// What a machine answers within `timeout`; nil when this one could not ask.
+    package static func ask(_ address: PeerAddress, within timeout: Duration) async -> HostAnswer? {
         guard let target = try? SocketAddress(ipAddress: address.host, port: Int(address.port)) else { return nil }
         let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(TimeAmount(timeout))
@@ -17,14 +18,14 @@ package enum HostProbe {
                 try? await options.setSoLinger(linger(l_onoff: 1, l_linger: 0)).get()
             }
             channel.close(promise: nil)
-            return true
+            return .accepted
         } catch let error as IOError {
             return switch error.errnoCode {
-            case ECONNREFUSED, ECONNRESET: true
-            case EHOSTUNREACH, ENETUNREACH, ETIMEDOUT: false
+            case ECONNREFUSED, ECONNRESET: .refused
+            case EHOSTUNREACH, ENETUNREACH, ETIMEDOUT: .silent
             default: nil
             }
-        } catch ChannelError.connectTimeout { return false } catch { return nil }
+        } catch ChannelError.connectTimeout { return .silent } catch { return nil }
     }
 
     /// Lets the kernel go on answering for a daemon that is paused, however often it is asked.

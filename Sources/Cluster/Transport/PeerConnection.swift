@@ -372,7 +372,8 @@ final class PeerConnection: ChannelInboundHandler {
                 judgeAgain()
                 guard stage == .ready else { return }
             }
-            if lastReceived + configuration.silenceMax.timeAmount <= now,
+            let silenceMax = configuration.silenceMax * (now < core.overloadedUntil ? 3 : 1)
+            if lastReceived + silenceMax.timeAmount <= now,
                 bytesInWork <= configuration.bytesInWorkMax
             {
                 end(SwarmError(.unavailable, "the peer was silent for \(configuration.silenceMax)"))

@@ -42,6 +42,8 @@ final class TransportCore {
     var connections: [ObjectIdentifier: PeerConnection] = [:]
     var server: (any Channel)?
     var ticker: Scheduled<Void>?
+    /// For a while after a late tick. Closing the connection of a slow peer would then add a handshake to the load.
+    var overloadedUntil = NIODeadline.distantPast
     var isShutDown = false
     /// Completed when the last connection has closed.
     var closed: EventLoopPromise<Result<Void, SwarmError>>?
@@ -123,12 +125,13 @@ final class TransportCore {
 
     private func scheduleTick(at deadline: NIODeadline) {
         let bound = NIOLoopBound(self, eventLoop: loop)
-        ticker = loop.scheduleTask(deadline: deadline) { bound.value.tick() }
+        ticker = loop.scheduleTask(deadline: deadline) { bound.value.tick(dueAt: deadline) }
     }
 
-    private func tick() {
+    private func tick(dueAt: NIODeadline) {
         guard !isShutDown else { return }
         let now = NIODeadline.now()
+        if now > dueAt + Self.tickInterval { overloadedUntil = now + .seconds(30) }
         // While all connections are ready, only their heartbeats need a tick.
         var next = now + PeerConnection.heartbeatInterval
         defer { scheduleTick(at: max(next, now + Self.tickInterval)) }

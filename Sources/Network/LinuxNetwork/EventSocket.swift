@@ -66,7 +66,7 @@ final class EventSocket: Sendable {
     /// Nil for the host.
     let networkID: String?
 
-    init(_ subject: Subject, networkID: String?) throws(SwarmError) {
+    init(_ subject: Subject, networkID: String?, isForAddressesOnly: Bool = false) throws(SwarmError) {
         (self.subject, self.networkID) = (subject, networkID)
         let type = Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
         let descriptor: Int32 = socket(AF_NETLINK, type, subject == .links ? NETLINK_ROUTE : NETLINK_NETFILTER)
@@ -79,7 +79,8 @@ final class EventSocket: Sendable {
             RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_IFADDR,
             RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_NETCONF, RTNLGRP_TC,
         ]
-        let groups: [UInt32] = subject == .links ? links.map(\.rawValue) : [NFNLGRP_NFTABLES.rawValue]
+        let wanted: [rtnetlink_groups] = isForAddressesOnly ? [RTNLGRP_IPV4_IFADDR] : links
+        let groups: [UInt32] = subject == .links ? wanted.map(\.rawValue) : [NFNLGRP_NFTABLES.rawValue]
         guard subject == .links || ignoreOwnRules(),
             bindNetlink(descriptor, port: 0, groups: groups.reduce(0) { $0 | 1 << ($1 - 1) })
         else { throw systemError("subscribe to network events") }

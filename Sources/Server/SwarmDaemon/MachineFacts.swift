@@ -47,10 +47,10 @@ enum MachineFacts {
 
     /// The source address that the kernel would use towards others; without a way to them the first address that is
     /// not only of this machine, or else loopback. Never a floating address.
-    static func defaultAddress() -> String {
+    static func defaultAddress(among all: HostInterfaces.List = HostAndPort.interfaces()) -> String {
         // TEST-NET-1 (RFC 5737).
         let source = clinux_source_towards(IPv4Address(192 << 24 | 2 << 8 | 1).value.bigEndian)
-        return defaultAddress(source: IPv4Address(UInt32(bigEndian: source)), among: HostAndPort.interfaces())
+        return defaultAddress(source: IPv4Address(UInt32(bigEndian: source)), among: all)
     }
 
     /// - Parameter source: the kernel's choice, or 0.0.0.0 if it has no route.

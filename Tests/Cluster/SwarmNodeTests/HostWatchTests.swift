@@ -54,7 +54,11 @@ import Testing
         mutating func step(_ event: NodeEvent) {
             for effect in node.receive(event, at: now, time: time) {
                 guard case .askHost(let id, _) = effect else { continue }
-                if isMachineThere { step(.hostAnswered(id)) } else { silences.append(now + NodeMachine.hostAnswerMax) }
+                if isMachineThere {
+                step(.hostProbed(id, .accepted))
+            } else {
+                silences.append(now + NodeMachine.hostAnswerMax)
+            }
             }
         }
 
@@ -68,7 +72,7 @@ import Testing
                 (now, time) = (next, time + (next - now))
                 if silences.first.map({ $0 <= now }) == true {
                     silences.removeFirst()
-                    step(.hostSilent("n2"))
+                    step(.hostProbed("n2", .silent))
                 } else {
                     step(.deadlineReached)
                 }
@@ -114,9 +118,9 @@ import Testing
         let dead = Member(id: "n2", contact: Self.contact(2), incarnation: 1, status: .dead)
         #expect(pair.node.givenUp(dead, at: pair.now, pair.time).count == 1)
         #expect(pair.node.deadNodes == [] && pair.node.absentNodes == ["n2"])
-        pair.step(.hostSilent("n2"))
+        pair.step(.hostProbed("n2", .silent))
         #expect(pair.node.deadNodes == [], "one question may have been lost on its way")
-        pair.step(.hostSilent("n2"))
+        pair.step(.hostProbed("n2", .silent))
         #expect(pair.node.deadNodes == ["n2"])
     }
 
@@ -125,7 +129,7 @@ import Testing
         var pair = Pair()
         pair.pass(.seconds(20))
         pair.now = pair.now + NodeMachine.hostAnswerMax * 2
-        pair.step(.hostSilent("n2"))
+        pair.step(.hostProbed("n2", .silent))
         #expect(pair.node.deadNodes == [])
     }
 

@@ -216,7 +216,7 @@ struct NodeHarness {
             queue.append(.snapshotSaved(index: index))
         case .respond(let ticket, let result): responses[ticket] = result
         case .send(let message, let route): sent.append((message, route.nodeID))
-        case .askHost(let id, _): queue.append(answeringHosts.contains(id) ? .hostAnswered(id) : .hostSilent(id))
+        case .askHost(let id, _): queue.append(.hostProbed(id, answeringHosts.contains(id) ? .accepted : .silent))
         case .committed, .replayed, .readable, .gossip, .eraseLog, .removedFromCluster, .routesUnconfirmed: break
         case .fatal(let error): preconditionFailure("\(error)")
         case .agent(let effect): perform(effect)

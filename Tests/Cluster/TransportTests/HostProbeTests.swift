@@ -2,6 +2,7 @@ import Dispatch
 import Membership
 import NIOCore
 import NIOPosix
+import SwarmNode
 import Testing
 
 @testable import Transport
@@ -16,20 +17,20 @@ import Testing
         let end = DispatchSemaphore(value: 0)
         group.next().execute { end.wait() }
         var answers = 0
-        for _ in 0..<100 { if await HostProbe.isThere(address, within: .seconds(5)) == true { answers += 1 } }
+        for _ in 0..<100 { if await HostProbe.ask(address, within: .seconds(5)) == .accepted { answers += 1 } }
         end.signal()
         #expect(answers == 100)
         try await server.close()
-        let isThere = await HostProbe.isThere(address, within: .seconds(5))
-        #expect(isThere == true, "a daemon that is gone, on a machine that is there")
+        let answer = await HostProbe.ask(address, within: .seconds(5))
+        #expect(answer == .refused, "a daemon that is gone, on a machine that is there")
         try await group.shutdownGracefully()
     }
 
     @Test func `silence is told from a question that could not be asked`() async throws {
         let machine = try FullListener()
         let address = PeerAddress(host: "127.0.0.1", port: machine.port)
-        #expect(await HostProbe.isThere(address, within: .milliseconds(200)) == false)
-        #expect(await HostProbe.isThere(PeerAddress(host: "no address", port: 1), within: .seconds(5)) == nil)
+        #expect(await HostProbe.ask(address, within: .milliseconds(200)) == .silent)
+        #expect(await HostProbe.ask(PeerAddress(host: "no address", port: 1), within: .seconds(5)) == nil)
         withExtendedLifetime(machine) {}
     }
 }

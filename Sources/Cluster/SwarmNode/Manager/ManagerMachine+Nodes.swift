@@ -19,6 +19,8 @@ struct ClusterView: Sendable {
     var absent: Set<ObjectID> = []
     /// Nodes that gossip hears, if only through others.
     var alive: Set<ObjectID> = []
+    /// Nodes whose machine refuses connections to the daemon.
+    var exited: Set<ObjectID> = []
 
     func liveness(of node: ObjectID) -> Dispatcher.Liveness {
         if dead.contains(node) { return .dead }
@@ -44,6 +46,8 @@ extension ManagerMachine {
             let liveness = view.liveness(of: node.id)
             let isDead = liveness == .dead
             wanted.description.featureLevel = levels.level(of: node.id, in: store)
+            let mayBeBusy = node.status.state == "ready" && !isDead && !view.exited.contains(node.id)
+            let excusedUntil = mayBeBusy ? dispatcher.endOfAllowance(of: node.id, at: now) : nil
             let isOutdated = levels.check(node.id, in: store)
             if isOutdated {
                 dispatcher.endSession(of: node.id)
@@ -52,6 +56,8 @@ extension ManagerMachine {
             } else if node.id == view.nodeID {
                 // Also when it went down in the log of a leader that was given up since.
                 if node.status.state != "ready" { (wanted.status.state, wanted.status.message) = ("ready", nil) }
+            } else if let excusedUntil, !view.left.contains(node.id) {
+                checkNodesAt = min(checkNodesAt ?? excusedUntil, excusedUntil)
             } else {
                 let presence = dispatcher.presence(of: node.id, liveness, at: now)
                 let due = dispatcher.nextChange(of: node.id, liveness, at: now)
@@ -92,7 +98,8 @@ extension ManagerMachine {
             if view.isForced, node.id != view.nodeID, node.spec.role == "manager" {
                 wanted.spec.role = "worker"
             }
-            wanted.managerStatus = managerStatus(of: wanted, view, isDead: isDead || isOutdated || liveness == .absent)
+            let isAbsent = liveness == .absent && excusedUntil == nil
+            wanted.managerStatus = managerStatus(of: wanted, view, isDead: isDead || isOutdated || isAbsent)
             if wanted != node { actions.append(.update(.node(wanted))) }
         }
         return actions

@@ -60,9 +60,9 @@ final class SessionRepair {
 
     /// Whether the machine has had other addresses for long enough.
     private func hasMoved(_ session: SwarmSession) -> Bool {
-        guard !lifecycle.isChanging else { return false }
+        guard !lifecycle.isChanging, let addresses = context.ports.peers.cachedAddresses() else { return false }
         var record = session.record
-        guard let delay = record.follow(context.ports.peers.addresses()) else {
+        guard let delay = record.follow(addresses) else {
             movedAt = nil
             // An address may have moved to another interface, such as a new bridge.
             if record != session.record { session.updateRecord { $0 = record } }

@@ -248,8 +248,8 @@ final class NodeDriver {
         case .gossip(let effect): gossip(effect)
         case .askHost(let id, let address):
             Task { [peers = context.ports.peers] in
-                guard let isUp = await peers.isHostUp(address, within: NodeMachine.hostAnswerMax) else { return }
-                step(isUp ? .hostAnswered(id) : .hostSilent(id), of: generation)
+                guard let answer = await peers.probeHost(address, within: NodeMachine.hostAnswerMax) else { return }
+                step(.hostProbed(id, answer), of: generation)
             }
         case .routesUnconfirmed(let nodes): DrainMetrics.recordUnconfirmed(by: nodes, context.logger)
         case .eraseLog(let epoch): eraseLog(epoch)

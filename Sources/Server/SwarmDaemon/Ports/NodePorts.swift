@@ -75,7 +75,10 @@ protocol OpenLog: Sendable {
 
 /// The network between nodes.
 protocol PeerNetwork: Sendable {
+    /// It can block for seconds while the kernel creates or removes links.
     func addresses() -> MachineAddresses
+    /// Never blocks. Nil while a change is being read.
+    func cachedAddresses() -> MachineAddresses?
     /// Fails if the node could not listen there.
     func checkListening(_ peers: (host: String, port: UInt16), gossipPort: UInt16) async throws(SwarmError)
     func listen(_ listener: PeerListener) async throws(SwarmError) -> any PeerLinks
@@ -84,8 +87,8 @@ protocol PeerNetwork: Sendable {
         _ call: PeerCall, address: String, timeout: Duration,
         trust: @escaping @Sendable ([[UInt8]]) throws(SwarmError) -> Void
     ) async throws(SwarmError) -> [UInt8]
-    /// Whether a machine answers at the address, with or without a daemon; nil if that cannot be found out.
-    func isHostUp(_ address: PeerAddress, within timeout: Duration) async -> Bool?
+    /// What the machine at the address answers; nil if that cannot be found out.
+    func probeHost(_ address: PeerAddress, within timeout: Duration) async -> HostAnswer?
 }
 
 /// Where a node listens for its peers, and what it does with their traffic.

@@ -1,4 +1,3 @@
-import CLinux
 import ClusterSecurity
 import Logging
 import Membership
@@ -11,9 +10,13 @@ struct SocketPeerNetwork: PeerNetwork {
     /// Links whose names start with this are the daemon's own. Their addresses are not the machine's.
     let ownLinkPrefix: String
     let logger: Logger
+    let interfaces: HostInterfaces = HostInterfaces()
 
-    func addresses() -> MachineAddresses {
-        MachineAddresses(HostAndPort.interfaces(), ownPrefix: ownLinkPrefix, preferred: MachineFacts.defaultAddress())
+    func addresses() -> MachineAddresses { addresses(among: HostAndPort.interfaces()) }
+    func cachedAddresses() -> MachineAddresses? { interfaces.cached().map(addresses(among:)) }
+
+    private func addresses(among all: HostInterfaces.List) -> MachineAddresses {
+        MachineAddresses(all, ownPrefix: ownLinkPrefix, preferred: MachineFacts.defaultAddress(among: all))
     }
 
     func checkListening(_ peers: (host: String, port: UInt16), gossipPort: UInt16) async throws(SwarmError) {
@@ -28,7 +31,7 @@ struct SocketPeerNetwork: PeerNetwork {
         (settings.strangerCalls, settings.patientCalls) = (listener.openCalls, listener.slowCalls)
         let bulk = BulkTransport(identity: listener.identity, logger: logger, now: now, serve: listener.serveBulk)
         let links = Links(
-            bulk: bulk,
+            interfaces: interfaces, bulk: bulk,
             peers: PeerTransport(
                 configuration: settings, identity: listener.identity, loop: NodeLoop.eventLoop, logger: logger,
                 now: now, bulk: bulk, receive: { receive(.peer($0, from: $1.nodeID)) }, answer: listener.answer),
@@ -53,11 +56,12 @@ struct SocketPeerNetwork: PeerNetwork {
         try await StrangerClient.call(call, address: address, trust: trust, timeout: timeout)
     }
 
-    func isHostUp(_ address: PeerAddress, within timeout: Duration) async -> Bool? {
-        await HostProbe.isThere(address, within: timeout)
+    func probeHost(_ address: PeerAddress, within timeout: Duration) async -> HostAnswer? {
+        await HostProbe.ask(address, within: timeout)
     }
 
     private struct Links: PeerLinks {
+        let interfaces: HostInterfaces
         let bulk: BulkTransport
         let peers: PeerTransport
         let gossip: GossipTransport
@@ -76,7 +80,7 @@ struct SocketPeerNetwork: PeerNetwork {
 
         func gossip(_ effect: MembershipEffect) {
             guard case .locate(let address) = effect else { return gossip.perform(effect) }
-            if let host = IPv4Address(address.host) { clinux_ask_neighbour(host.value.bigEndian) }
+            if let host = IPv4Address(address.host) { interfaces.askNeighbour(host) }
         }
 
         func replaceIdentity(_ identity: NodeIdentity) {

@@ -72,6 +72,8 @@ struct MemoryPeerNetwork: PeerNetwork {
     let host: String
     let network: MemorySwitch
 
+    func cachedAddresses() -> MachineAddresses? { addresses() }
+
     func addresses() -> MachineAddresses {
         MachineAddresses(IPv4Address(host).map { [("eth0", $0)] } ?? [], ownPrefix: "sw", preferred: host)
     }
@@ -102,7 +104,7 @@ struct MemoryPeerNetwork: PeerNetwork {
         throw SwarmError(.unavailable, "the connection was reset", underlying: StrangerClient.Unanswered())
     }
 
-    func isHostUp(_ address: PeerAddress, within timeout: Duration) -> Bool? { true }
+    func probeHost(_ address: PeerAddress, within timeout: Duration) -> HostAnswer? { .accepted }
 
     private struct Links: PeerLinks {
         let host: String
