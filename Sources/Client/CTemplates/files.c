@@ -53,6 +53,21 @@ END
 BEGIN("postgres/stack.yml")
 #embed "../../../Compose/postgres/stack.yml"
 END
+BEGIN("postgres-ha/Dockerfile")
+#embed "../../../Compose/postgres-ha/Dockerfile"
+END
+BEGIN("postgres-ha/etcd.sh")
+#embed "../../../Compose/postgres-ha/etcd.sh"
+END
+BEGIN("postgres-ha/member.sh")
+#embed "../../../Compose/postgres-ha/member.sh"
+END
+BEGIN("postgres-ha/patroni.yml")
+#embed "../../../Compose/postgres-ha/patroni.yml"
+END
+BEGIN("postgres-ha/stack.yml")
+#embed "../../../Compose/postgres-ha/stack.yml"
+END
 {NULL, NULL}};
 
 static int is_listed(int index) { return index >= 0 && (size_t)index < sizeof files / sizeof *files; }

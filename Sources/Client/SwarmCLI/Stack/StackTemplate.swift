@@ -21,6 +21,14 @@ struct StackTemplate {
                 "swarmctl volume backup --target offsite postgres_data",
             ]),
         StackTemplate(
+            name: "postgres-ha", folder: "postgres-ha", summary: "PostgreSQL on three nodes, with automatic fail-over",
+            nextCommands: [
+                "swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET  # once for the swarm",
+                "head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create postgres_password -",
+                "head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create replication_password -",
+                "swarmctl stack deploy --build --wait -c stack.yml postgres", "swarmctl service ps postgres_db",
+            ]),
+        StackTemplate(
             name: "cron", folder: "cron", summary: "A scheduled job",
             nextCommands: [
                 "swarmctl stack deploy --wait -c stack.yml cron", "swarmctl service trigger cron_report",
