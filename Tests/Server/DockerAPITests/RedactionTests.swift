@@ -45,6 +45,7 @@ import Testing
 
     @Test(arguments: [
         "task: non-zero exit (137): hunter2: dockerexec: unhealthy container", "not ready: exit code 1: hunter2",
+        "not ready: cmd: exit code 1: hunter2", "hand-over failed: cmd: exit code 1: hunter2",
     ])
     func `a viewer's tasks and updates do not quote a health check or a probe`(error: String) throws {
         let task = SwarmTask(id: "task", status: TaskStatus(message: error, err: error))
