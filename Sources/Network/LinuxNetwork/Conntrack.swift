@@ -58,28 +58,32 @@ extension KernelNetwork {
         }
     }
 
-    /// TCP ends by itself, unless its task was lost with its node. Then the kernel remembers it for minutes or days,
-    /// and leads the next connection from the same client port there, too. Once it is forgotten, its next packet goes
-    /// to a task that lives, whose reset tells the client. IPVS has `expire_nodest_conn` for this.
+    /// TCP ends by itself, unless its task was lost with its node or is no longer the primary. The kernel would
+    /// remember it for minutes or days, and lead the next connection from the same client port there, too.
     func forgetLost(_ old: DesiredNetworking?, _ new: DesiredNetworking) {
         for (id, network) in new.networks {
             let lost = network.lost.subtracting(old?.networks[id]?.lost ?? [])
             guard !lost.isEmpty else { continue }
-            forget(.tcp, in: networkPath(id)) { $0.isRedirected && lost.contains($0.answerer) }
+            forget(.tcp, in: networkPath(id), resets: true) { $0.isRedirected && lost.contains($0.answerer) }
         }
     }
 
     func forget(
-        _ transport: TransportProtocol, in namespace: String?, where isStale: @escaping @Sendable (Flow) -> Bool
+        _ transport: TransportProtocol, in namespace: String?, resets: Bool = false,
+        where isStale: @escaping @Sendable (Flow) -> Bool
     ) {
-        let sweeper = self.sweeper
-        Task { await sweeper.forget(transport, in: namespace, where: isStale) }
+        let (sweeper, host) = (self.sweeper, configuration.hostNamespace)
+        func sweep(_ ipv6: Flow.StandIn?) {
+            let reset: ConnectionReset? = resets ? ConnectionReset(hostNamespace: host, ipv6: ipv6) : nil
+            Task { await sweeper.forget(transport, in: namespace, ipv6: ipv6, reset: reset, where: isStale) }
+        }
+        sweep(nil)
         // A dual-stack network's IPv6 flows are judged by the IPv4 addresses that theirs follow from.
         guard let mapping = desired?.networks.values.first(where: { networkPath($0.id) == namespace })?.ipv6 else {
             return
         }
         let standIn: Flow.StandIn = { mapping.ipv4Address(for: $0) ?? IPv6FlowFilter.uplinkAddress($0) ?? .init(0) }
-        Task { await sweeper.forget(transport, in: namespace, ipv6: standIn, where: isStale) }
+        sweep(standIn)
     }
 }
 
@@ -102,7 +106,7 @@ actor FlowSweeper {
     /// With `ipv6`, it looks at IPv6 flows instead.
     func forget(
         _ transport: TransportProtocol, in namespace: String?, ipv6: Flow.StandIn? = nil,
-        where isStale: @escaping (Flow) -> Bool
+        reset: ConnectionReset? = nil, where isStale: @escaping (Flow) -> Bool
     ) {
         // A network that is gone by now has taken its flows along.
         if let namespace, !isNetworkNamespace(namespace) { return }
@@ -112,7 +116,8 @@ actor FlowSweeper {
                 let count = Sysctl.readFile("/proc/sys/net/netfilter/nf_conntrack_count")
                 return count?.first == "0" ? nil : try NetlinkSocket(NETLINK_NETFILTER)
             }
-            try socket?.forget(transport, ipv6: ipv6, where: isStale)
+            let deleted: [Flow] = try socket?.forget(transport, ipv6: ipv6, where: isStale) ?? []
+            try reset?.reset(deleted, in: namespace)
         } catch {
             logger.warning("failed to delete stale conntrack entries", metadata: ["error": "\(error)"])
         }
@@ -126,15 +131,17 @@ extension NetlinkSocket {
 
     /// conntrack -D --proto …, with one walk through the kernel's table for all of them: a service of a hundred
     /// tasks that ended would cost every node four seconds otherwise.
-    fileprivate func forget(
+    func forget(
         _ transport: TransportProtocol, ipv6: Flow.StandIn?, where isStale: @escaping (Flow) -> Bool
-    ) throws(SwarmError) {
-        for flow in try flows(transport, ipv6: ipv6, where: isStale) {
+    ) throws(SwarmError) -> [Flow] {
+        let stale: [Flow] = try flows(transport, ipv6: ipv6, where: isStale)
+        for flow in stale {
             var payload = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
             payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "delete a conntrack entry", ignoring: [NLE_OBJ_NOTFOUND])
         }
+        return stale
     }
 
     func flows(
@@ -155,6 +162,7 @@ struct Flow {
     /// The answers that are expected (`CTA_TUPLE_REPLY`), which name the flow. The sender's packets would also name
     /// its successor, which may have been led to a task that lives since this one was listed.
     var tuple: ArraySlice<UInt8>
+    private var original: ArraySlice<UInt8>
     /// Of the sender's packets.
     var source, target: IPv4Address
     var targetPort: UInt16
@@ -169,6 +177,8 @@ struct Flow {
         let number = Self.part(CTA_PROTO_NUM.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: tuple))?.first
         return [TransportProtocol.tcp, .udp, .sctp].first { $0.number == number }
     }
+    var sent: ConnectionReset.Ends { Self.ends(of: original) }
+    var answered: ConnectionReset.Ends { Self.ends(of: tuple) }
     var isRedirected: Bool { answerer != target }
     /// On the host: the inner address of a flow that is forwarded to it or masqueraded from it.
     var directAddress: IPv4Address? { isRedirected ? answerer : source != replyTarget ? source : nil }
@@ -182,13 +192,23 @@ struct Flow {
             let source = Self.address(CTA_IP_V4_SRC, in: original, ipv6),
             let replyTarget = Self.address(CTA_IP_V4_DST, in: reply, ipv6)
         else { return nil }
-        tuple = reply
+        (tuple, self.original) = (reply, original)
         (self.source, self.target, self.answerer, self.replyTarget) = (source, target, answerer, replyTarget)
         targetPort = Self.port(CTA_PROTO_DST_PORT, in: original)
         answererPort = Self.port(CTA_PROTO_SRC_PORT, in: reply)
         let tcp = Self.part(CTA_PROTOINFO_TCP.rawValue, of: Self.part(CTA_PROTOINFO.rawValue, of: parts))
         // TCP_CONNTRACK_TIME_WAIT and TCP_CONNTRACK_CLOSE.
         isClosed = [7, 8].contains(Self.part(CTA_PROTOINFO_TCP_STATE.rawValue, of: tcp)?.first ?? 0)
+    }
+
+    private static func ends(of tuple: ArraySlice<UInt8>) -> ConnectionReset.Ends {
+        let addresses = part(CTA_TUPLE_IP.rawValue, of: tuple)
+        func bytes(_ ipv4: ctattr_ip, _ ipv6: ctattr_ip) -> [UInt8] {
+            Array(part(ipv4.rawValue, of: addresses) ?? part(ipv6.rawValue, of: addresses) ?? [])
+        }
+        return ConnectionReset.Ends(
+            source: bytes(CTA_IP_V4_SRC, CTA_IP_V6_SRC), sourcePort: port(CTA_PROTO_SRC_PORT, in: tuple),
+            target: bytes(CTA_IP_V4_DST, CTA_IP_V6_DST), targetPort: port(CTA_PROTO_DST_PORT, in: tuple))
     }
 
     private static func port(_ type: ctattr_l4proto, in tuple: ArraySlice<UInt8>) -> UInt16 {

@@ -17,4 +17,9 @@ uint32_t clinux_source_towards(uint32_t destination);
 /// While a neighbour is silent the kernel asks once a second and holds back what is to be sent there. It takes the
 /// answer to this question too, and sends all of it at once.
 void clinux_ask_neighbour(uint32_t address);
+/// A non-blocking socket for whole IPv4 or IPv6 packets, closed on exec; -1 with errno.
+int clinux_open_raw(int is_ipv6);
+/// Sends a TCP SYN through such a socket. Addresses have `length` bytes, 4 or 16. Returns -1 with errno.
+int clinux_send_syn(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
+                    uint16_t target_port);
 #endif
