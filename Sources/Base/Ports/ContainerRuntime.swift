@@ -222,6 +222,8 @@ package struct ContainerInfo: Sendable {
     package var pid: Int?
     package var exitCode: Int?
     package var oomKilled = false
+    /// It was killed because its lease ended.
+    package var wasFenced = false
     package var createdAt: Timestamp
     package var startedAt: Timestamp?
     package var finishedAt: Timestamp?

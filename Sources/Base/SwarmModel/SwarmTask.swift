@@ -51,6 +51,10 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     /// Use ``reason``.
     package var storedReason: StatusReason?
     package var reasonDigest: UInt32?
+    /// Nil until the task's `primary.*` probe has had a result.
+    package var roleReport: RoleReport?
+    /// The task's ``TaskRole``, for clients. It is never stored.
+    package var shownRole: String?
 
     package init(
         timestamp: Timestamp = .zero, state: TaskState = .new, message: String? = nil,
@@ -87,7 +91,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
         case timestamp = "Timestamp", state = "State", message = "Message", err = "Err",
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
-            reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes"
+            reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes", roleReport = "RoleReport", shownRole = "Role"
     }
 }
 
@@ -216,6 +220,10 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var edgePorts: [TaskPort]?
     /// The ports that lead to a listener in the version that the task replaces.
     package var requiredPorts: [TaskPort]?
+    /// Use ``role``.
+    package var assignedRole: TaskRole?
+    /// The task is to stop once another one is the primary. Its node runs `primary.hand-over` meanwhile.
+    package var isHandingOver: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -266,7 +274,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
             secretGeneration = "SecretGeneration",
             volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",
-            stopsForVolume = "StopsForVolume"
+            stopsForVolume = "StopsForVolume", assignedRole = "AssignedRole", isHandingOver = "HandingOver"
     }
 
     package var uniqueName: String? { nil }

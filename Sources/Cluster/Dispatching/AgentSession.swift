@@ -16,6 +16,7 @@ package struct AgentSession: Sendable {
     package enum Effect: Sendable, Equatable {
         case send(AgentMessage, to: ObjectID)
         case assign(Assignment)
+        case leasesRenewed(from: Instant, tasks: [ObjectID])
         /// A leadership of a later epoch than any before.
         case epochChanged(UInt64)
         /// Leaders have said for a while that this node is not part of the cluster.
@@ -75,7 +76,7 @@ package struct AgentSession: Sendable {
     private var updatesSinceBeat: UInt64 = 0
     private var heardAt = Instant.zero
     /// The manager that passes on what this agent and a leader that it does not reach say to each other.
-    private var relay: ObjectID?
+    package private(set) var relay: ObjectID?
     private var unsent: [ObjectID: TaskStatus] = [:]
     private var sent: (number: UInt64, statuses: [ObjectID: TaskStatus], at: Instant)?
     private var nextNumber: UInt64 = 1
@@ -250,6 +251,8 @@ package struct AgentSession: Sendable {
         case .confirmRoutes(let position):
             if position.session == session { routeRequest = RouteRequest(position: position, source: source) }
             return []
+        case .leasesRenewed(let request, let tasks):
+            return request.session == session ? [.leasesRenewed(from: request.sentAt, tasks: tasks)] : []
         case .beatAnswered(let id):
             guard id == session else { return [] }
             heardAt = now

@@ -45,6 +45,8 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable, Identifiable {
     package var faultExpiry: Timestamp?
     /// The name of the service's stack.
     package var stack: String?
+    /// The host names of its slots, which exist in the swarm or nowhere.
+    package var slotHostnames: [String]?
 
     package var options: ServiceOptions { ServiceOptions(labels: optionLabels) }
 
@@ -80,6 +82,11 @@ package struct TaskEndpoint: Sendable, Equatable, Codable, Identifiable {
     package var isAwaited: Bool?
     /// Set if the task does not serve, but its own names may resolve. A leader of an older release never sets it.
     package var nameClaim: NameClaim?
+    /// Nil without a `primary.*` probe.
+    package var role: TaskRole?
+
+    /// Whether the service's virtual IP and published ports may lead to it.
+    package var takesTraffic: Bool { isServing && role ?? .primary == .primary }
 
     package init(
         taskID: ObjectID, nodeID: ObjectID, taskName: String, containerID: String, hostname: String,
@@ -143,11 +150,13 @@ extension TaskEndpoint {
         let serves = task.isServing(on: node)
         self.init(
             task, containerID: task.status.startedContainer?.containerID ?? "", node: node?.description.hostname ?? "")
-        isServing = serves
+        (isServing, role) = (serves, task.role)
         if !task.isAttachment, node?.status.state != "down" {
             nameClaim = NameClaim(task.status, desired: task.desiredState, isQuarantined: task.quarantine != nil)
         }
-        if node?.status.state == "down", task.desiredState <= .running, task.options.rescheduleAfter != nil {
+        if node?.status.state == "down", task.desiredState <= .running,
+            task.options.rescheduleAfter != nil || task.mayHoldLease
+        {
             isAwaited = true
         }
         if task.quarantine != nil { isQuarantined = true }

@@ -321,7 +321,7 @@ package struct Dispatcher: Sendable {
             } else if now >= session.arrivesBy + allowance {
                 outcome.messages += sendAll(node, store, managers: managers, at: now)
             }
-        case .routesConfirmed: break
+        case .routesConfirmed, .renewLeases: break
         case .resynchronize(let id):
             guard known(id, node, &outcome) != nil else { break }
             lastHeard[node] = now

@@ -182,7 +182,7 @@ extension ServiceEndpoints {
             aliases[target] = attachment.aliases ?? []
         }
         ports = service.endpoint.ports ?? []
-        optionLabels = service.spec.options.labels
+        (optionLabels, slotHostnames) = (service.spec.options.labels, TaskTemplate.slotHostnames(of: service))
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
         for task in store.tasks(ofService: service.id) {
             let node = task.nodeID.flatMap { store.nodes[$0] }
@@ -210,6 +210,7 @@ extension ServiceEndpoints {
         service.aliases = aliases.filter { own.contains($0.key) }
         service.virtualIPs = virtualIPs.filter { own.contains($0.key) }
         let hasNames = !service.networks.isEmpty
+        if !hasNames { service.slotHostnames = nil }
         service.endpoints = former?.part ?? []
         for change in endpoints.changes(since: former?.whole ?? []) {
             guard var endpoint = change.new else {

@@ -72,6 +72,8 @@ package enum AgentMessage: Sendable, Equatable {
     case statuses(SessionID, number: UInt64, [ObjectID: TaskStatus])
     /// The node's kernel and resolver have applied the assignment at this position, or a later one.
     case routesConfirmed(StreamPosition)
+    /// Asks for the leases of the node's fenced tasks. It needs feature level 14.
+    case renewLeases(LeaseRequest)
 
     /// For whom it is, whoever gets it.
     package var leader: LeaderClaim? {
@@ -79,6 +81,7 @@ package enum AgentMessage: Sendable, Equatable {
         case .open(_, _, let unanswered, _): unanswered
         case .beat(let session, _, _), .resynchronize(let session), .statuses(let session, _, _): session.leader
         case .routesConfirmed(let position): position.session.leader
+        case .renewLeases(let request): request.session.leader
         }
     }
 
@@ -86,7 +89,7 @@ package enum AgentMessage: Sendable, Equatable {
     package var featureLevel: FeatureLevel? {
         switch self {
         case .open(_, _, _, let level), .beat(_, _, let level): level
-        case .resynchronize, .statuses, .routesConfirmed: nil
+        case .resynchronize, .statuses, .routesConfirmed, .renewLeases: nil
         }
     }
 }
@@ -106,6 +109,7 @@ package enum DispatchMessage: Sendable, Equatable {
     case nodeUnknown(LeaderClaim)
     /// Asks for ``AgentMessage/routesConfirmed(_:)``. It goes only to and through nodes of feature level 3 or higher.
     case confirmRoutes(StreamPosition)
+    case leasesRenewed(LeaseRequest, tasks: [ObjectID])
 }
 
 /// Wrong turns that a test can make both ends take, to prove that the checkers notice. Never set elsewhere.

@@ -49,6 +49,19 @@ package struct TaskTemplate: Sendable {
         return (try? TaskTemplate(task, hostname: node).expand(asked, "hostname")) ?? ""
     }
 
+    /// The host names without a dot of the first 64 slots, if they follow from the slot alone.
+    static func slotHostnames(of service: Service) -> [String]? {
+        guard let asked = service.spec.taskTemplate.containerSpec?.hostname, service.spec.mode.replicated != nil,
+            asked.contains(".Task.Slot"), ![".Node", ".Task.ID", ".Task.Name"].contains(where: { asked.contains($0) })
+        else { return nil }
+        var task = SwarmTask(id: "", spec: service.spec.taskTemplate, serviceID: service.id)
+        (task.serviceName, task.serviceLabels) = (service.spec.name, service.spec.labels)
+        return (0..<Int(min(service.spec.replicas, 64))).map { index in
+            task.slot = index + 1
+            return hostname(of: task, on: "")
+        }.filter { !$0.contains(".") }
+    }
+
     private func expand(_ mount: Mount) throws(SwarmError) -> Mount {
         var mount = mount
         if let source = mount.source {

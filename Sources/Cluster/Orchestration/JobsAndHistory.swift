@@ -81,14 +81,14 @@ extension Workspace {
         }
         // Nobody will ever report of a node that was removed.
         for node in store.lostNodes {
-            for task in store.tasks(onNode: node) where !task.isStopped {
+            for task in store.tasks(onNode: node) where !task.isStopped && !task.mayHoldLease {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 orphan(task, "node was removed")
             }
         }
         for node in store.nodesDown {
             let limit = node.updatedAt + Reconciler.orphanAfter
-            for task in store.tasks(onNode: node.id) where !task.isStopped {
+            for task in store.tasks(onNode: node.id) where !task.isStopped && !task.mayHoldLease {
                 let isOverdue = limit <= now
                 if !isOverdue { revisit(at: limit) }
                 // What was to stop before its node went down may never have heard so.

@@ -76,6 +76,11 @@ struct ProgressDeadline {
             let image: String = Self.shortened(task.spec.containerSpec?.image ?? "")
             return "is still pulling image \(image) or being prepared on node \(node)"
         case .ready where task.isStandby:
+            if let old = store.tasks[task.replacement?.predecessor ?? ""],
+                let subject = MemberTurn.obstacle(to: old, in: store)
+            {
+                return "waits for " + subject
+            }
             return "waits for a silent node, or for another task to serve, before the old task is stopped"
         case .ready where task.status.awaitsStorage: return "is \(error)"
         case .ready where task.desiredState == .ready: return "waits for the previous task to stop"

@@ -48,6 +48,7 @@ extension Workspace {
         let before = draft.changes
         begin(service)
         let revisit = collectingRevisit { work in
+            work.assignRoles(of: service)
             guard work.reconcileVolumes(of: service), work.refreshOptions(of: service),
                 work.refreshQuarantine(of: service),
                 let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
@@ -75,6 +76,7 @@ extension Workspace {
         advanceReplacements(of: service, allowsHandover: true)
         promote(service, to: .running)
         startMoves(of: service)
+        recordHandOvers(of: service)
     }
 
     /// Replaces tasks whose node is lost, draining or no longer fits; a global service's are only stopped.
@@ -95,6 +97,7 @@ extension Workspace {
                 guard mustLeaveNode(task) || isUnfit || task.evictionDeadline != nil else { continue }
                 guard !draft.isFull else { return revisit(at: now) }
                 if !isUnfit, replaceBeforeEvicting(task, in: slot, of: service) { continue }
+                guard takeTurn(toStop: task) else { continue }
                 if isUnfit, !service.spec.isGlobal { draft.put(.task(task.noLongerMeetingConstraints)) }
                 want(.shutdown, of: task)
                 if !service.spec.isGlobal, !slot.tasks.contains(where: { store.tasks[$0.id]?.isCurrent == true }) {
@@ -178,7 +181,8 @@ extension Workspace {
             guard draft.accepts(.service, service.id) else { return revisit(at: now) }
             draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))
         }
-        for victim in leaving {
+        for victim in leaving.filter({ !$0.hasPrimary }) + leaving.filter(\.hasPrimary) {
+            if wanted > 0, victim.hasPrimary, !victim.live.allSatisfy({ takeTurn(toStop: $0) }) { continue }
             for task in victim.tasks {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 want(.remove, of: task)

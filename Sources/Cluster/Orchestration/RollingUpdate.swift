@@ -38,26 +38,34 @@ extension Workspace {
         }
         // The last serving task gives its turn to the slots that it waits for.
         let last = LastServingTask(of: service, slots: all.map(\.slot), nodes: store.nodes)
-        let taken = busy.count { $0.task?.replacement.map(last.holdsBack) != true }
+        // So does a member that waits for a slot that only this update can repair.
+        let needsRepair = service.spec.options.hasPrimaryProbe && open.contains { !$0.isBeingReplaced && isIdle($0) }
+        let taken = busy.count {
+            $0.task?.replacement.map(last.holdsBack) != true
+                && !(needsRepair && $0.task?.isStandby == true && !isIdle($0.slot))
+        }
         let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - taken)
         // A task of the abandoned version that has not started must not start while it waits for its turn.
         func isUrgent(_ slot: Slot) -> Bool {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
-        }
-        // Nothing is lost with a task that does not serve. One without a node may need the room of the others.
-        func isIdle(_ slot: Slot) -> Bool {
-            !slot.current.contains { $0.isServing && !RequiredPorts.isUnreachable($0) || $0.isUnplaceable }
         }
         let startsFirst = config.isStartFirst || service.canary != nil && service.spec.exclusiveStorage.isEmpty
         // A task on a node that new constraints exclude has no successor there, so it waits for one on another node.
         let mayLeave = !service.spec.isGlobal || !startsFirst || !awaitsFirstTask(of: service)
         let free = open.filter { !$0.isBeingReplaced && (mayLeave || !isExcluded($0, by: service)) }
         let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
-        let batch = urgent + (others.filter(isIdle) + others.filter { !isIdle($0) }).prefix(max(0, room - urgent.count))
+        var ordered: [Slot] = others.filter(isIdle) + others.filter { !isIdle($0) }
+        ordered = ordered.filter { !$0.hasPrimary } + ordered.filter(\.hasPrimary)
+        let batch = urgent + ordered.prefix(max(0, room - urgent.count))
         let changes = draft.changes
         let obstacle = replace(batch, of: &service, startFirst: startsFirst)
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
+    }
+
+    /// Nothing is lost with a task that does not serve. One without a node may need the room of the others.
+    private func isIdle(_ slot: Slot) -> Bool {
+        !slot.current.contains { $0.isServing && !RequiredPorts.isUnreachable($0) || $0.isUnplaceable }
     }
 
     mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {
@@ -157,6 +165,7 @@ extension Workspace {
 
     private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) {
         let isExcluded = isExcluded(slot, by: service)
+        if isExcluded, !slot.live.allSatisfy({ takeTurn(toStop: $0) }) { return }
         var old = isExcluded ? nil : slot.live.first
         if !startFirst, !usesStandby || old?.status.state ?? .new < .starting { old = nil }
         for task in slot.current where task.id != old?.id { want(.shutdown, of: task) }

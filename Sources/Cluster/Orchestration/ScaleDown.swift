@@ -18,6 +18,11 @@ struct ScaleDown {
         {
             ordered.insert(ordered.remove(at: index), at: 0)
         }
+        if !service.spec.options.placementSticky,
+            let index = ordered.firstIndex(where: { $0.live.contains { $0.assignedRole == .primary } })
+        {
+            ordered.insert(ordered.remove(at: index), at: 0)
+        }
         // Quarantined slots serve nobody, so one other slot stays beside them.
         let kept: Int = max(min(wanted, 1), wanted - held.count)
         var leaving: [Slot] = Array(ordered.dropFirst(kept))

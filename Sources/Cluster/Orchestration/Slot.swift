@@ -32,6 +32,7 @@ struct Slot {
     var isBeingReplaced: Bool {
         tasks.count { $0.isLive } > 1 || tasks.contains { $0.isReplacing || $0.move?.state == .started }
     }
+    var hasPrimary: Bool { tasks.contains { $0.isLive && ($0.status.claimsPrimary || $0.isHandingOver == true) } }
     var newest: SwarmTask? { tasks.last }
     var isRunning: Bool { tasks.contains { $0.isCurrent && $0.status.state == .running } }
 

@@ -26,6 +26,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     var moveTargets: MoveTargets?
     /// The tasks that should leave their node, and run on until their data moves.
     var tasksAwaitingMove: Set<ObjectID> = []
+    /// The primaries that this plan would stop if another task had the role.
+    var tasksHandingOver: Set<ObjectID> = []
 
     init(draft: StoreDraft, now: Timestamp, generator: Generator) {
         (self.draft, self.now, self.generator) = (draft, now, generator)
@@ -113,7 +115,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         var task = draft.store.tasks[task.id] ?? task
         if state >= .shutdown, task.isHeld, store.services.contains(task.serviceID ?? "") { return }
         if task.desiredState < state { task.desiredState = state }
-        if state >= .shutdown && !task.isStopped {
+        if state >= .shutdown && !task.isStopped && !task.mayHoldLease {
             if let node = task.nodeID, !store.nodes.contains(node) {
                 task.status.state = .orphaned
                 task.status.timestamp = now

@@ -18,6 +18,8 @@ struct MoveChoice {
     /// Nodes that a rival waits for.
     private var claimed: Set<Int> = []
     private var hasRivals = false
+    /// It moves only if no other task's move helps.
+    private var primary: ObjectID?
     private let avoidsItself: Bool
     /// Nodes whose other tasks need this service beside them.
     private let needed: [Bool]?
@@ -42,6 +44,7 @@ struct MoveChoice {
             }
         }
         var (serving, wanted): ([(id: ObjectID, slot: Int, node: Int)], [Int: Int]) = ([], [:])
+        var primary: ObjectID?
         store.forEachTask(ofService: service.id) { task in
             guard task.desiredState <= .running, let slot = task.slot else { return }
             wanted[slot, default: 0] += 1
@@ -53,12 +56,14 @@ struct MoveChoice {
             } else if task.isMovable, let node = ledger.positions[task.nodeID ?? ""], ledger.isAvailable[node] {
                 // Even a task that only reads a tracked volume runs where the data is.
                 if task.volumeClaims != nil, !store.trackedVolumes(of: service, slot: slot).isEmpty { return }
+                if task.assignedRole == .primary { primary = task.id }
                 serving.append((task.id, slot, node))
             }
         }
-        self.tally = tally
+        (self.tally, self.primary) = (tally, primary)
         balance = Balance((spec.taskTemplate.placement?.preferences ?? []).compactMap(SpreadLabel.init), ledger, tally)
-        for task in serving.sorted(by: { $0.slot < $1.slot }) where wanted[task.slot] == 1 {
+        serving.sort { ($0.id == primary ? 0 : $0.slot) < ($1.id == primary ? 0 : $1.slot) }
+        for task in serving where wanted[task.slot] == 1 {
             movable[task.node, default: []].append((task.id, task.slot))
         }
     }
@@ -70,7 +75,9 @@ struct MoveChoice {
 
     /// Misplaced tasks go first, then those of the fullest node. Returns nil if no move to these nodes helps.
     func best(among targets: [Int], _ ledger: NodeLedger) -> (source: Int, target: Int)? {
-        best(from: Array(movable.keys), to: targets, ledger)
+        let others: [Int] = movable.compactMap { $1.last?.id == primary ? nil : $0 }
+        if let move = best(from: others, to: targets, ledger) { return move }
+        return others.count == movable.count ? nil : best(from: Array(movable.keys), to: targets, ledger)
     }
 
     /// Whether a move would help if all tasks served, and the nodes had room and no recent failures. A rival can

@@ -33,7 +33,7 @@ package enum RebalanceRules {
 
 /// Why none of a service's tasks may be moved.
 package enum RebalanceObstacle: String, Sendable {
-    case global, job, sticky, binpack, storage, canary, update, quarantine
+    case global, job, sticky, binpack, storage, canary, update, quarantine, fence
 
     package init?(of service: Service) {
         let (spec, status) = (service.spec, service.updateStatus)
@@ -43,7 +43,7 @@ package enum RebalanceObstacle: String, Sendable {
         let found: [(Bool, RebalanceObstacle)] = [
             (spec.isJob, .job), (spec.isGlobal, .global), (spec.options.placementSticky, .sticky),
             (spec.options.placementStrategy == .binpack, .binpack), (ownsData, .storage),
-            (service.canary != nil, .canary),
+            (service.canary != nil, .canary), (spec.options.fenceAfter != nil, .fence),
             (status?.isInProgress == true || status?.isPaused == true, .update),
             (service.quarantine != nil, .quarantine),
         ]
@@ -58,6 +58,7 @@ package enum RebalanceObstacle: String, Sendable {
         case .sticky: "sticky slots stay on the nodes that hold their volumes"
         case .binpack: "the strategy binpack keeps nodes empty on purpose"
         case .storage: "each task has storage of its own, which stays behind or would get a second writer"
+        case .fence: "a move runs two tasks in one slot, which fence.after rules out"
         case .canary: "a canary is under way"
         case .update: "an update is under way or paused"
         case .quarantine: "the service is quarantined"

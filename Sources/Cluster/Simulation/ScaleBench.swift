@@ -193,7 +193,7 @@ package struct ScaleBench {
             case .send(let message, _):
                 queue.append(.peer(.toManager(message), from: agents[index].session.nodeID))
             case .assign(let assignment): run(assignment, on: index)
-            case .epochChanged, .removed: break
+            case .epochChanged, .removed, .leasesRenewed: break
             }
         }
         guard let request = agents[index].session.takeRouteRequest() else { return }

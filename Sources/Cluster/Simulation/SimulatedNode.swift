@@ -1,5 +1,6 @@
 import Consensus
 import Dispatching
+import Execution
 import Overlay
 import Ports
 import SwarmCore
@@ -14,6 +15,8 @@ struct SimulatedNode {
         /// The task as the node knew it when it created the container.
         var assigned: SwarmTask?
         var isReady = true
+        /// When its guard kills it, in virtual time.
+        var leaseEnd: Int64?
         /// The claims that it started with, and the directory that it has mounted for each.
         var volumes: [(claim: VolumeClaim, directory: Int)] = []
 
@@ -53,11 +56,15 @@ struct SimulatedNode {
     var volumeDisk = VolumeDisk()
     var volumeAgent = SimulatedVolumeAgent()
     var probedTasks: Set<ObjectID> = []
+    /// The last verdict of each `primary.*` probe and hand-over.
+    var roleProbes: [ObjectID: (target: ProbeTarget, hasPassed: Bool?)] = [:]
     var networking = DesiredNetworking()
     var managers: [String] = []
     var pausedUntil: Int64 = 0
     /// Added to virtual time for the wall clock.
     var skew: Int64 = 0
+    /// How many thousandths its monotonic clock runs fast.
+    var drift: Int64 = 0
     var wakeAt: Int64 = .max
     var wakes: (second: Int64, count: Int) = (0, 0)
     /// The last moment at which a fault touched the node.

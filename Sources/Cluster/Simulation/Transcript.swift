@@ -51,7 +51,8 @@ extension World {
             case .failed(_, let reason, _): "\(id.prefix(5)) failed, \(reason)"
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
                 .detached, .namespaceCreated, .imageVolumesFound,
-                .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness:
+                .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness, .primaryProbed,
+                .handOverEnded, .leased, .leaseFailed:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
         case .container(.exited(let id, let code, _, _, _)): "container \(id.prefix(5)) exits \(code)"
@@ -82,6 +83,8 @@ extension World {
                 + "\(update.delta.changed.count) changed, \(update.delta.removed.count) removed"
         case .toManager(.routesConfirmed(let position)): "routes confirmed at \(position.version)"
         case .toAgent(.confirmRoutes(let position)): "confirm routes at \(position.version)"
+        case .toManager(.renewLeases): "renew leases"
+        case .toAgent(.leasesRenewed(_, let tasks)): "leases of \(tasks.map { $0.prefix(5) })"
         case .toAgent(.beatAnswered): "beat answered"
         case .toAgent(.acknowledged(_, let number)): "acknowledged #\(number)"
         case .toAgent(.sessionUnknown): "session unknown"

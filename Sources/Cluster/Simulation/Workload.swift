@@ -37,6 +37,7 @@ package enum Workloads {
         all["placement"] = PlacementWorkload()
         all["features"] = FeatureWorkload()
         all["volumes"] = VolumeWorkload()
+        all[FailoverWorkload.name] = FailoverWorkload()
         return all
     }
 }

@@ -165,13 +165,14 @@ extension World {
         case .startContainer(let task, let id):
             if let refusal = satisfyClaims(of: task, on: node, isStarting: true) {
                 schedule(answer(task, .failed(.startContainer, refusal)), after: 5_000_000)
-            } else if chance(failures) {
+            } else if nodes[node].containers[id]?.leaseEnd ?? .max <= now || chance(failures) {
                 schedule(answer(task, .failed(.startContainer, "no such file")), after: milliseconds(5...50))
             } else {
                 nodes[node].containers[id]?.info.state = .running
                 nodes[node].containers[id]?.info.pid = 4711
                 schedule(answer(task, .started(pid: 4711)), after: milliseconds(5...50))
                 try startWriting(id, on: node)
+                try SimulatedFailover.checkStart(of: id, on: node, in: self)
                 if let container = nodes[node].containers[id], let application = container.application {
                     try checker.writers.checkStart(of: container, on: node, in: self)
                     application.start(id, on: node, in: &self)
@@ -217,12 +218,19 @@ extension World {
                 schedule(.event(node: node, boot: boot, .agent(.namespaceCreated(containerID: id))), after: 500_000)
             }
             nodes[node].networking = networking
+            try SimulatedFailover.checkRoutes(of: node, in: self)
             schedule(
                 .event(
                     node: node, boot: boot,
                     .agent(.networkApplied(version: version, failures: [:], ports: [:]))),
                 after: milliseconds(1...15))
-        case .probe(let change): try SimulatedApplication.follow(change, on: node, in: &self)
+        case .probe(let change):
+            guard !SimulatedFailover.follow(change, on: node, in: &self) else { break }
+            try SimulatedApplication.follow(change, on: node, in: &self)
+        case .lease(let task, let id, let term):
+            guard let term else { break }
+            SimulatedFailover.extendLease(of: id, to: term.upperBound, on: node, in: &self)
+            schedule(answer(task, .leased), after: 1_000_000)
         case .watchPorts(let task, let watch, _): SimulatedApplication.follow(watch, of: task, on: node, in: &self)
         case .report, .awaitWithdrawal: break
         }

@@ -1,58 +1,12 @@
 import Allocation
-package import Consensus
-package import Dispatching
-package import Membership
+import Consensus
+import Dispatching
+import Membership
 import Ports
 import Store
 import SwarmCore
 import SwarmModel
-package import SwarmNode
-
-/// What a run is made of; everything else follows from the seed.
-package struct WorldPlan: Sendable {
-    package var managers = 3
-    package var workers = 2
-    /// Virtual seconds with faults, and at most so many to come to rest afterwards.
-    package var faultSeconds: Int64 = 25
-    package var settleSeconds: Int64 = 150
-    package var hasFaults = true
-    package var hasClients = true
-    /// Jobs, global services, health checks, nodes that leave or move, power cuts, rings: more than the fixed
-    /// seeds know.
-    package var isVaried = false
-    /// Machines take what arrived in the last moments in one step, as a busy driver's do.
-    package var sharesSteps = false
-    package var levels = LevelPlan.uniform
-    /// Some of ``Workloads/names``.
-    package var workloads: [String] = []
-    package var nodeMutations: NodeMutations = []
-    package var raftMutations: RaftMutations = []
-    package var gossipMutations: MembershipMutations = []
-    package var dispatchMutations: DispatchMutations = []
-    package var worldMutations: WorldMutations = []
-
-    package init() {}
-
-    /// The size of the cluster is drawn from the seed too.
-    package init(seed: UInt64) {
-        managers = [3, 3, 5, 1][Int(seed % 4)]
-        workers = Int(seed / 4 % 4)
-    }
-}
-
-/// Wrong turns that belong to no single machine.
-package struct WorldMutations: OptionSet, Sendable {
-    package let rawValue: UInt32
-    package init(rawValue: UInt32) { self.rawValue = rawValue }
-    /// The planner gives an address that is in use.
-    package static let reusesAddresses = WorldMutations(rawValue: 1 << 0)
-    /// The scheduler ignores constraints.
-    package static let ignoresConstraints = WorldMutations(rawValue: 1 << 1)
-    /// Votes and entries are lost by a crash although the disk said that it had them.
-    package static let liesAboutSyncing = WorldMutations(rawValue: 1 << 2)
-    /// A move is committed with the data of its first pass.
-    package static let skipsFinalPass = WorldMutations(rawValue: 1 << 3)
-}
+import SwarmNode
 
 /// Something that must never be.
 package struct Violation: Error, Sendable, CustomStringConvertible {
@@ -86,6 +40,7 @@ package struct World {
         case join(node: Int)
         case finish(node: Int, container: String, code: Int = 0)
         case probe(node: Int, container: String)
+        case failover(SimulatedFailover.Happening, node: Int)
         case leave(node: Int)
         case gone(node: Int, at: Int64)
         case volumes(VolumeHappening)
@@ -115,6 +70,7 @@ package struct World {
     var workloads: [any Workload] = []
     package var coverage = FeatureCoverage()
     var volumes = SimulatedVolumes()
+    var failover = SimulatedFailover()
     var isInWorkload = false
     /// Changes of the agreed state that the workloads have yet to see.
     var unobserved: [(before: ObjectStore, after: ObjectStore)] = []
@@ -139,6 +95,9 @@ package struct World {
         for index in 0..<(plan.managers + plan.workers) { nodes.append(SimulatedNode(index: index)) }
         if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .base } }
         workloads = plan.workloads.compactMap { Workloads.all[$0] }
+        for index in nodes.indices where plan.workloads.contains(FailoverWorkload.name) {
+            nodes[index].drift = pick([-20, 0, 20])
+        }
         network.draw(using: &generator, hasFaults: plan.hasFaults)
     }
 
@@ -296,6 +255,7 @@ package struct World {
             try writeToVolumes(on: node)
             endContainer(container, on: node, code: code)
         case .probe(let node, let container): try SimulatedApplication.answerProbe(of: container, on: node, in: &self)
+        case .failover(let happening, let node): try SimulatedFailover.perform(happening, on: node, in: &self)
         case .leave(let node): try leave(node)
         case .gone(let node, let end): go(node, at: end)
         case .volumes(let happening): try perform(happening)
@@ -349,7 +309,7 @@ package struct World {
 
     func clocks(of node: Int) -> (Instant, Timestamp) {
         (
-            Instant(nanoseconds: now + Int64(node) * 7_000_000_000),
+            Instant(nanoseconds: now + now * nodes[node].drift / 1000 + Int64(node) * 7_000_000_000),
             Timestamp(nanoseconds: 1_800_000_000_000_000_000 + now + nodes[node].skew)
         )
     }
@@ -471,7 +431,7 @@ package struct World {
             nodes[node].disk.entries.removeLast(min(30, nodes[node].disk.entries.count))
         }
         nodes[node].machine = nil
-        nodes[node].probedTasks = []
+        (nodes[node].probedTasks, nodes[node].roleProbes) = ([], [:])
         nodes[node].volumeAgent = SimulatedVolumeAgent()
         nodes[node].boot += 1
         nodes[node].arrived = []

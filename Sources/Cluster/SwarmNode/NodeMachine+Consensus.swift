@@ -108,6 +108,10 @@ extension NodeMachine {
         if let read = reads.removeValue(forKey: ticket) {
             return unanswered(read, at: now)
         }
+        if manager?.leases.ticket == ticket {
+            manager?.leases.abandonRound()
+            return []
+        }
         if manager?.membershipTicket == ticket {
             manager?.membershipTicket = nil
             manager?.membershipAt = now + ManagerMachine.membershipRetry
@@ -160,6 +164,7 @@ extension NodeMachine {
         for applied in entries {
             switch applied.meaning {
             case .read:
+                if let ticket = applied.ticket, ticket == manager?.leases.ticket { effects += grantLeases(at: now) }
                 guard let ticket = applied.ticket, let read = reads.removeValue(forKey: ticket) else {
                     continue
                 }
@@ -209,6 +214,11 @@ extension NodeMachine {
         for change in commit.changes where (change.after ?? change.before)?.kind == .node {
             if let id = (change.after ?? change.before)?.id { manager?.nodesToCheck.insert(id) }
             manager?.mustCheckVoters = true
+        }
+        // A plan may have given a fenced task to a node that was removed meanwhile.
+        for change in commit.changes where manager != nil {
+            guard case .task(let task)? = change.after, let node = task.nodeID, task.mayHoldLease else { continue }
+            manager?.nodesToCheck.insert(node)
         }
         // With the cluster's settings the patience with its nodes may change.
         if commit.changes.contains(where: { $0.after?.kind == .cluster }) { manager?.nodesToCheck = .all }

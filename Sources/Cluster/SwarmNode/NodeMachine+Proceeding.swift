@@ -69,7 +69,7 @@ extension NodeMachine {
     }
 
     private mutating func lead(at now: Instant, time: Timestamp) -> [NodeEffect] {
-        var effects: [NodeEffect] = trackRoutes(at: now)
+        var effects: [NodeEffect] = trackRoutes(at: now) + confirmLeases(at: now, time)
         manager?.noticeClock(time, isPlanning: planning != nil)
         // Interpreting a write may end this leadership.
         while manager?.pipeline.hasRoom == true {
@@ -155,7 +155,8 @@ extension NodeMachine {
         }
         if manager?.nodesToCheck.isEmpty == false || (manager?.checkNodesAt.map { $0 <= now } ?? false) {
             let view = self.view
-            let actions = manager?.nodeActions(view, at: now) ?? []
+            var actions = manager?.nodeActions(view, at: now) ?? []
+            actions += manager?.expiredLeases(at: now, time: time) ?? []
             isForced = isForced && store.nodes.isEmpty
             if !actions.isEmpty {
                 effects += append(
@@ -306,6 +307,7 @@ extension StoreChange {
         guard old.desiredState == new.desiredState, old.nodeID == new.nodeID, old.status.state >= .assigned else {
             return false
         }
+        if new.status.roleReport != nil, new.status.state == .running { return false }
         // A move waits for prepared tasks, and a record for the first start.
         if new.volumeClaims != nil, old.status.state != new.status.state, new.status.state >= .ready { return false }
         if new.status.state < .running { return new.status.state != .ready || !new.isStandby }

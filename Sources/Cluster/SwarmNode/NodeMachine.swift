@@ -103,6 +103,7 @@ package struct NodeMachine: Sendable {
     var departure: Departure?
     private var mustStoreAssignment = false
     var drains = TaskDrains()
+    var renewal = LeaseRenewal()
     var confirmation: PendingConfirmation?
     /// What this node has to tell itself.
     var mailbox: [PeerMessage] = []
@@ -204,6 +205,7 @@ package struct NodeMachine: Sendable {
         consider(nextHostDeadline)
         consider(session.nextDeadline)
         consider(drains.nextDeadline)
+        consider(renewal.nextDeadline)
         consider(manager?.routes.nextDeadline)
         if manager == nil { consider(waiting.map(\.failsAt).min()) }
         if !waitingReads.isEmpty {
@@ -335,7 +337,7 @@ package struct NodeMachine: Sendable {
             while !mailbox.isEmpty {
                 effects += receive(mailbox.removeFirst(), from: nodeID, at: now, time: time)
             }
-            effects += advanceDrains(at: now, time) + confirmRoutes()
+            effects += advanceDrains(at: now, time) + confirmRoutes() + renewLeases(at: now)
             effects += proceed(at: now, time: time)
         } while !mailbox.isEmpty || manager?.routes.isDue(at: now) == true
         return effects
@@ -436,6 +438,8 @@ package struct NodeMachine: Sendable {
                 drains.assignmentChanged()
                 effects += absorb(agent.receive(.assigned(assignment), at: time), at: now, time)
                 noticeDismissal()
+            case .leasesRenewed(let start, let tasks):
+                effects += renewal.renewed(tasks, from: start, agent, at: now).map { .agent($0) }
             case .epochChanged(let epoch):
                 effects += abandonLog(for: epoch, at: now, time)
                 // The new cluster's state may be older than what this node has reported.

@@ -46,6 +46,9 @@ extension WireWriter {
             byte(5)
             sessionID(position.session)
             number(position.version)
+        case .renewLeases(let request):
+            byte(6)
+            leaseRequest(request)
         }
         if version > .v1, let level = message.featureLevel { number(UInt64(level.rawValue)) }
     }
@@ -80,7 +83,16 @@ extension WireWriter {
             byte(8)
             sessionID(position.session)
             number(position.version)
+        case .leasesRenewed(let request, let tasks):
+            byte(10)
+            leaseRequest(request)
+            texts(tasks)
         }
+    }
+
+    private mutating func leaseRequest(_ request: LeaseRequest) {
+        sessionID(request.session)
+        word(UInt64(bitPattern: request.sentAt.nanoseconds))
     }
 
     private mutating func assignmentUpdate(_ update: AssignmentUpdate) throws(SwarmError) {
@@ -200,8 +212,13 @@ extension WireReader {
             }
             return .statuses(session, number: number, Dictionary(statuses) { _, last in last })
         case 5: return .routesConfirmed(StreamPosition(session: try sessionID(), version: try number()))
+        case 6: return .renewLeases(try leaseRequest())
         default: throw unknown("agent message \(kind)")
         }
+    }
+
+    private mutating func leaseRequest() throws(SwarmError) -> LeaseRequest {
+        LeaseRequest(session: try sessionID(), sentAt: Instant(nanoseconds: Int64(bitPattern: try word())))
     }
 
     private mutating func featureLevel() throws(SwarmError) -> FeatureLevel {
@@ -225,6 +242,7 @@ extension WireReader {
                 try reader.object(EndpointChanges.self)
             }
             return .update(update)
+        case 10: return .leasesRenewed(try leaseRequest(), tasks: try texts())
         default: throw unknown("dispatch message \(kind)")
         }
     }

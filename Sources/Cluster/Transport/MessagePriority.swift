@@ -3,7 +3,7 @@ import SwarmNode
 
 /// Which messages may overtake others, and which are worth a change of threads.
 enum MessagePriority {
-    /// Consensus and heartbeats. A delay would look like a failure, so they go ahead of all others.
+    /// Consensus, heartbeats and leases. A delay would look like a failure, so they go ahead of all others.
     case urgent
     /// Keeps its order. It is encoded on the spot if nothing waits, which is quicker than waking another thread.
     case small
@@ -17,7 +17,8 @@ enum MessagePriority {
         switch message {
         case .withFields(let inner, _): self.init(of: inner)
         case .raft, .toManager(.beat), .relayToLeader(.beat, _), .toAgent(.beatAnswered),
-            .relayToAgent(.beatAnswered, _):
+            .relayToAgent(.beatAnswered, _), .toManager(.renewLeases), .relayToLeader(.renewLeases, _),
+            .toAgent(.leasesRenewed), .relayToAgent(.leasesRenewed, _):
             self = .urgent
         case .toManager(.routesConfirmed), .toAgent(.confirmRoutes), .toAgent(.acknowledged): self = .small
         default: self = .large

@@ -34,6 +34,7 @@ package actor ContainerdRuntimeService {
     var table = ContainerTable()
     var execs = ExecTable()
     var writerHolds: [String: WriterHold] = [:]
+    var leaseGuards = LeaseGuards()
     /// Stopped containers whose records cannot be read. They are not listed, and their files are kept.
     private(set) var unreadable: Set<String> = []
     var isReleasing = false
@@ -265,6 +266,7 @@ package actor ContainerdRuntimeService {
         let group = controlGroup(of: record)
         let kills = code == 137 || table[id].sawOutOfMemory ? group.memoryKills : nil
         if kills ?? 0 > 0, !group.hasReachedMemoryLimit { table[id].exitCause = .nodeOutOfMemory }
+        if wasFenced(id, exitCode: code) { table[id].exitCause = .fenced }
         let event = table[id].exited(
             code: code, at: time, wasKilledForMemory: kills ?? 0 > 0 || table[id].exitCause == .nodeOutOfMemory,
             trustsEvents: kills == nil)
@@ -430,6 +432,7 @@ package actor ContainerdRuntimeService {
         guard var info = table[id].info else { return nil }
         info.execIDs = execs.identifiers(of: id)
         info.isRuntimeAllowed = info.request?.host.runtime == nil || configuration.runtimes.isAllowed(info.runtime)
+        info.wasFenced = wasFenced(id, exitCode: info.exitCode)
         describeHealth(&info)
         return info
     }

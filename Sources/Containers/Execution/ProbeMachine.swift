@@ -55,6 +55,7 @@ package struct ProbeMachine: Sendable {
         var run: UInt64?
         var lastReport: (reason: String, at: Instant)?
 
+        var purpose: ProbePurpose { target.settings.purpose }
         var check: ProbeCheck { target.settings.checks[position] }
     }
 
@@ -72,7 +73,9 @@ package struct ProbeMachine: Sendable {
     package var targetIDs: [ObjectID] { entries.keys.sorted() }
 
     package func count(_ readiness: Readiness, isExternal: Bool) -> Int {
-        entries.values.count { $0.readiness == readiness && $0.target.isExternal == isExternal }
+        entries.values.count {
+            $0.readiness == readiness && $0.target.isExternal == isExternal && $0.purpose == .readiness
+        }
     }
 
     /// The service's outside addresses in order, each with the last reported reason why it is not ready.
@@ -139,7 +142,9 @@ package struct ProbeMachine: Sendable {
         guard entries[id] != nil else { return [] }
         deadlines.set(id, to: nil)
         queue.remove(id)
-        return entries[id]?.run.take().map { [.cancel($0)] } ?? []
+        // A hand-over makes its own probe obsolete before it is done.
+        guard let run = entries[id]?.run.take(), entries[id]?.purpose != .handOver else { return [] }
+        return [.cancel(run)]
     }
 
     private mutating func record(_ outcome: ProbeOutcome, of id: ObjectID, at now: Instant) -> [Effect] {
@@ -160,7 +165,9 @@ package struct ProbeMachine: Sendable {
         case .inconclusive where entry.readiness == .ready: break
         case .failed(let text), .inconclusive(let text):
             entry.failures = min(entry.failures + 1, entry.target.settings.failures)
-            if entry.readiness == .ready, entry.failures == entry.target.settings.failures {
+            // A slow primary may still be one, but one that says no is not.
+            let isDenial: Bool = entry.purpose == .primary && outcome != .timedOut(after: entry.target.settings.timeout)
+            if entry.readiness == .ready, isDenial || entry.failures == entry.target.settings.failures {
                 entry.readiness = .notReady
             }
             let reason: String = "\(entry.check): \(Self.oneLine(text))"
@@ -185,6 +192,7 @@ package struct ProbeMachine: Sendable {
 
     /// A starting target is probed often, so that waiting for its first pass adds about a tenth to its start-up time.
     private static func delay(after entry: Entry, at now: Instant) -> Duration {
+        if entry.purpose == .handOver, entry.readiness == .ready { return ProbeSettings.handOverPause }
         let interval: Duration = entry.target.settings.interval
         guard entry.readiness == .starting else { return interval }
         let shortest: Duration = entry.check.isCommand ? .milliseconds(200) : .milliseconds(25)

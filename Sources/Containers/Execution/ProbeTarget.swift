@@ -29,8 +29,23 @@ package enum ProbeCheck: Sendable, Equatable, CustomStringConvertible {
     }
 }
 
-/// The `ready.*` options of a service.
+/// What a task is probed for. A hand-over is run like a probe, since it is repeated and its failures are reported.
+package enum ProbePurpose: String, Sendable, CaseIterable {
+    case readiness = ""
+    case primary = "/primary"
+    case handOver = "/hand-over"
+
+    package func probeID(of task: ObjectID) -> ObjectID { task + rawValue }
+    package func task(ofProbe id: ObjectID) -> ObjectID { String(id.dropLast(rawValue.count)) }
+}
+
+/// The `ready.*` or `primary.*` options of a service.
 package struct ProbeSettings: Sendable, Equatable {
+    static let handOverTimeout: Duration = .seconds(60)
+    /// A hand-over that has succeeded gets this long to take effect.
+    static let handOverPause: Duration = .seconds(10)
+
+    package let purpose: ProbePurpose
     /// All of them must pass. The cheapest comes first.
     package let checks: [ProbeCheck]
     package let interval: Duration
@@ -40,14 +55,27 @@ package struct ProbeSettings: Sendable, Equatable {
     package let failures: Int
 
     /// Fails if the options have no probe.
-    package init?(_ options: ServiceOptions) {
-        guard options.hasReadinessProbe else { return nil }
-        let all: [ProbeCheck?] = [
-            options.readyTCP.map { .tcp(port: $0) }, options.readyHTTP.map { .http($0) },
-            options.readyCommand.map { .command($0) },
-        ]
+    package init?(_ options: ServiceOptions, for purpose: ProbePurpose = .readiness) {
+        let all: [ProbeCheck?] =
+            switch purpose {
+            case .readiness:
+                [
+                    options.readyTCP.map { .tcp(port: $0) }, options.readyHTTP.map { .http($0) },
+                    options.readyCommand.map { .command($0) },
+                ]
+            case .primary: [options.primaryHTTP.map { .http($0) }, options.primaryCommand.map { .command($0) }]
+            case .handOver: [options.primaryHandOver.map { .command($0) }]
+            }
         checks = all.compactMap(\.self)
-        (interval, timeout, failures) = (options.readyInterval, options.readyTimeout, options.readyFailures)
+        guard !checks.isEmpty else { return nil }
+        self.purpose = purpose
+        switch purpose {
+        case .readiness: interval = options.readyInterval
+        case .primary: interval = options.primaryInterval ?? .milliseconds(options.primaryCommand == nil ? 500 : 1000)
+        case .handOver: interval = .seconds(1)
+        }
+        (timeout, failures) =
+            purpose == .handOver ? (Self.handOverTimeout, 1) : (options.readyTimeout, options.readyFailures)
     }
 }
 

@@ -39,6 +39,13 @@ package enum TaskEvent: Sendable, Equatable {
     case health(isHealthy: Bool, output: String)
     /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
     case readiness(isReady: Bool, reason: String = "")
+    /// The results of the `primary.*` probe and of `primary.hand-over`; nil for a success.
+    case primaryProbed(failure: String?)
+    case handOverEnded(failure: String?)
+    /// The container has a lease, and a guard that kills it at its end.
+    case leased
+    /// A task that has not started fails. Another one runs until its present lease ends.
+    case leaseFailed(String)
     /// Nil if the task's sockets cannot be read.
     case listeners(Listeners?)
     /// The agent came back and found the container in this state.
@@ -48,7 +55,7 @@ package enum TaskEvent: Sendable, Equatable {
 package enum AdoptedContainer: Sendable, Equatable {
     case created
     case running(pid: Int, isHealthy: Bool)
-    case exited(code: Int)
+    case exited(code: Int, cause: StatusReason? = nil)
     case missing
 }
 
@@ -89,6 +96,7 @@ package struct TaskMachine: Sendable, Equatable {
     private var hasReadinessProbe: Bool
     private var isQuarantined: Bool
     private var isStorageFree: Bool
+    private var awaitsLease: Bool
     /// The output of a health check that failed during the quarantine, and has not passed since.
     private var deferredFailure: String?
 
@@ -112,6 +120,7 @@ package struct TaskMachine: Sendable, Equatable {
         }
         awaitsVolumes = task.volumeWait == .arriving
         isQuarantined = task.quarantine != nil
+        awaitsLease = task.options.fenceAfter != nil
         isStorageFree = task.writableStorage.isEmpty && task.devices == nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
@@ -122,6 +131,11 @@ package struct TaskMachine: Sendable, Equatable {
     package var nameClaim: NameClaim? { NameClaim(status, desired: desired, isQuarantined: isQuarantined) }
     /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
     package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
+    package var mayHaveProcess: Bool { [.starting, .running, .withdrawing, .stopping].contains(step) }
+    /// For a fenced task: whether it runs, or lacks only its lease to start.
+    package var needsLease: Bool {
+        mayHaveProcess || step == .created && hasNetwork && isStorageFree && desired >= .running
+    }
     /// Whether the task has a process that is to end.
     package var isStopping: Bool {
         step == .withdrawing || step == .stopping || step == .starting && desired > .complete
@@ -197,6 +211,16 @@ package struct TaskMachine: Sendable, Equatable {
         case .exited(let code, let oomKilled, let cause): return exited(code, oomKilled: oomKilled, cause, at: time)
         case .health(let isHealthy, let output): return health(isHealthy, output, at: time)
         case .readiness(let isReady, let reason): return readiness(isReady, reason, at: time)
+        case .primaryProbed(let failure):
+            if isProbed { status.roleReport = RoleReport(probeFailure: failure) }
+            return []
+        case .handOverEnded(let failure):
+            status.roleReport?.handOverFailure = failure
+            return []
+        case .leaseFailed(let text): return step == .created ? end(.failed, "starting", error: text, at: time) : []
+        case .leased:
+            awaitsLease = false
+            return proceed(at: time)
         case .listeners(let found):
             guard isProbed, ports.hasPorts else { return [] }
             status.listeners = found
@@ -292,6 +316,13 @@ package struct TaskMachine: Sendable, Equatable {
         return !isSet && (awaitsReadiness || status.isNotReady == true) ? readiness(true, "", at: time) : []
     }
 
+    /// Forgets the results of a probe that has been removed, and of a hand-over that is no longer wanted.
+    package mutating func followRole(of task: SwarmTask) -> [TaskOperation] {
+        if status.roleReport != nil, !task.options.hasPrimaryProbe { status.roleReport = nil }
+        if task.isHandingOver != true { status.roleReport?.handOverFailure = nil }
+        return []
+    }
+
     /// The status keeps its timestamp, which says since when the task runs.
     private mutating func readiness(_ isReady: Bool, _ reason: String, at time: Timestamp) -> [TaskOperation] {
         if isReady { awaitsReadiness = false }
@@ -358,6 +389,10 @@ package struct TaskMachine: Sendable, Equatable {
             return end(.failed, "started", error: reason, .unhealthy, at: time)
         }
         if desired > .running && desired != .complete { return end(.shutdown, "shutdown", at: time) }
+        if cause == .fenced {
+            status.isInterrupted = true
+            return end(.failed, "started", error: "fenced: its node could not renew the lease", .fenced, at: time)
+        }
         if code == 0 { return end(.complete, "finished", at: time) }
         let detail = cause == .filledDisk ? ": it was filling the node's disk" : oomKilled ? ": out of memory" : ""
         let reason = "task: non-zero exit (\(code))" + detail
@@ -377,7 +412,7 @@ package struct TaskMachine: Sendable, Equatable {
             var operations = receive(.started(pid: pid), at: time)
             if hasHealthCheck && isHealthy { operations += receive(.health(isHealthy: true, output: ""), at: time) }
             return operations
-        case .exited(let code):
+        case .exited(let code, let cause):
             if status.state.isTerminal {
                 step = .ended
                 return proceed(at: time)
@@ -385,7 +420,7 @@ package struct TaskMachine: Sendable, Equatable {
             step = .running
             // SIGKILL and SIGTERM are how a host that goes down ends a process.
             if code == 137 || code == 143 { status.isInterrupted = true }
-            return receive(.exited(code: code, oomKilled: false), at: time)
+            return receive(.exited(code: code, oomKilled: false, cause: cause), at: time)
         case .missing:
             // Preparation begins anew: the image may have come in part, and the namespace is gone.
             (hasImage, hasNetwork, hasContainer) = (false, false, false)
@@ -422,7 +457,7 @@ package struct TaskMachine: Sendable, Equatable {
             guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
             guard hasNetwork else { return [] }
             report(.ready, "prepared", at: time)
-            guard desired >= .running, isStorageFree else { return [] }
+            guard desired >= .running, isStorageFree, !awaitsLease else { return [] }
             step = .starting
             status.containerStatus = ContainerStatus(containerID: containerID)
             report(.starting, "starting", at: time)

@@ -73,7 +73,7 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var services: KeyedList<VirtualService>
     /// Tasks on other nodes: their address here, and their node's data-path address.
     package var remotes: RemoteTasks
-    /// Those of them that were lost with their node, so that nobody will close their connections.
+    /// The tasks whose connections are reset: those lost with their node, and those that are not the primary.
     package var lost: Set<IPv4Address> = []
     /// With one, there is no namespace, bridge, balancer or way out: containers are on the parent's LAN by themselves.
     package var parent: DesiredParent?

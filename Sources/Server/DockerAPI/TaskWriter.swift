@@ -72,6 +72,7 @@ struct TaskWriter: Sendable {
         }
         text.write(ascii: "}")
         if let reason = status.storedReason { text.member("Reason", reason.rawValue) }
+        if let role = status.shownRole { text.member("Role", role) }
         text.write(ascii: "}")
     }
 

@@ -1,5 +1,6 @@
 import CBuildInfo
 import CLinux
+import ContainerdRuntime
 import Foundation  // all of it: see `selfContained` in Package.swift
 import Glibc
 import Logging
@@ -7,6 +8,7 @@ import SwarmCore
 import SwarmDaemon
 import Telemetry
 
+LeaseGuard.runIfInvoked(as: CommandLine.arguments.first ?? "")
 await Keeper.runIfInvoked(as: CommandLine.arguments.first ?? "")
 let arguments = Array(CommandLine.arguments.dropFirst())
 if arguments.contains("--help") || arguments.contains("-h") {

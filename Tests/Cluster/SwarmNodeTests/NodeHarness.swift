@@ -265,6 +265,7 @@ struct NodeHarness {
             queue.append(.agent(.networkApplied(version: version, failures: [:], ports: ports)))
         case .probe(.set(let id, let target, let readiness)): probes[id] = (target, readiness)
         case .probe(.remove(let id)): probes[id] = nil
+        case .lease(let task, _, let term): if term != nil { answer(task, .leased) }
         case .report, .awaitWithdrawal, .watchPorts: break
         }
     }

@@ -161,7 +161,7 @@ extension Generated {
         Dictionary(list { ($0.id(), $0.address()) }) { _, last in last }
     }
 
-    static let agentKinds = 5
+    static let agentKinds = 6
     mutating func agentMessage(_ kind: Int) -> AgentMessage {
         switch kind {
         case 0:
@@ -170,6 +170,7 @@ extension Generated {
                 unanswered: optional { $0.leader() })
         case 1: .beat(session(), version: number())
         case 2: .resynchronize(session())
+        case 5: .renewLeases(leaseRequest())
         case 4: .routesConfirmed(StreamPosition(session: session(), version: number()))
         default:
             .statuses(
@@ -177,7 +178,7 @@ extension Generated {
         }
     }
 
-    static let dispatchKinds = 12
+    static let dispatchKinds = 13
     mutating func dispatchMessage(_ kind: Int) -> DispatchMessage {
         switch kind {
         case 0: .leader(leader())
@@ -186,9 +187,14 @@ extension Generated {
         case 3: .acknowledged(session(), number: number())
         case 4: .sessionUnknown(session())
         case 5: .nodeUnknown(leader())
+        case 12: .leasesRenewed(leaseRequest(), tasks: list { $0.id() })
         case 11: .confirmRoutes(StreamPosition(session: session(), version: number()))
         default: .update(update(item: kind - 6))
         }
+    }
+
+    private mutating func leaseRequest() -> LeaseRequest {
+        LeaseRequest(session: session(), sentAt: Instant(nanoseconds: Int64(bitPattern: number())))
     }
 
     private mutating func update(item kind: Int) -> AssignmentUpdate {

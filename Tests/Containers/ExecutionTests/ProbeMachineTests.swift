@@ -28,12 +28,14 @@ import Testing
     }
 
     private mutating func set(
-        _ id: String = "a", _ readiness: Readiness, _ options: [String: String] = ["tcp": "80"], service: String = "s"
+        _ id: String = "a", _ readiness: Readiness, _ options: [String: String] = ["tcp": "80"], service: String = "s",
+        for purpose: ProbePurpose = .readiness
     ) throws {
-        let labels = Dictionary(uniqueKeysWithValues: options.map { ("com.swarmd.ready." + $0.key, $0.value) })
+        let prefix = purpose == .readiness ? "com.swarmd.ready." : "com.swarmd.primary."
+        let labels = Dictionary(uniqueKeysWithValues: options.map { (prefix + $0.key, $0.value) })
         let target = ProbeTarget(
             name: id, serviceID: service, location: .container(id: id, namespace: nil, addresses: []),
-            settings: try #require(ProbeSettings(ServiceOptions(labels: labels))))
+            settings: try #require(ProbeSettings(ServiceOptions(labels: labels), for: purpose)))
         send(.changed(.set(id: id, target, readiness)))
     }
 
@@ -59,6 +61,24 @@ import Testing
             if running.isEmpty { try wake() }
             answer(outcome)
         }
+    }
+
+    @Test mutating func `a primary that says no loses its claim at once, and a slow one does not`() throws {
+        try set("a", .ready, ["cmd": "role"], for: .primary)
+        try probe(.timedOut(after: .seconds(2)), .passed, .inconclusive("stalled"))
+        #expect(reports.isEmpty)
+        try probe(.failed("exit code 1"))
+        #expect(reports == ["a cmd: exit code 1"])
+    }
+
+    @Test mutating func `a hand-over is repeated, gets time to take effect, and is never cut short`() throws {
+        try set("a", .notReady, ["hand-over": "switch"], for: .handOver)
+        answer(.failed("412"))
+        #expect(try wake() == .seconds(1))
+        answer(.passed)
+        #expect(try wake() == .seconds(10))
+        send(.changed(.remove(id: "a")))
+        #expect(cancelled.isEmpty && running.count == 1)
     }
 
     @Test mutating func `failures in a row take a target out, and one pass brings it back`() throws {

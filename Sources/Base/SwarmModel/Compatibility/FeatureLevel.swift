@@ -30,8 +30,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let reachability = FeatureLevel(rawValue: 12)
     /// Verifying backups, pinned snapshots, backups without staging, and restoring a whole stack.
     package static let verification = FeatureLevel(rawValue: 13)
+    /// Traffic that follows a primary, fencing, and restoring a lost volume automatically.
+    package static let failover = FeatureLevel(rawValue: 14)
     /// The level of this build.
-    package static let newest = verification
+    package static let newest = failover
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

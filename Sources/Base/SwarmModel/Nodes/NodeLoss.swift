@@ -1,9 +1,9 @@
 import SwarmCore
 
 extension Node {
-    /// Whether the node has been silent for so long that the task is to be replaced.
+    /// Whether the node has been silent for so long that the task is to be replaced. A fenced task ends instead.
     package func hasLost(_ task: SwarmTask) -> Bool {
-        guard status.state != "ready" else { return false }
+        guard status.state != "ready", !task.mayHoldLease else { return false }
         guard let delay = task.options.rescheduleAfter else { return status.state == "down" }
         // A global service's task has no other node to go to, so a short delay would gain nothing.
         guard task.slot != nil || status.state == "down" else { return false }
@@ -11,7 +11,7 @@ extension Node {
     }
 
     /// Whether nothing should wait for the node to stop the task.
-    package func cannotStop(_ task: SwarmTask) -> Bool { status.state == "down" || hasLost(task) }
+    package func cannotStop(_ task: SwarmTask) -> Bool { status.state == "down" && !task.mayHoldLease || hasLost(task) }
 }
 
 extension NodeStatus {

@@ -15,6 +15,7 @@ enum OptionApplicability {
         problems += PortAddress.problems(of: spec)
         problems += PersistOption.problems(of: spec)
         problems += VolumeBackupSettings.problems(of: spec)
+        problems += FailoverOptions(spec).problems
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }
@@ -33,7 +34,9 @@ enum OptionApplicability {
 
     private static func needsBalancer(_ row: OptionRow) -> Bool {
         row.label != PortAddress.label
-            && ["canary.", "lb.", "publish.", "fault.reset", "fault.drop"].contains { row.key.hasPrefix($0) }
+            && ["canary.", "lb.", "primary.", "publish.", "fault.reset", "fault.drop"].contains {
+                row.key.hasPrefix($0)
+            }
     }
 
     private static func obstacleToBalancing(_ spec: ServiceSpec) -> (reason: String, remedy: String)? {

@@ -58,6 +58,23 @@ package struct ServiceOptionTable: Sendable {
         "health.tcp", .optional(.number(1...65_535, name: "port")), default: nil, since: .healthProbes,
         scope: .version, replacesTasks: true, help: "Check health without a process: this port must accept connections")
 
+    package let primaryHTTP = ServiceOption<HTTPProbeTarget?>(
+        "primary.http", .optional(.text("port/path", "PORT/PATH, such as 8008/primary")), default: nil,
+        since: .failover, scope: .version,
+        help: "Send the service's traffic only to the task in which a GET of PORT/PATH returns 2xx or 3xx")
+
+    package let primaryCommand = ServiceOption<String?>(
+        "primary.cmd", .optional(.command), default: nil, since: .failover, scope: .version,
+        help: "Send the service's traffic only to the task in which this command succeeds")
+
+    package let primaryInterval = ServiceOption<Duration?>(
+        "primary.interval", .optional(.duration(.milliseconds(100) ... .seconds(60))), default: nil, since: .failover,
+        scope: .version, help: "Time between the probes for the primary (default 500ms; 1s with a command)")
+
+    package let primaryHandOver = ServiceOption<String?>(
+        "primary.hand-over", .optional(.command), default: nil, since: .failover, scope: .policy,
+        help: "Command to run in the primary before it is replaced, and again until another task has the role")
+
     package let updateDeadline = ServiceOption<Duration?>(
         "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), since: .balancing,
         scope: .policy,
@@ -265,10 +282,19 @@ package struct ServiceOptionTable: Sendable {
         scope: .protection("the tasks of a silent node are replaced after the default time"),
         help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
 
+    package let fenceAfter = ServiceOption(
+        "fence.after", .durationOrOff(maximum: .seconds(3600)), default: nil, since: .failover,
+        scope: .protection("a task on a node that is cut off can run beside its successor"), replacesTasks: true,
+        help: "Kill a task whose node has not reached the leader for this long, and start its successor only then")
+
     package let volumeOnLoss = ServiceOption<VolumeLossPolicy?>(
         "volume.on-loss", .optional(.choice()), default: nil, since: .volumes,
         scope: .protection("the swarm's setting decides whether its tasks wait for lost volumes"),
-        help: "If the node with a task's volume is lost: wait, or start-empty elsewhere (default: the swarm's setting)")
+        help: "If the node with a task's volume is lost: wait, start-empty or restore (default: the swarm's setting)")
+
+    package let volumeMaxAge = ServiceOption<Duration?>(
+        "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil,
+        since: .failover, scope: .policy, help: "With volume.on-loss=restore, wait if the newest backup is older")
 
     package let backupTarget = ServiceOption<String?>(
         "backup.target", .optional(.line("name", "the name of a backup target", maximumBytes: 64)), default: nil,

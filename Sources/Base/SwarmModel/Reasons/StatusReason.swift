@@ -39,6 +39,10 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     /// The node no longer meets the task's constraints or reservations, or has rejected a task that another can take.
     package static let nodeUnsuitable: Self = Self(rawValue: "node-unsuitable")
     package static let containerLost: Self = Self(rawValue: "container-lost")
+    /// The task's lease ended, so its node has killed it.
+    package static let fenced: Self = Self(rawValue: "fenced")
+    /// The primary serves on, because `primary.hand-over` fails.
+    package static let handOverFailed: Self = Self(rawValue: "hand-over-failed")
     package static let noSuchImage: Self = Self(rawValue: "no-such-image")
     /// containerd or the managers did not answer, so the image may well exist.
     package static let imageLookupFailed: Self = Self(rawValue: "image-lookup-failed")
@@ -65,5 +69,7 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let edgeDown: Self = Self(rawValue: "edge-down")
     package static let restarting: Self = Self(rawValue: "restarting")
     package static let nodeSilent: Self = Self(rawValue: "node-silent")
+    package static let noPrimary: Self = Self(rawValue: "no-primary")
+    package static let severalPrimaries: Self = Self(rawValue: "several-primaries")
     package static let updatePaused: Self = Self(rawValue: "update-paused")
 }

@@ -8,7 +8,8 @@ package struct DrainSettings: Sendable, Equatable {
     package static let fallbackDelay: Duration = .milliseconds(250)
     /// The time for which clients may cache a task's address from DNS.
     package static let roundRobinMinimum: Duration = .seconds(5)
-    /// The default ``timeout`` of a task that stops for its volume. All of it is downtime, and pools never close.
+    /// The default ``timeout`` of a primary, and of a task that stops for its volume. All of it is downtime, and pools
+    /// never close.
     package static let volumeTimeout: Duration = .seconds(2)
 
     /// The wait after the confirmation, whatever connections are open.
@@ -24,7 +25,8 @@ package struct DrainSettings: Sendable, Equatable {
         let grace: Duration = (task.spec.containerSpec ?? ContainerSpec()).effectiveStopGracePeriod
         let isRoundRobin: Bool = task.endpoint?.spec.mode == "dnsrr" && task.networksAttachments?.isEmpty == false
         minimum = options.drainMin ?? (isRoundRobin ? Self.roundRobinMinimum : .zero)
-        timeout = options.drainTimeout ?? (task.stopsForVolume == true ? min(grace, Self.volumeTimeout) : grace)
+        let isDowntime: Bool = task.stopsForVolume == true || task.status.claimsPrimary
+        timeout = options.drainTimeout ?? (isDowntime ? min(grace, Self.volumeTimeout) : grace)
         preStop = options.drainPreStop
         preStopTimeout = preStop == nil ? .zero : max(grace, .seconds(1))
     }

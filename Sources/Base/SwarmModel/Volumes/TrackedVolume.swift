@@ -88,6 +88,10 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     /// The last one that passed, and the last attempt if that failed.
     package var lastVerification: VerificationResult?
     package var failedVerification: VerificationResult?
+    /// Why `volume.on-loss=restore` does not restore the lost data.
+    package var restoreObstacle: String?
+    /// That has been tried for the present loss, and is not tried again.
+    package var hasRestoreFailed: Bool?
 
     package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)
@@ -119,6 +123,7 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package mutating func replaceCopy(with new: VolumeCopy, origin: VolumeOrigin?, on owner: Node?, hasData: Bool) {
         (copy, self.origin, self.hasData) = (new, origin, hasData)
         (isMissing, isExternal, moveFailure, movedFrom) = (false, false, nil, nil)
+        (restoreObstacle, hasRestoreFailed) = (nil, nil)
         setOwner(owner)
     }
 
@@ -166,6 +171,8 @@ package struct BackupResult: Sendable, Equatable, Codable {
     package var snapshot: String?
     package var bytes: Int64?
     package var series: BackupSeries?
+    /// The ``TrackedVolume/history`` that has this state in its past; nil if an earlier release made the backup.
+    package var history: String?
     /// May quote a command's output.
     package var error: String?
     package var errorWithoutOutput: String?

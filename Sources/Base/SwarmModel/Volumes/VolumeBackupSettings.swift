@@ -76,7 +76,7 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
         let (options, prefix): (ServiceOptions, String) = (spec.options, ServiceOptionTable.prefix + "backup.")
         guard let first = options.labels?.keys.filter({ $0.hasPrefix(prefix) }).min() else { return [] }
         var problems: [String] = []
-        if !spec.writableStorage.contains(where: { $0.kind == .volume && $0.isLocal && $0.hasOneSlot }) {
+        if !spec.hasTrackableVolume {
             problems.append(
                 "\(prefix)* cannot be used: the service has no named local volume with one writing slot. Give it one "
                     + "replica, or put {{.Task.Slot}} into the volume's name")
@@ -101,6 +101,8 @@ extension ServiceOptions {
     package var effectiveBackupMode: BackupMode { self.backupMode ?? (self.backupCommand == nil ? .pause : .command) }
 }
 
-extension WritableStorage {
-    fileprivate var hasOneSlot: Bool { access == .single || access == .perSlot }
+extension ServiceSpec {
+    var hasTrackableVolume: Bool {
+        writableStorage.contains { $0.kind == .volume && $0.isLocal && ($0.access == .single || $0.access == .perSlot) }
+    }
 }

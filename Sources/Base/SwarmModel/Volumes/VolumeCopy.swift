@@ -46,6 +46,11 @@ package struct VolumeClaim: Sendable, Hashable, Codable {
 package enum VolumeLossPolicy: String, Sendable, Codable, CaseIterable {
     case wait
     case startEmpty = "start-empty"
+    /// Like `wait`, and the leader restores the newest backup meanwhile.
+    case restore
+
+    /// Those that a whole swarm can have. `restore` needs other options of a service.
+    package static let defaults: [VolumeLossPolicy] = [.wait, .startEmpty]
 }
 
 /// Why a task has no node, or no container yet, because of its volumes.

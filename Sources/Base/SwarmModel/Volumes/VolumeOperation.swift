@@ -54,6 +54,8 @@ package struct VolumeOperation: ResourcePayload, Equatable {
         package var target: String?
         package var snapshot: String?
         package var oldCopy: String?
+        /// When the backup began. Only `volume.on-loss=restore` sets it.
+        package var backupTime: Timestamp?
 
         package init(volume: String, target: String? = nil, snapshot: String? = nil, oldCopy: String? = nil) {
             (self.volume, self.target, self.snapshot, self.oldCopy) = (volume, target, snapshot, oldCopy)
@@ -95,6 +97,7 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     /// Whether no task may run on the volumes now.
     package var excludesTasks: Bool { phase == .stopping || phase == .finishing }
     package var isRequested: Bool { cause == Self.requested }
+    package var isAutomaticRestore: Bool { action == .restore && !isRequested }
     package var names: [String] { volumes.map(\.name) }
 
     /// The phase after the present one, if all goes well.

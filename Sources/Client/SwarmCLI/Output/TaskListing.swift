@@ -61,13 +61,14 @@ package struct TaskListing: Sendable {
     private func row(_ task: SwarmTask, _ name: String) -> [String: JSONValue] {
         let image = task.spec.containerSpec?.image ?? ""
         let age = Age.text(now - task.status.timestamp).lowercasedFirst
+        let role: String = task.status.shownRole.map { " (\($0))" } ?? ""
         return [
             "ID": .string(truncates ? task.id.shortID : task.id), "FullID": .string(task.id),
             "Name": .string(name),
             "Image": .string(truncates ? ServiceListing.image(image) : image),
             "Node": .string(nodeNames[task.nodeID ?? ""] ?? task.nodeID ?? ""),
             "DesiredState": .string(Self.capitalized(task.desiredState.name)),
-            "CurrentState": .string("\(Self.capitalized(task.status.state.name)) \(age) ago"),
+            "CurrentState": .string("\(Self.capitalized(task.status.state.name)) \(age) ago\(role)"),
             "Error": .string(error(task.status)), "Ports": .string(ports(task)),
         ]
     }

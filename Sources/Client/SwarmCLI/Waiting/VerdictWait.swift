@@ -30,7 +30,9 @@ extension ServiceVerdict {
     }
 
     /// Whether the verdict says more than a wait sees in the tasks' states.
-    var concernsClients: Bool { remedy != nil || missingPorts != nil || state == .unknown }
+    var concernsClients: Bool {
+        remedy != nil || missingPorts != nil || state == .unknown || [.noPrimary, .severalPrimaries].contains(reason)
+    }
 
     /// A server that has bound its ports out of reach fails a deployment. On the host's network, it may mean to.
     func failsDeployment(of spec: ServiceSpec) -> Bool {

@@ -9,6 +9,8 @@ enum NodeDrain {
 
     /// Whether a slot of the service may run two tasks for a moment.
     static func allowsOverlap(_ service: Service, leaving task: SwarmTask) -> Bool {
+        let options: [ServiceOptions] = [task.options, service.spec.options]
+        if options.contains(where: { $0.hasPrimaryProbe || $0.fenceAfter != nil }) { return false }
         let templates: [TaskSpec] = [task.spec, service.spec.taskTemplate]
         let storage: [WritableStorage] = task.writableStorage + service.spec.writableStorage
         let (hasIdentity, isSingle): (Bool, Bool) = (templates.contains(where: usesSlot), service.spec.replicas == 1)

@@ -51,10 +51,23 @@ extension Workspace {
                 endReplacement(by: new, as: .failed)
                 if replacement.reason == .rebalance { recordFailedMove(of: new, cause) }
             case .complete:
+                if let old = rule.old, !takeTurn(toStop: old) {
+                    awaitTurn(of: old, replacedBy: new)
+                    continue
+                }
                 endReplacement(by: new, as: .completed)
                 last.noteHandover(from: replacement.predecessor, in: slot.key)
             }
         }
+    }
+
+    /// An update has a deadline of its own, and a drain waits for as long as it takes.
+    private mutating func awaitTurn(of old: SwarmTask, replacedBy new: SwarmTask) {
+        guard new.replacement?.reason == .rebalance, let deadline = new.replacement?.deadline else { return }
+        guard deadline <= now else { return revisit(at: deadline) }
+        guard !new.status.claimsPrimary else { return }
+        recordFailedMove(of: new, "the old task waited for " + (MemberTurn.obstacle(to: old, in: store) ?? "its turn"))
+        endReplacement(by: new, as: .failed)
     }
 
     /// Records the outcome, and stops the one of the two tasks that has to go.

@@ -5,10 +5,10 @@ package import SwarmModel
 /// The tasks that must stop before a prepared task starts: those of its slot, and other writers of its storage.
 package struct StopWait {
     package let stopping: [SwarmTask]
-    /// The prepared task starts at this time even if they still run. Nil if one of them has its exclusive storage.
+    /// The prepared task starts at this time even if they still run. Nil with exclusive storage or fencing.
     package let deadline: Timestamp?
 
-    /// Returns nil if none of them is stopping. A task on a node that is down does not count.
+    /// Returns nil if none of them is stopping. A task on a node that is down counts only if it is fenced.
     package init?(of task: SwarmTask, among slot: [SwarmTask], in store: ObjectStore) {
         func isStopping(_ other: SwarmTask) -> Bool {
             !other.isCurrent && !other.isStopped && store.nodes[other.nodeID ?? ""]?.cannotStop(other) != true
@@ -26,10 +26,18 @@ package struct StopWait {
                 }
             }
         }
+        if task.options.fenceAfter != nil {
+            for other in store.taskIDsToRemove.compactMap({ store.tasks[$0] })
+            where other.displayName == task.displayName && isStopping(other) && !found.contains(other) {
+                found.append(other)
+            }
+            hasWriter = true
+        }
         guard let longest = found.map(\.longestStop).max() else { return nil }
         let wait: Duration = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
         stopping = found
-        deadline = hasWriter ? nil : max(task.startAfter ?? .zero, task.handoverAt ?? task.createdAt) + wait
+        let isStrict: Bool = hasWriter || found.contains(where: \.mayHoldLease)
+        deadline = isStrict ? nil : max(task.startAfter ?? .zero, task.handoverAt ?? task.createdAt) + wait
     }
 
     func lasts(at now: Timestamp) -> Bool { deadline.map { $0 > now } ?? true }

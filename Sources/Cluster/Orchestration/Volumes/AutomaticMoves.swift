@@ -60,6 +60,7 @@ extension Workspace {
         }
         awaitsOtherService = true
         guard busy < VolumePacing.maximumMovesPerSource, isTurn(of: group) else { return true }
+        for task in group.tasks { if case .waits = MemberTurn(of: task, in: store) { return true } }
         let new = NewVolumeOperation(id: Identifier.random(using: &generator), cause: reason.text, in: store, at: now)
         // A silent source, a backup or a quarantine only delays it.
         guard let move = try? new.move(group, to: target) else { return true }

@@ -14,6 +14,10 @@ extension Workspace {
         guard let target = service.spec.options.backupTarget else { return true }
         let series = BackupSeries(service: service.spec.name, isScheduled: true, target: target)
         let coverage = BackupCoverage(store)
+        guard !service.spec.options.hasPrimaryProbe else {
+            planBackup(ofPrimaryAmong: coverage.members(of: service), service, series, at: target)
+            return !draft.isFull
+        }
         // The slot that has waited longest goes first, or a slow backup of slot 1 would leave no turn for the others.
         let turns: [(since: Timestamp, slot: Int, name: String)] = coverage.slots(of: service).compactMap { slot in
             guard let volume = store.volumes[coverage.firstVolume(of: service, slot: slot) ?? ""], volume.hasData else {
@@ -32,6 +36,36 @@ extension Workspace {
             ) { $0.startBackup(of: $1, VolumeBackupSettings(target: target, service: service, isScheduled: true)) }
         }
         return true
+    }
+
+    /// The members share one schedule, whose times the first of them keeps. A backup waits for a primary.
+    private mutating func planBackup(
+        ofPrimaryAmong members: [(slot: Int, volume: TrackedVolume)], _ service: Service, _ series: BackupSeries,
+        at target: String
+    ) {
+        guard let keeper = members.first?.volume.name else { return }
+        let newest = members.max {
+            $0.volume.lastGoodBackup?.startedAt ?? .zero < $1.volume.lastGoodBackup?.startedAt ?? .zero
+        }
+        // A former primary's volume is not verified again, so a newer snapshot has to clear its failure.
+        for var record in members.map(\.volume) where record.name != newest?.volume.name {
+            guard let failed = record.failedVerification, newest?.volume.lastVerification?.time ?? .zero > failed.time
+            else { continue }
+            record.failedVerification = nil
+            draft.put(record)
+        }
+        run(service.spec.options.backupVerify, \.verificationScheduledAt, of: series, on: keeper) { work, _ in
+            newest.map { work.startVerification(of: $0.volume, service, slot: $0.slot, at: target) } ?? false
+        }
+        let primary: SwarmTask? = store.tasks(ofService: service.id).first {
+            $0.role == .primary && $0.isHandingOver != true && store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
+        }
+        let name: String? = members.first { $0.slot == primary?.slot }?.volume.name
+        run(service.spec.options.backupSchedule, \.scheduledAt, of: series, on: keeper) { work, _ in
+            guard let volume = work.store.volumes[name ?? ""] else { return false }
+            return work.startBackup(
+                of: volume, VolumeBackupSettings(target: target, service: service, isScheduled: true))
+        }
     }
 
     /// Calls `start` if the schedule is due. That returns false if it has to wait.

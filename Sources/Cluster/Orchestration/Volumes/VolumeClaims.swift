@@ -30,6 +30,12 @@ extension Workspace {
                 checkClaims(of: task, names, of: service, among: tasks)
             }
         }
+        // A move asks for a hand-over when other services' tasks are prepared.
+        if tasks.contains(where: { $0.isLive && $0.status.roleReport != nil }), !store.volumes.activeOperations.isEmpty
+        {
+            awaitsOtherService = true
+        }
+        planRestores(of: service, tasks)
         return planMoves(of: service) && planBackups(of: service)
     }
 

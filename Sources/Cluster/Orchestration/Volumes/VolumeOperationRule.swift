@@ -55,7 +55,11 @@ struct VolumeOperationRule {
                 return .cancel
             }
             guard operation.result != nil else { return .wait() }
-            return operation.nextPhase == .stopping ? awaiting(unprepared, for: Self.taskTimeout) : .advance
+            guard operation.nextPhase == .stopping else { return .advance }
+            let member: String? = waitingMembers(in: store).first.map {
+                "the turn or the hand-over of task \($0.displayName)"
+            }
+            return awaiting(unprepared ?? member, for: Self.taskTimeout)
         case .stopping:
             // Only a restore goes on without its source. A lost task writes to a copy that is given up.
             let running: [SwarmTask] = holders.filter {
@@ -83,6 +87,15 @@ struct VolumeOperationRule {
             .filter { task in task.isCanary != true && holders.contains { $0.id == task.id } }
     }
 
+    /// The tasks that a move would stop now, if it were their ``MemberTurn``.
+    func waitingMembers(in store: ObjectStore) -> [SwarmTask] {
+        guard operation.action == .move, operation.phase == .preparing, operation.result != nil, unprepared == nil
+        else {
+            return []
+        }
+        return holders.filter { MemberTurn(of: $0, in: store) != .free }
+    }
+
     /// What must happen before the tasks are stopped.
     private var unprepared: String? {
         if let job = holders.first(where: { $0.jobIteration != nil }) { return "job \(job.displayName) to end" }
@@ -105,6 +118,9 @@ struct VolumeOperationRule {
             let record: TrackedVolume? = store.volumes[item.name]
             if record?.copy != item.copy || record?.node != item.source { return "volume \(item.name) was replaced" }
             if store.volumes.isPerNode(item.name) { return "several slots write to volume \(item.name) now" }
+            if operation.isAutomaticRestore, let record, !store.isLost(record) {
+                return "\(record.hostname) has returned with newer data"
+            }
             if operation.action == .move, let record, store.isLost(record) {
                 return "volume \(item.name) was lost with \(record.hostname)"
             }

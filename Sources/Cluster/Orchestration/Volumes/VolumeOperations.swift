@@ -36,7 +36,11 @@ extension Workspace {
     private mutating func advance(_ stored: VolumeOperation) {
         let rule = VolumeOperationRule(stored, in: draft.base, at: now)
         var operation: VolumeOperation = stored
+        // Another move of this plan may have taken the turn.
+        let members: [SwarmTask] = rule.waitingMembers(in: store)
+        for task in members { _ = takeTurn(toStop: task) }
         switch rule.step {
+        case .advance where !members.isEmpty: break
         case .wait(let time): if let time { revisit(at: time) }
         case .fail(let reason): return draft.finish(operation, error: reason, at: now)
         case .cancel: return draft.finish(operation, error: VolumeOperation.noLongerNeeded, at: now)
@@ -131,6 +135,7 @@ extension StoreDraft {
             result.error = snapshot == nil ? operation.error ?? "the node reported no snapshot" : nil
             if settings.mode == .command { result.errorWithoutOutput = operation.error(withOutput: false) }
             (result.warning, result.series) = (operation.result?.warning, settings.series)
+            result.history = operation.volumes.contains { $0.copy == stored?.copy } ? stored?.history : ""
             record?.add(result)
         case (.verify, _):
             let asked: String? = name == operation.restore?.volume ? operation.restore?.snapshot : nil
@@ -147,7 +152,10 @@ extension StoreDraft {
                 count: (stored?.moveFailure?.count ?? 0) + 1, time: time, target: operation.node, reason: error,
                 returningServices: Set(returning).sorted())
             record?.moveFailure?.stops = stored?.moveFailure?.stops
-        case (.restore, _?): break
+        case (.restore, let error?):
+            guard operation.isAutomaticRestore, stored.map(store.isLost) == true else { break }
+            record?.restoreObstacle = "the restore has failed: \(error.prefix(300))"
+            record?.hasRestoreFailed = true
         case (_, nil):
             let copy: VolumeCopy = stored?.copy.successor(id: operation.id) ?? VolumeCopy(id: operation.id)
             record = stored ?? TrackedVolume(name: name, stack: operation.stack, copy: copy, origin: .staged)
@@ -159,6 +167,11 @@ extension StoreDraft {
             }
             record?.replaceCopy(with: copy, origin: .staged, on: node, hasData: true)
             if operation.action == .move { record?.movedFrom = stored?.history }
+            if let snapshot = operation.restore?.snapshot,
+                let index = stored?.backups.lastIndex(where: { $0.snapshot.map(snapshot.hasPrefix) == true })
+            {
+                record?.backups[index].history = copy.id
+            }
         }
         return record
     }

@@ -100,7 +100,8 @@ struct TaskVolumes {
             record.isMissing
             ? "is gone from \(record.hostname)"
             : "is on \(record.hostname), which \(store.nodes.contains(record.node ?? "") ? "is lost" : "was removed")"
-        return "\(state): wait for it, or run `swarmctl volume restore \(record.name)` or "
+        let obstacle: String = record.restoreObstacle.map { ", and is not restored because " + $0 } ?? ""
+        return "\(state)\(obstacle): wait for it, or run `swarmctl volume restore \(record.name)` or "
             + "`swarmctl volume start-empty \(record.name)`"
     }
 

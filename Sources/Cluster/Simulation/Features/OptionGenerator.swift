@@ -28,6 +28,12 @@ package struct OptionGenerator: Sendable {
         "ready.ignore-ports": .init("80"),
         "health.http": .init("80/health"),
         "health.tcp": .init("80"),
+        "primary.http": .init("80/primary"),
+        "primary.cmd": .init("is-primary"),
+        "primary.interval": .init("200ms", needs: ["primary.http"]),
+        "primary.hand-over": .init("switch", needs: ["primary.http"]),
+        "fence.after": .init("5s", "8s"),
+        "volume.max-age": .init("1h"),
         "update.deadline": .init("4s", "15s"),
         "update.require-listening": .init("false"),
         "canary.steps": .init("25%:500ms,50%:1s", "10%:3s", "0%:manual", "50%:manual,100%:1s"),
@@ -95,9 +101,11 @@ package struct OptionGenerator: Sendable {
         "container.shm-size": .init("128m"),
     ]
 
-    /// The keys of each feature that a service can store.
+    /// The keys of each feature that a service can store, except those of failover. They rule out most others, so
+    /// ``FailoverWorkload`` has services for them.
     static let features: [String: [String]] = Dictionary(
-        grouping: ServiceOptionTable.rows.map(\.key).filter { $0 != "do" }, by: feature)
+        grouping: ServiceOptionTable.rows.filter { $0.level != .failover }.map(\.key).filter { $0 != "do" }, by: feature
+    )
 
     /// The first part of a key. Each placement option is a feature of its own.
     static func feature(of key: String) -> String {

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// Which volumes the services' schedules save. The planner and the verdicts both ask here.
@@ -42,8 +43,29 @@ package struct BackupCoverage {
         return found
     }
 
+    /// The volumes, by slot, of a service whose schedule saves only its present primary; empty for other services.
+    package func members(of service: Service) -> [(slot: Int, volume: TrackedVolume)] {
+        guard service.spec.options.hasPrimaryProbe else { return [] }
+        return slots(of: service).compactMap { slot in
+            store.volumes[firstVolume(of: service, slot: slot) ?? ""].map { (slot, $0) }
+        }
+    }
+
+    /// The record with the backups and verifications of all members, since they have the same data.
+    package func withSharedResults(_ volume: TrackedVolume) -> TrackedVolume {
+        let services: [Service] = store.followers(ofVolume: volume.name).compactMap { store.services[$0.service] }
+        let all: [TrackedVolume] = services.flatMap(members).map(\.volume)
+        guard all.contains(where: { $0.name == volume.name }) else { return volume }
+        var shared: TrackedVolume = volume
+        shared.backups = all.flatMap(\.backups).sorted { $0.startedAt < $1.startedAt }
+        shared.lastGoodBackup = all.compactMap(\.lastGoodBackup).max { $0.startedAt < $1.startedAt }
+        shared.lastVerification = all.compactMap(\.lastVerification).max { $0.time < $1.time }
+        return shared
+    }
+
     /// The last attempt if it failed, or else a failed last attempt at the target of one of the schedules.
-    package func failedBackup(of volume: TrackedVolume) -> BackupResult? {
+    package func failedBackup(of own: TrackedVolume) -> BackupResult? {
+        let volume: TrackedVolume = withSharedResults(own)
         guard volume.backups.contains(where: { $0.error != nil }) else { return nil }
         let targets: [String] = schedules(saving: volume.name).compactMap(\.spec.options.backupTarget)
         let last: [BackupResult?] = [volume.backups.last] + targets.map { volume.backups(at: $0).last }

@@ -129,6 +129,11 @@ package struct MountJudge {
         let waits: Bool = store.lossPolicy(ofVolume: verdict.source) == .wait
         verdict.fate = .followsTask
         verdict.fateReason = waits ? "the swarm moves it" : "the swarm moves it, but starts empty if its node is lost"
+        if store.maximumBackupAge(ofVolume: verdict.source) != nil {
+            verdict.fateReason = "the swarm moves it, and restores a backup if its node is lost"
+        } else if service.spec.options.volumeOnLoss == .restore {
+            warn(&verdict, "is not restored automatically: all services that write to it need volume.on-loss=restore")
+        }
         if let record, let found = record.candidateNodes {
             let usable: Int = store.candidates(for: record, suiting: service).count
             let nodes: String = found.compactMap { store.nodes[$0]?.displayName }.sorted().joined(separator: ", ")
@@ -144,7 +149,7 @@ package struct MountJudge {
         guard let saver = schedules.first(where: { $0.id == service.id }) ?? schedules.first,
             let target = saver.spec.options.backupTarget
         else { return withoutSchedule(verdict, record) }
-        let last: BackupResult? = record?.backups(at: target).last
+        let last: BackupResult? = record.map(BackupCoverage(store).withSharedResults)?.backups(at: target).last
         if store.resource(ofKind: BackupTarget.kind, named: target) == nil {
             (verdict.backup, verdict.backupReason) = (.failing, "there is no backup target \(target)")
         } else if last?.error != nil {
@@ -153,7 +158,7 @@ package struct MountJudge {
             verdict.backup = last == nil ? .pending : .scheduled
             verdict.backupReason =
                 "\(saver.id == service.id ? saver.spec.options.backupSchedule ?? "" : "by another service") to "
-                + "\(target)"
+                + "\(target)" + (saver.spec.options.hasPrimaryProbe ? ", from the primary" : "")
         }
         return verdict
     }

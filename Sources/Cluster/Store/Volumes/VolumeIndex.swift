@@ -149,7 +149,8 @@ extension ObjectStore {
     /// A sticky slot always waits.
     package func lossPolicy(of service: Service) -> VolumeLossPolicy {
         let options: ServiceOptions = service.spec.options
-        return options.placementSticky ? .wait : options.volumeOnLoss ?? cluster?.lossPolicy ?? .wait
+        let waits: Bool = options.placementSticky || options.volumeOnLoss == .restore
+        return waits ? .wait : options.volumeOnLoss ?? cluster?.lossPolicy ?? .wait
     }
 
     /// `wait` if any service that writes to the volume says so.
@@ -157,6 +158,15 @@ extension ObjectStore {
         let policies: [VolumeLossPolicy] = followers(ofVolume: name).filter(\.mount.isWritable)
             .compactMap { services[$0.service].map(lossPolicy(of:)) }
         return policies.isEmpty ? cluster?.lossPolicy ?? .wait : policies.contains(.wait) ? .wait : .startEmpty
+    }
+
+    /// The age up to which a backup is restored automatically; nil unless all services that write to it ask for that.
+    package func maximumBackupAge(ofVolume name: String) -> Duration? {
+        let ages: [Duration?] = followers(ofVolume: name).filter(\.mount.isWritable).map { user in
+            guard let options = services[user.service]?.spec.options, options.fenceAfter != nil else { return nil }
+            return options.volumeOnLoss == .restore ? options.volumeMaxAge : nil
+        }
+        return ages.contains(nil) ? nil : ages.compactMap(\.self).min()
     }
 
     /// Whether the volume's data is out of reach: its node is down or removed, or no longer has it.

@@ -24,6 +24,10 @@ extension AgentMachine {
         var spec = try template.expand(task.spec.containerSpec ?? ContainerSpec())
         let claimed = task.genericEnvironment
         if !claimed.isEmpty { spec.env = (spec.env ?? []) + claimed }
+        // By this, a database tells an empty replacement of its volume from its first start.
+        if let generation = task.volumeClaims?.map(\.copy.generation).max(), generation > 1 {
+            spec.env = (spec.env ?? []) + ["SWARMD_VOLUME_GENERATION=\(generation)"]
+        }
         if task.isRestricted == true {
             spec.privileges = spec.privileges ?? Privileges()
             spec.privileges?.noNewPrivileges = true

@@ -163,6 +163,9 @@ extension AgentMachine {
             entry.endpoint = TaskEndpoint(task, containerID: machine.containerID, node: facts.hostname)
             entry.endpoint?.isServing = machine.isServing
             entry.endpoint?.nameClaim = machine.nameClaim
+            if task.options.hasPrimaryProbe {
+                entry.endpoint?.role = machine.status.claimsPrimary ? .primary : .replica
+            }
         }
         guard networkMode(task) == nil else { return entry }
         entry.sandbox = sandbox(for: task, machine.containerID)

@@ -1,59 +1,11 @@
 package import Dispatching
-package import Execution
-package import LoadBalancer
+import Execution
+import LoadBalancer
 import NameService
-package import Overlay
-package import Ports
+import Overlay
+import Ports
 package import SwarmCore
 package import SwarmModel
-
-/// What the agent asks of its node; answers come back as ``AgentEvent``.
-package enum AgentEffect: Sendable {
-    case ensureImage(task: ObjectID, image: String, registryAuth: String?)
-    case createContainer(task: ObjectID, ContainerRequest)
-    case startContainer(task: ObjectID, containerID: String)
-    case stopContainer(task: ObjectID, containerID: String, gracePeriod: Duration)
-    case removeContainer(task: ObjectID, containerID: String)
-    /// This node sends the task nothing more: answer `.withdrawn` when it has drained.
-    case awaitWithdrawal(task: ObjectID)
-    case drain(task: ObjectID, DrainEffect)
-    /// Make the kernel and the resolvers match; answered by `.networkApplied` with the same version.
-    case applyNetworking(DesiredNetworking, NameSpaceView, version: UInt64)
-    case report([ObjectID: TaskStatus])
-    /// Verdicts come back as `TaskEvent.readiness` and `.externalReadiness`.
-    case probe(ProbeChange)
-    /// Nil ends the watch. What is found comes back as `TaskEvent.listeners`.
-    case watchPorts(task: ObjectID, PortWatch?, hasHadTime: Bool)
-}
-
-package enum AgentEvent: Sendable {
-    /// What the runtime holds when the agent comes up, standalone containers included; nothing else is accepted before
-    /// it, but for `.configured`.
-    case found([ContainerInfo])
-    /// The configurations of this node that networks of the swarm may be made from.
-    case configured([LocalNetwork])
-    case assigned(Assignment)
-    /// What was assigned before the restart; no manager has been heard since.
-    ///
-    /// The agent goes on with what runs, and with its names and balancers. It starts nothing and removes nothing:
-    /// a task whose process did not survive may run elsewhere by now, and one that is missing here may have come
-    /// after this was stored. Both wait for `.assigned`, which also stops what was replaced meanwhile.
-    case restored(Assignment)
-    case task(ObjectID, TaskEvent)
-    case externalReadiness(endpoint: ObjectID, isReady: Bool)
-    case container(ContainerEvent)
-    /// `failures`: by container id, in words; `ports`: published ports that this node could not open.
-    case networkApplied(version: UInt64, failures: [String: String], ports: [PublishedPort.Key: String])
-    /// A container's network namespace exists, while the rest of a network version is still being applied.
-    case namespaceCreated(containerID: String)
-    /// Nodes that gossip holds for dead: they get no traffic.
-    case unreachable(Set<ObjectID>)
-    /// The data-path addresses of all other members that gossip knows, dead ones included: they may come back.
-    case peers([ObjectID: IPv4Address])
-    /// The attachments whose containers are on their networks by now.
-    case attached(Set<ObjectID>)
-    case leave
-}
 
 /// The worker's half of a node: assignments in, runtime and network operations out.
 package struct AgentMachine: Sendable {
@@ -110,6 +62,8 @@ package struct AgentMachine: Sendable {
     private var hasUncheckedAddresses = false
     private var storage = StorageGate()
     private var probes = TaskProbes()
+    /// The length of each lease that a task needs now.
+    private(set) var leases: [ObjectID: Duration] = [:]
     private var portWatches = PortWatches()
     private(set) var external: ExternalEndpoints
     package private(set) var counts = TaskCounts()
@@ -223,7 +177,7 @@ package struct AgentMachine: Sendable {
             if machines[task.id] == nil { effects += adopt(task, at: time) }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
             effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
-            effects += step(task.id, at: time) { $0.setPorts(of: task, at: time) }
+            effects += step(task.id, at: time) { $0.setPorts(of: task, at: time) + $0.followRole(of: task) }
             if before?.serviceLabels?[PortAddress.label] != task.serviceLabels?[PortAddress.label] {
                 isNetworkStale = true
             }
@@ -292,7 +246,8 @@ package struct AgentMachine: Sendable {
         case .created: event = .adopted(.created)
         case .running, .paused:
             event = .adopted(.running(pid: info?.pid ?? 0, isHealthy: info?.health == .healthy))
-        case .exited: event = .adopted(.exited(code: info?.exitCode ?? 137))
+        case .exited:
+            event = .adopted(.exited(code: info?.exitCode ?? 137, cause: info?.wasFenced == true ? .fenced : nil))
         case nil: event = task.status.state > .assigned ? .adopted(.missing) : .begin
         }
         machines[task.id] = machine
@@ -442,7 +397,11 @@ package struct AgentMachine: Sendable {
             let entry = indexEntry(of: id)
             if index.update(id, to: entry) { isNetworkStale = true }
             if policies.update(id, to: policyTask(of: id, entry)) { isNetworkStale = true }
-            if let change = probes.update(id, to: probe(of: id)) { effects.append(.probe(change)) }
+            for purpose in ProbePurpose.allCases {
+                let change: ProbeChange? = probes.update(purpose.probeID(of: id), to: probe(of: id, for: purpose))
+                if let change { effects.append(.probe(change)) }
+            }
+            leases[id] = machine.needsLease ? tasks[id]?.options.fenceAfter : nil
             let namespaces: String = facts.namespaceDirectory
             if let change = portWatches.update(id, machines[id], tasks[id], namespaces) { effects.append(change) }
         }

@@ -60,7 +60,7 @@ struct ServiceNetworkIndex: Sendable {
     var publishesDualStackTask: Bool { !dualStackPublishers.isEmpty }
 
     func lost(on network: ObjectID) -> Set<IPv4Address> {
-        Set(servicesWithLostTasks.flatMap { entries[$0]?.lost[network] ?? [] })
+        Set(servicesWithLostTasks.flatMap { entries[$0]?.disconnected[network] ?? [] })
     }
 
     mutating func update(to new: Input) {
@@ -117,7 +117,7 @@ struct ServiceNetworkIndex: Sendable {
         let ingress: ObjectID? = hasPorts ? next.surroundings.networks.first { $0.spec.ingress == true }?.id : nil
         let published: [PublishedPort] = hasPorts ? balancing?.publishedPorts(ingress: ingress) ?? [] : []
         ports[id: id] = published.isEmpty ? nil : Ports(id: id, ports: published)
-        if entry.lost.isEmpty { servicesWithLostTasks.remove(id) } else { servicesWithLostTasks.insert(id) }
+        if entry.disconnected.isEmpty { servicesWithLostTasks.remove(id) } else { servicesWithLostTasks.insert(id) }
         if hasPorts, entry.dualStackCount > 0 { dualStackPublishers.insert(id) } else { dualStackPublishers.remove(id) }
     }
 

@@ -44,14 +44,22 @@ struct ServiceNetworking: Sendable {
 
     private let serviceID: ObjectID
     private var groups: [Group: Backends] = [:]
-    /// By network, like `fallbacks` and `lost`.
+    /// By network, like the next four.
     private var serving: [ObjectID: KeyedList<EndpointRecord>] = [:]
     private var fallbacks: [ObjectID: KeyedList<EndpointRecord>] = [:]
-    private(set) var lost: [ObjectID: [IPv4Address]] = [:]
+    private var lost: [ObjectID: [IPv4Address]] = [:]
+    private var replicas: [ObjectID: [IPv4Address]] = [:]
+    /// All tasks with a `primary.*` probe, except the primary.
+    private var nonPrimaries: [ObjectID: [IPv4Address]] = [:]
+    private var primaryCount: Int = 0
     private var externalCount: Int = 0
     private(set) var dualStackCount: Int = 0
 
     init(serviceID: ObjectID) { self.serviceID = serviceID }
+
+    /// The tasks whose connections through the balancer are reset, by network. A former primary keeps its connections
+    /// until there is a new one, because only its probe may have failed.
+    var disconnected: [ObjectID: [IPv4Address]] { primaryCount > 0 ? lost.merging(nonPrimaries) { $0 + $1 } : lost }
 
     func backends(isCanary: Bool, isLocalOnly: Bool) -> Backends {
         groups[Group(isCanary: isCanary, isLocalOnly: isLocalOnly)] ?? Backends()
@@ -74,6 +82,12 @@ struct ServiceNetworking: Sendable {
             }
         }
         if task.isLost { Self.count(task, amount, in: &lost) }
+        if task.isReadyReplica { Self.count(task, amount, in: &replicas) }
+        if task.role == .primary {
+            primaryCount += amount
+        } else if task.role != nil {
+            Self.count(task, amount, in: &nonPrimaries)
+        }
         if task.isExternal { externalCount += amount }
         if task.isDualStack { dualStackCount += amount }
     }
@@ -94,7 +108,8 @@ struct ServiceNetworking: Sendable {
             id: service.id, name: service.name, aliases: service.aliases[network] ?? [],
             virtualIP: service.isRoundRobin ? nil : service.virtualIPs[network])
         (record.endpoints, record.fallbacks) = (serving[network] ?? [], fallbacks[network] ?? [])
-        record.stack = service.stack
+        (record.stack, record.slotHostnames) = (service.stack, service.slotHostnames)
+        if service.options.hasPrimaryProbe { record.replicas = replicas[network] ?? [] }
         record.isIPv4Only = externalCount > 0
         record.ports = service.ports.compactMap { port in
             guard let number = port.targetPort.flatMap(UInt16.init(exactly:)), number != 0 else { return nil }

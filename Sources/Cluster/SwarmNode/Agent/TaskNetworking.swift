@@ -17,6 +17,9 @@ struct TaskNetworking: Sendable, Equatable {
     private(set) var isLocal: Bool = false
     private(set) var isBackend: Bool = false
     private(set) var isCanary: Bool = false
+    /// The leader's choice, unless this node has seen since that its own task has another role.
+    private(set) var role: TaskRole?
+    private(set) var isReadyReplica: Bool = false
     /// The data-path address of another node's task, serving or not. Tasks of dead nodes keep it, so that a node that
     /// only seemed dead continues at once.
     private(set) var node: IPv4Address?
@@ -59,6 +62,9 @@ struct TaskNetworking: Sendable, Equatable {
             // A node that has left is no peer any more, and lets its tasks finish.
             if !remote.isServing, isUnreachable, peer != nil, remote.isAwaited != true { isLost = true }
         }
+        guard let seen = endpoint?.role else { return }
+        role = seen == sources.listed?.role ? seen : .undecided
+        (isReadyReplica, isBackend) = (isBackend && role == .replica, isBackend && role == .primary)
     }
 
     /// By network.

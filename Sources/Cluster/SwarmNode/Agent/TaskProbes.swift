@@ -3,7 +3,7 @@ import Execution
 import SwarmCore
 import SwarmModel
 
-/// The tasks of this node that have a readiness probe running.
+/// The probes that run for the tasks of this node.
 struct TaskProbes: Sendable {
     private var targets: [ObjectID: ProbeTarget] = [:]
 
@@ -17,9 +17,10 @@ struct TaskProbes: Sendable {
 
 extension AgentMachine {
     /// Nil if the task has no probe, has no process yet, or is draining.
-    func probe(of id: ObjectID) -> (target: ProbeTarget, readiness: Readiness)? {
+    func probe(of id: ObjectID, for purpose: ProbePurpose) -> (target: ProbeTarget, readiness: Readiness)? {
         guard let machine = machines[id], machine.isProbed, let task = tasks[id],
-            let settings = ProbeSettings(task.options)
+            purpose != .handOver || task.isHandingOver == true && machine.status.claimsPrimary,
+            let settings = ProbeSettings(task.options, for: purpose)
         else { return nil }
         let namespace: String? =
             switch networkMode(task) {
@@ -32,6 +33,9 @@ extension AgentMachine {
             name: task.displayName, serviceID: task.serviceID ?? "",
             location: .container(id: machine.containerID, namespace: namespace, addresses: addresses),
             settings: settings)
+        guard purpose == .readiness else {
+            return (target, purpose == .primary && machine.status.claimsPrimary ? .ready : .notReady)
+        }
         guard machine.status.state == .running else { return (target, .starting) }
         return (target, machine.status.isNotReady == true ? .notReady : .ready)
     }

@@ -105,6 +105,19 @@ extension ManagerMachine {
         return actions
     }
 
+    /// Ends the fenced tasks that have surely been killed. A node that is ready reports that itself.
+    mutating func expiredLeases(at now: Instant, time: Timestamp) -> [StoreAction] {
+        let store: ObjectStore = pipeline.store
+        guard store.featureLevelInUse >= .failover else { return [] }
+        var silent: [ObjectID] = store.lostNodes
+        store.nodes.forEach { if $0.status.state != "ready" { silent.append($0.id) } }
+        return silent.sorted().flatMap { node in
+            let found = leases.expire(on: node, lastHeard: dispatcher.lastHeard(node), store, at: now, time: time)
+            if let next = found.next { checkNodesAt = min(checkNodesAt ?? next, next) }
+            return found.actions
+        }
+    }
+
     private func managerStatus(of node: Node, _ view: ClusterView, isDead: Bool) -> ManagerStatus? {
         guard view.configuration.isVoter(NodeMachine.memberID(of: node.id)) else { return nil }
         guard view.configuration.members.count > 1 || node.managerStatus != nil else { return nil }

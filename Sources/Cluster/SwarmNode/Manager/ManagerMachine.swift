@@ -22,6 +22,7 @@ struct ManagerMachine: Sendable {
     private var heardDirectly: [ObjectID: Instant] = [:]
     var levels = NodeLevels()
     var routes = RouteTracker()
+    var leases: LeaseLedger
     var authors = ChangeAuthorPacker()
     var pipeline: Pipeline
     var statuses: [ObjectID: TaskStatus] = [:]
@@ -58,7 +59,7 @@ struct ManagerMachine: Sendable {
         self.claim = claim
         pipeline = Pipeline(on: store, batchesMax: setup.batchesMax)
         dispatcher = Dispatcher(claim: claim, configuration: setup.dispatch, at: now)
-        (membershipAt, steppedAt) = (now, now)
+        (membershipAt, steppedAt, leases) = (now, now, LeaseLedger(at: now))
         if claim.epoch > 0 { search = NodeSearch(at: now) }
     }
 

@@ -1,8 +1,10 @@
+import Consensus
 import Dispatching
+import Store
 import SwarmCore
 import SwarmModel
 
-/// The manager's side of the agents' sessions.
+/// The manager's side of the agents' sessions, and both sides of their leases.
 extension NodeMachine {
     /// To each agent the way by which it is heard.
     mutating func post(_ messages: [Dispatcher.Outgoing]) -> [NodeEffect] {
@@ -39,11 +41,35 @@ extension NodeMachine {
         }
         manager?.report(outcome)
         if case .routesConfirmed(let position) = message { manager?.routes.confirm(position, by: node) }
+        if case .renewLeases(let request) = message { manager?.leases.receive(request, from: node) }
         manager?.heard(node, through: source == node ? nil : source, store, at: now)
         if case .open = message {
             manager?.nodesToCheck.insert(node)
             manager?.mustCheckVoters = true
         }
         return post(outcome.messages)
+    }
+
+    mutating func renewLeases(at now: Instant) -> [NodeEffect] {
+        guard !agent.leases.isEmpty || renewal.nextDeadline != nil else { return [] }
+        let (request, checks) = renewal.advance(agent, in: session.session, at: now)
+        let effects: [NodeEffect] = checks.map { .agent($0) }
+        guard let request else { return effects }
+        return effects + post(.toManager(.renewLeases(request)), to: session.relay ?? request.session.leader.nodeID)
+    }
+
+    /// Asks the quorum whether this node still leads. ``grantLeases(at:)`` follows if it does.
+    mutating func confirmLeases(at now: Instant, _ time: Timestamp) -> [NodeEffect] {
+        guard manager?.leases.needsRound == true else { return [] }
+        nextTicket += 1
+        manager?.leases.beginRound(ticket: nextTicket)
+        return interpret(raft.receive(.read(ticket: nextTicket), at: now), at: now, time)
+    }
+
+    mutating func grantLeases(at now: Instant) -> [NodeEffect] {
+        guard let ahead = manager?.pipeline.store, let answers = manager?.leases.finishRound(ahead, at: now) else {
+            return []
+        }
+        return post(answers)
     }
 }

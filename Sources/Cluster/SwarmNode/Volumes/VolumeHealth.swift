@@ -44,6 +44,8 @@ package struct VolumeHealth {
         return mustMove ? failure : nil
     }
 
+    private var shared: TrackedVolume { BackupCoverage(store).withSharedResults(volume) }
+
     package var failedBackup: BackupResult? { BackupCoverage(store).failedBackup(of: volume) }
 
     /// The first scheduled time after the last verification that passed, or else since the volume is tracked. Nil
@@ -57,7 +59,7 @@ package struct VolumeHealth {
                 service.spec.options.effectiveBackupMode != .command
                     || BackupCoverage(store).firstVolume(of: service, slot: user.slot ?? 1) == volume.name
             else { return nil }
-            return (try? Schedule(text))?.next(after: volume.lastVerification?.time ?? resource.createdAt)
+            return (try? Schedule(text))?.next(after: shared.lastVerification?.time ?? resource.createdAt)
         }.min()
     }
 
@@ -69,7 +71,7 @@ package struct VolumeHealth {
         guard volume.hasData, let resource = store.resources[TrackedVolume.resourceID(of: volume.name)] else {
             return nil
         }
-        let last: BackupResult? = volume.lastGoodBackup
+        let last: BackupResult? = shared.lastGoodBackup
         let schedules: [Schedule] = BackupCoverage(store).schedules(saving: volume.name)
             .compactMap(\.spec.options.backupSchedule).compactMap { try? Schedule($0) }
         let next: Timestamp? = schedules.compactMap { $0.next(after: last?.startedAt ?? resource.createdAt) }.min()

@@ -15,6 +15,8 @@ struct VolumeSpecCheck {
             case .create(.service(let service)), .update(.service(let service)):
                 let old: ServiceSpec? = store.services[service.id]?.spec
                 outcome.warn(try backupWarnings(of: service.spec, old))
+                let known: [String] = old.map { FailoverOptions($0).warnings } ?? []
+                outcome.warn(FailoverOptions(service.spec).warnings.filter { !known.contains($0) })
                 // Without mounts, only a replaced task can lose data.
                 let hasMounts: Bool = service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
                 guard hasMounts || old != nil && old?.taskTemplate != service.spec.taskTemplate else { continue }

@@ -57,6 +57,8 @@ struct ZoneIndex: Sendable {
     private(set) var ipv6: IPv6Mapping?
     private(set) var services = KeyedList<ServiceRecord>()
     private(set) var entries: [Name: [Entry]] = [:]
+    /// The services that have each name as the host name of a slot.
+    private(set) var slotHostnames: [Name: [String]] = [:]
     private var pointers: [IPv4Address: [String]] = [:]
     /// By service: the addresses of its serving tasks, in ascending order.
     private var taskAddresses: [String: [IPv4Address]] = [:]
@@ -138,7 +140,13 @@ struct ZoneIndex: Sendable {
         for name in [service.name] + service.aliases {
             edit(change, name, own)
             edit(change, "tasks." + name, tasks)
+            if let replicas = service.replicas {
+                edit(change, "replicas." + name, Entry(rank: own.rank, addresses: replicas, stack: service.stack))
+            }
             (own.rank, tasks.rank) = (.serviceAlias, .serviceAlias)
+        }
+        for name in (service.slotHostnames ?? []).compactMap({ Name($0)?.lowercased }) {
+            Self.edit(change, service.id, in: &slotHostnames[name])
         }
         if let address = service.virtualIP { Self.edit(change, service.name, in: &pointers[address]) }
     }

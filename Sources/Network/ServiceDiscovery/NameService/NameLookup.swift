@@ -37,10 +37,10 @@ struct NameLookup {
         scope.links[name].flatMap(findRecord) ?? findName(name)
     }
 
-    /// Whether a lower-case name is `SERVICE.N` or `N.SERVICE` for a service here, whether or not the slot has a task.
+    /// Whether a lower-case name is a slot's `SERVICE.N`, `N.SERVICE` or host name, whether or not it has a task.
     func isSlotName(_ name: Name) -> Bool {
         let labels = name.labels
-        guard labels.count == 2 else { return false }
+        guard labels.count == 2 else { return labels.count == 1 && zones.contains { $0.slotHostnames[name] != nil } }
         func isNumber(_ label: ArraySlice<UInt8>) -> Bool {
             label.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         }

@@ -42,6 +42,10 @@ package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     package var ports: [PortRecord] = []
     /// The virtual IP has no IPv6 form, also on a dual-stack network.
     package var isIPv4Only = false
+    /// The addresses of `replicas.NAME`; nil if the service has no such name.
+    package var replicas: [IPv4Address]?
+    /// They are not forwarded while their slot has no task.
+    package var slotHostnames: [String]?
     /// Nil if there are none, as in the records of older releases.
     private var storedFallbacks: KeyedList<EndpointRecord>?
 
@@ -52,7 +56,7 @@ package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case id, name, aliases, virtualIP, endpoints, stack, ports, isIPv4Only
+        case id, name, aliases, virtualIP, endpoints, stack, ports, isIPv4Only, replicas, slotHostnames
         case storedFallbacks = "fallbacks"
     }
 

@@ -60,6 +60,15 @@ const ACTIONS = new Map([
 /** @type {Map<string, Headline[0]>} */
 const OUTCOMES = new Map([["succeeded", "ok"], ["completed", "ok"], ["failed", "bad"], ["missed", "warn"]]);
 
+/** @type {Map<string, Headline>} */
+const PRIMARY_STATES = new Map([
+  ["chosen", ["ok", "New primary"]],
+  ["withdrawn", ["info", "Primary withdrawn"]],
+  ["conflict", ["bad", "Two tasks claim to be the primary"]],
+  ["hand-over", ["info", "Hand-over started"]],
+  ["hand-over-failed", ["warn", "Hand-over failed"]],
+]);
+
 /**
  * What the scheduler did to a service by itself.
  * @param {string} action
@@ -70,6 +79,8 @@ function schedulerHeadline(action, { run, state, "autoscale.metric": metric }) {
   const tone = OUTCOMES.get(state) ?? "info";
   if (action === "run") return [tone, `Run ${run} ${state}`];
   if (action === "rebalance") return [tone, `Move ${state}`];
+  if (action === "primary") return PRIMARY_STATES.get(state);
+  if (action === "fence") return ["warn", "Task fenced"];
   if (action === "autoscale") return ["warn", "Autoscaling needs attention"];
   return metric ? ["info", "Autoscaled"] : undefined;
 }

@@ -121,6 +121,7 @@ export function taskState(task) {
   if (task.Err) return { tone: "bad", label: "Unhealthy" };
   if (task.Quarantined) return { tone: "warn", label: "Quarantined" };
   if (task.NotListening) return { tone: "warn", label: "Unreachable" };
+  if (task.Role) return { tone: task.Role === "rival" ? "warn" : "ok", label: `${label} (${task.Role})` };
   return task.NotReady ? { tone: "warn", label: "Not ready" } : { tone: "ok", label };
 }
 

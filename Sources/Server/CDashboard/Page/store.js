@@ -69,6 +69,7 @@ import { setServerTime } from "./format.js";
  * @property {boolean} [Canary]
  * @property {boolean} [NotListening] Whether it listens on none of the ports that lead to it.
  * @property {boolean} [NotReady]
+ * @property {string} [Role]
  * @property {boolean} [Quarantined]
  */
 /**

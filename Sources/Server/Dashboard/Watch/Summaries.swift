@@ -62,6 +62,7 @@ enum Summaries {
         object.add("Canary", ifTrue: task.isCanary == true)
         let isClosed: Bool = task.status.listeners.map { $0.isOverdue && $0.missing.count == $0.ports.count } == true
         object.add("NotListening", ifTrue: isClosed && task.isServing)
+        object.add("Role", unlessEmpty: task.role == .undecided ? nil : task.role?.rawValue)
         object.add("NotReady", ifTrue: task.status.isNotReady == true)
         object.add("Quarantined", ifTrue: task.quarantine != nil)
         return RawJSON(json: object.json)

@@ -65,6 +65,8 @@ struct NetworkExpectation: Sendable {
             listed.optional = Set((serving[service.id] ?? []).filter(service.routesAsCanary).compactMap(address))
             if options.hasReadinessProbe { listed.optional.formUnion(external.map(\.description)) }
             var balanced = listed
+            let members = (serving[service.id] ?? []).filter { $0.role ?? .primary != .primary }.compactMap(address)
+            if !members.isEmpty { balanced = .init(subject: "", values: addresses.filter { !members.contains($0) }) }
             if options.lbPolicy == .preferLocal { balanced.match = .nonEmptySubset }
 
             let virtualIP = service.endpoint.virtualIPs?.first { $0.networkID == network.id }?.addr?.address

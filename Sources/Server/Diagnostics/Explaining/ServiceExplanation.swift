@@ -20,6 +20,7 @@ struct ServiceExplanation {
         var findings = UpdateFindings(service: service, survey: survey, context: context).findings
         findings += restarts.failures(in: survey.slots, isJob: service.spec.isJob) + restarts.finished(survey.slots)
         findings += WaitFindings(context: context).findings(live)
+        findings += PrimaryFindings(service: service, context: context).findings
         let reach = ReachFindings(context: context)
         findings += reach.ports(of: live.map(\.task)) + reach.routes(of: service)
         let runs = RunFindings(service, context)

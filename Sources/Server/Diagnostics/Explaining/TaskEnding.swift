@@ -50,6 +50,7 @@ enum TaskEnding: Hashable {
         if task.status.isNodeUnsuitable {
             return "because its node no longer met its constraints or reservations"
         }
+        if task.status.reason == .fenced { return "by fencing, because its node did not renew its lease" }
         if task.isAbandoned == true { return "because its node went down" }
         if task.status.state == .orphaned { return "because its node was lost (\(task.status.message ?? "orphaned"))" }
         if task.missedDeadline == true { return "because it missed the update's deadline" }

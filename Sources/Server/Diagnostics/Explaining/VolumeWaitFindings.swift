@@ -38,7 +38,9 @@ struct VolumeWaitFindings {
         let lost: [VolumeText] = volumes.filter(\.health.isLost)
         let open: [VolumeText] = lost.filter { $0.operation?.action != .restore }
         finding.reason = "volume-lost"
-        finding.details = context.lines(lost, \.place)
+        finding.details = context.lines(lost) {
+            $0.place + ($0.volume.restoreObstacle.map { ", and is not restored because " + $0 } ?? "")
+        }
         guard !open.isEmpty || lost.isEmpty else { return }
         (finding.severity, finding.remedies) = (.problem, context.choices(for: open))
         guard let service = context.store.services[tasks[0].serviceID ?? ""], !open.isEmpty,

@@ -79,7 +79,7 @@ struct WaitFindings {
         switch wait {
         case .restartDelay: entry.task.startAfter
         case .predecessor: StopWait(of: entry.task, among: entry.slot, in: context.store)?.deadline
-        case .replacement: entry.task.evictionDeadline
+        case .replacement: entry.task.role == nil ? entry.task.evictionDeadline : nil
         default: nil
         }
     }
@@ -91,6 +91,12 @@ struct WaitFindings {
         switch wait {
         case .allocation, .start, .routing: return nil
         case .address, .node, .volume, .storage: return status.err
+        case .handover where task.role != nil, .replacement where task.role != nil:
+            return "members stop one at a time, and the primary last"
+        case .silentNode where task.mayHoldLease, .downNode where task.mayHoldLease:
+            return
+                "it is replaced once its lease of \(Wording.duration(task.options.fenceAfter ?? .zero)) has surely "
+                + "ended"
         case .handover: return "that task stops once both nodes respond, and it is not the last one that serves"
         case .restartDelay:
             let delay = task.restartBackoff.map { Duration.nanoseconds($0) } ?? task.spec.restartDelay
@@ -98,8 +104,8 @@ struct WaitFindings {
         case .predecessor:
             let stopping = StopWait(of: task, among: entry.slot, in: context.store)?.stopping ?? []
             let states = stopping.map { "the one on \(context.nodeName($0.nodeID)) is \(stopProgress(of: $0))" }
-            let limit: String =
-                end(of: wait, entry) == nil ? "needs the same storage" : "starts in \(left) at the latest"
+            let cause: String = task.options.fenceAfter == nil ? "needs the same storage" : "must not run beside it"
+            let limit: String = end(of: wait, entry) == nil ? cause : "starts in \(left) at the latest"
             return states.joined(separator: "; ") + "; the new one \(limit)"
         case .preparation:
             guard status.state > .assigned else { return "assigned \(since) ago, and not yet accepted by the node" }

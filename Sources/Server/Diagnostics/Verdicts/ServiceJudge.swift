@@ -18,7 +18,7 @@ package struct ServiceJudge: Sendable {
         .imageLookupFailed: "the image could not be looked up", .mountFailed: "a mount has failed",
         .portInUse: "a published port is in use", .commandFailed: "the command cannot start",
         .nodeSilent: "a node is down", .containerLost: "a task was lost with its node",
-        .taskFailed: "a task has failed",
+        .taskFailed: "a task has failed", .fenced: "a task's lease has ended",
     ]
 
     private let store: ObjectStore
@@ -37,6 +37,7 @@ package struct ServiceJudge: Sendable {
         guard slots.silent < slots.serving else {
             return ServiceVerdict(.unknown, .nodeSilent, "the nodes of its tasks do not respond")
         }
+        if let roles = RoleCensus(of: service, in: store)?.verdict(at: now) { return roles }
         let (tasks, review) = (Self.verdict(ofServing: service, slots), routes.review(service.spec))
         let hasPorts: Bool = service.spec.endpointSpec?.ports?.isEmpty == false || slots.hasListeners
         guard hasPorts || !review.routes.isEmpty || review.failure != nil else { return tasks }

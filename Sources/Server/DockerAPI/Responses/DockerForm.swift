@@ -34,6 +34,10 @@ enum DockerForm {
         if task.quarantine != nil, status.state == .running, status.err == nil {
             status.setError("quarantined", .quarantined)
         }
+        if task.isHandingOver == true, status.err == nil, let failure = status.roleReport?.handOverFailure {
+            status.setError("hand-over failed: " + failure, .handOverFailed)
+        }
+        if task.assignedRole != nil, task.role != .undecided { status.shownRole = task.role?.rawValue }
         return status.withResolvedReason
     }
 

@@ -37,7 +37,7 @@ enum PublicFields {
             "\(metadata) Name Labels ServiceID Slot NodeID Status DesiredState NetworksAttachments GenericResources "
                 + "JobIteration"
         ),
-        (TaskStatus.self, "Timestamp State Message Err ContainerStatus PortStatus Reason"),
+        (TaskStatus.self, "Timestamp State Message Err ContainerStatus PortStatus Reason Role"),
         (ContainerStatus.self, "ContainerID PID ExitCode"),
         (PortStatus.self, "Ports"),
         (NetworkAttachment.self, "Network Addresses Aliases"),

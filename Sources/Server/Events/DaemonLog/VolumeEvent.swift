@@ -34,6 +34,10 @@ package struct VolumeEvent: Sendable, Equatable {
                 written.insert(new.name)
                 events += [old.flatMap { replacement(of: $0, by: new) ?? reach(from: $0, before, to: new, after) }]
                     .compactMap(\.self)
+                if let reason = new.restoreObstacle, reason != old?.restoreObstacle, new.hasRestoreFailed != true {
+                    let attributes: [String: String] = ["state": "blocked", "reason": reason]
+                    events.append(VolumeEvent("restore", new, .warning, "lost volume is not restored", attributes))
+                }
                 events += new.separateServices.filter { old?.separateServices.contains($0) != true }.map {
                     let message: String = "service uses a separate copy of the volume, which is not protected"
                     return VolumeEvent("separate", new, .warning, message, ["service": $0])
@@ -101,6 +105,10 @@ package struct VolumeEvent: Sendable, Equatable {
             if new.action == .move { attributes["from"] = item.source.map(nodeName) }
             attributes["target"] = new.backup?.target ?? new.restore?.target
             attributes["snapshot"] = new.result?.snapshots[item.name]?.id ?? new.restore?.snapshot
+            if let time = new.restore?.backupTime?.inWholeSeconds {
+                attributes["backup.time"] = time.description
+                attributes["backup.age"] = GoDuration.format((new.startedAt.inWholeSeconds - time).wholeNanoseconds)
+            }
             attributes["error"] = new.error(withOutput: false)
             return VolumeEvent(
                 action: new.action.rawValue, name: item.name, stack: new.stack ?? store.volumes[item.name]?.stack,

@@ -4,7 +4,7 @@ package struct WebhookFilter: Sendable, Equatable {
     /// Every type but `volume` has these.
     private static let changes: [String] = ["create", "update", "remove"]
     /// Only services have these.
-    private static let serviceActions: [String] = ["run", "autoscale", "rebalance"]
+    private static let serviceActions: [String] = ["run", "autoscale", "rebalance", "primary", "fence"]
 
     private let type: String
     private let action: String?

@@ -67,6 +67,8 @@ final class TaskRunner {
                 if let info { events.publish("destroy", info) }
                 return .removed
             }
+        case .lease(let task, let id, let term):
+            Task { [generation = driver.generation] in await fence(task, id, term, of: generation) }
         case .drain(let task, let effect): DrainRunner(context: context, driver: driver).perform(effect, for: task)
         case .applyNetworking, .probe, .watchPorts, .report, .awaitWithdrawal: break
         }
@@ -92,6 +94,20 @@ final class TaskRunner {
         run(task, .startContainer, in: .start) { [runtime = context.runtime] () throws(SwarmError) in
             if !claims.isEmpty { try await checkVolumes?(claims, true) }
             return .started(pid: try await runtime.start(id))
+        }
+    }
+
+    private func fence(_ task: ObjectID, _ id: String, _ term: Range<Instant>?, of generation: Int) async {
+        do throws(SwarmError) {
+            if try await context.runtime.fence(id, term: term) {
+                driver.step(.agent(.task(task, .leased)), of: generation)
+            }
+        } catch {
+            driver.step(.agent(.task(task, .leaseFailed("fence.after: \(error)"))), of: generation)
+            // The container has just exited.
+            guard error.code != .notFound else { return }
+            context.logger.error(
+                "failed to renew a task's lease", metadata: ["task.id": "\(task)", "error": "\(error)"])
         }
     }
 

@@ -170,7 +170,11 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
         for change in commit.changes {
             switch change.after ?? change.before {
             case .cluster: autolock.check()
-            case .task, .resource, nil: break
+            case .task:
+                for news in FailoverEvent.all(in: change) {
+                    context.events.publish(news.event(at: commit.time) { driver.store.nodes[$0]?.displayName })
+                }
+            case .resource, nil: break
             case .service: for news in JobEvents.news(of: change, at: commit.time) { context.events.publish(news) }
             case .node, .network, .secret, .config: context.events.publish(.change(change, commit.time))
             }

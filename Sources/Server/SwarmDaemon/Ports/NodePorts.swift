@@ -156,6 +156,7 @@ protocol NodeRuntime: TaskLogs, DeviceSource {
     func start(_ containerID: String) async throws(SwarmError) -> Int
     func stop(_ containerID: String, signal: String?, gracePeriod: Duration?) async throws(SwarmError)
     func kill(_ containerID: String, signal: String) async throws(SwarmError)
+    func fence(_ containerID: String, term: Range<Instant>?) async throws(SwarmError) -> Bool
     func unpause(_ containerID: String) async throws(SwarmError)
     func remove(_ containerID: String, force: Bool) async throws(SwarmError)
     func remove(_ containerID: String, force: Bool, keepsVolumes: Bool) async throws(SwarmError)

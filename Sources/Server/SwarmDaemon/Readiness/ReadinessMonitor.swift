@@ -84,6 +84,13 @@ final class ReadinessMonitor {
     }
 
     private func report(_ id: ObjectID, _ target: ProbeTarget, isReady: Bool, _ reason: String) {
+        let purpose: ProbePurpose = target.settings.purpose
+        guard purpose == .readiness else {
+            let failure: String? = isReady ? nil : reason
+            let event: TaskEvent =
+                purpose == .primary ? .primaryProbed(failure: failure) : .handOverEnded(failure: failure)
+            return driver.step(.agent(.task(purpose.task(ofProbe: id), event)))
+        }
         var metadata: Logger.Metadata = ["service.id": "\(target.serviceID)"]
         if !isReady { metadata["reason"] = "\(reason.debugDescription)" }
         let subject: String

@@ -94,6 +94,7 @@ final class MemoryRuntime: NodeRuntime {
     func unpause(_ id: String) {}
     func setHosts(_ id: String, _ hosts: [String]) {}
     func processes(_ id: String) -> [ProcessInfo] { [] }
+    func fence(_ containerID: String, term: Range<Instant>?) -> Bool { term != nil }
     func isResponsive() -> Bool { !isHung }
     func volumePlugins() -> [String] { [] }
     func waitForLog(_ id: String, beyond position: LogPosition) {}

@@ -11,7 +11,7 @@ enum VolumeDataVerbs {
 
     /// For `swarm init` and `swarm update`.
     static let lossFlag: Flag = Flag(
-        "volume-on-loss", choice(among: VolumeLossPolicy.allCases.map(\.rawValue)),
+        "volume-on-loss", choice(among: VolumeLossPolicy.defaults.map(\.rawValue)),
         "What a task does if the node with its volume is lost (\"wait\", \"start-empty\")")
 
     static let usage: String = "[OPTIONS] VOLUME"

@@ -78,7 +78,7 @@ final class ExportRelay {
         let share: Share = service.canaryShare ?? .zero
         let prefersCanary: Bool = Int.random(in: 0..<Share.all.hundredths) < share.hundredths
         let ready: [TaskEndpoint] = service.endpoints.filter {
-            $0.isServing && !$0.isExternal && ($0.isCanary != true || share != .zero)
+            $0.takesTraffic && !$0.isExternal && ($0.isCanary != true || share != .zero)
         }.shuffled()
         let preferred: [TaskEndpoint] =
             ready.filter { ($0.isCanary == true) == prefersCanary }

@@ -68,7 +68,7 @@ enum VolumeAPIRoutes {
             let text: String =
                 (try await body(of: request, fields: ["OnLoss"]) as [String: String?])["OnLoss"]
                 .flatMap(\.self) ?? ""
-            guard let policy = VolumeLossPolicy(rawValue: text) else {
+            guard let policy = VolumeLossPolicy(rawValue: text), VolumeLossPolicy.defaults.contains(policy) else {
                 throw SwarmError(.invalidArgument, "invalid OnLoss \(text.debugDescription): use wait or start-empty")
             }
             try await api.perform(.volume(.setLossPolicy(policy)), as: request.principal)

@@ -95,7 +95,8 @@ struct VolumeStatusJoin {
     private func add(_ record: TrackedVolume, to status: inout VolumeStatus) {
         (status.nodeID, status.generation) = (record.node, record.copy.generation)
         status.node = record.node.map { store.nodes[$0]?.displayName ?? record.hostname }
-        status.onLoss = store.lossPolicy(ofVolume: record.name)
+        status.onLoss =
+            store.maximumBackupAge(ofVolume: record.name) != nil ? .restore : store.lossPolicy(ofVolume: record.name)
         let isShared: Bool = scope.isShared(record.name)
         func shown(_ text: String) -> String { isShared ? Self.hiddenText : text }
         func backup(_ result: BackupResult) -> VolumeStatus.Backup {

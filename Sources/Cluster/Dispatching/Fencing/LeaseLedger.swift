@@ -1,0 +1,72 @@
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// A node's request for leases. The answer repeats it, because the leases count from when it was sent.
+package struct LeaseRequest: Sendable, Equatable {
+    package var session: SessionID
+    /// On the node's own clock.
+    package var sentAt: Instant
+
+    package init(session: SessionID, sentAt: Instant) { (self.session, self.sentAt) = (session, sentAt) }
+}
+
+/// The leases that one leader has granted. Nothing is stored but the end of a task whose lease is over.
+///
+/// A request is answered only after a quorum has confirmed this leadership, in a round that began after the request
+/// came. So no earlier leader's lease counts from later than this leader's start.
+package struct LeaseLedger: Sendable {
+    private let startedAt: Instant
+    /// All by node.
+    private var grantedAt: [ObjectID: Instant] = [:]
+    private var waiting: [ObjectID: LeaseRequest] = [:]
+    private var confirming: [ObjectID: LeaseRequest] = [:]
+    /// Of the linearizable read that confirms the leadership.
+    package private(set) var ticket: UInt64?
+
+    package init(at now: Instant) { startedAt = now }
+
+    package var needsRound: Bool { ticket == nil && !waiting.isEmpty }
+
+    package mutating func receive(_ request: LeaseRequest, from node: ObjectID) { waiting[node] = request }
+
+    package mutating func beginRound(ticket: UInt64) { (self.ticket, confirming, waiting) = (ticket, waiting, [:]) }
+
+    /// The nodes ask again by themselves.
+    package mutating func abandonRound() { (ticket, confirming) = (nil, [:]) }
+
+    /// `store` must include the writes that are not committed yet, since one of them may end a task.
+    package mutating func finishRound(_ store: ObjectStore, at now: Instant) -> [Dispatcher.Outgoing] {
+        defer { abandonRound() }
+        return confirming.sorted { $0.key < $1.key }.filter { store.nodes.contains($0.key) }.map { node, request in
+            grantedAt[node] = now
+            var tasks: [ObjectID] = []
+            store.forEachTask(onNode: node) { if $0.mayHoldLease { tasks.append($0.id) } }
+            return Dispatcher.Outgoing(node: node, message: .leasesRenewed(request, tasks: tasks.sorted()))
+        }
+    }
+
+    /// Ends the tasks of a silent or removed node whose leases are surely over, and says when the next one is.
+    package func expire(
+        on node: ObjectID, lastHeard: Instant?, _ store: ObjectStore, at now: Instant, time: Timestamp
+    ) -> (actions: [StoreAction], next: Instant?) {
+        var fenced: [SwarmTask] = []
+        store.forEachTask(onNode: node) { if $0.mayHoldLease { fenced.append($0) } }
+        let start: Instant = max(startedAt, grantedAt[node] ?? startedAt, lastHeard ?? startedAt)
+        let mayReturn: Bool = store.nodes[node].map { !$0.status.hasLeft && $0.spec.availability != "drain" } ?? false
+        var (actions, next): ([StoreAction], Instant?) = ([], nil)
+        for var task in fenced.sorted(by: { $0.id < $1.id }) {
+            let delay: Duration? = mayReturn && task.desiredState <= .running ? task.options.rescheduleAfter : nil
+            let end: Instant = start + max(Lease.withMargin(task.options.fenceAfter ?? .zero), delay ?? .zero)
+            guard end <= now else {
+                next = min(next ?? end, end)
+                continue
+            }
+            (task.status.state, task.status.timestamp, task.status.isInterrupted) = (.orphaned, time, true)
+            task.status.message = "its lease has ended"
+            task.status.setError("fenced: its node did not renew the lease", .fenced)
+            actions.append(.update(.task(task)))
+        }
+        return (actions, next)
+    }
+}
