@@ -37,4 +37,8 @@ bootstrap:
     # What a replica lacks was never acknowledged, so no lag may prevent a fail-over.
     maximum_lag_on_failover: 1000000000000
     postgresql:
-      parameters: {wal_keep_size: 1GB, wal_retrieve_retry_interval: 500ms}
+      parameters:
+        wal_keep_size: 1GB
+        wal_retrieve_retry_interval: 500ms
+        # A primary that was cut off waits this long for its replicas before it can follow the new one.
+        wal_sender_timeout: 10s
