@@ -1,10 +1,7 @@
 # Programs of Debian 13 for tests on Debian 12. They are unpacked into the cache, and the system's packages stay as
 # they are. The packages come from the machine's own Debian mirror, and apt verifies their signatures.
 
-# debian_unpack SUITE FOLDER PACKAGE...: unpacks the packages and all that they depend on into FOLDER.
-debian_unpack() (
-  set -o pipefail
-  suite=$1 folder=$2; shift 2
+debian_mirror() (
   # apt knows the labels only after an update.
   # shellcheck disable=SC2016  # apt's own placeholder
   mirror=$({
@@ -12,6 +9,14 @@ debian_unpack() (
     apt-get indextargets --format '$(REPO_URI)' --no-release-info 'Release: bookworm' 'Component: main'
   } | sed -n 1p)
   [ -n "$mirror" ] || { echo "apt's sources name no Debian mirror" >&2; exit 1; }
+  echo "$mirror"
+)
+
+# debian_unpack SUITE FOLDER PACKAGE...: unpacks the packages and all that they depend on into FOLDER.
+debian_unpack() (
+  set -o pipefail
+  suite=$1 folder=$2; shift 2
+  mirror=$(debian_mirror) || exit
   state=$(mktemp -d) || exit
   trap 'rm -rf "$state"' EXIT
   mkdir -p "$folder" "$state"/{lists/partial,archives/partial,none}

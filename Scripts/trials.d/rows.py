@@ -1,14 +1,20 @@
 """A database's client, which knows every row that was acknowledged.
 
-rows.py write ENGINE HOST FILE   inserts rows until SIGTERM, and appends the number of each acknowledged one to FILE
+rows.py write ENGINE HOST FILE   inserts rows until SIGTERM, and appends the number of each acknowledged one to FILE,
+                                 and the time of the answer to FILE.times
 rows.py check ENGINE HOST FILE   prints the numbers in FILE that the database lacks. Fails if there are any, or if the
                                  table and its index disagree.
 rows.py idle ENGINE HOST FILE    creates FILE, and holds a connection as a pool does, with a check every second
 
-ENGINE is `postgres`, on port 5432 without a password, or `sqlite`: its shell, on port 5433.
+ENGINE is `postgres`, on port 5432, or `sqlite`: its shell, on port 5433. `write` takes several hosts, joined by
+commas, and tries them in turn. If PostgreSQL asks for a password, it is the task's secret `postgres_password`.
 """
 
+import base64
 import contextlib
+import hashlib
+import hmac
+import itertools
 import os
 import pathlib
 import socket
@@ -17,7 +23,10 @@ import sys
 import time
 
 MAXIMUM_SECONDS: int = 3600
-PAUSE_SECONDS: float = 0.01
+PAUSE_SECONDS: float = float(os.environ.get("ROW_PAUSE_SECONDS", 0.01))
+RETRY_SECONDS: float = 0.05
+SASL_BEGIN: int = 10
+SASL_CONTINUE: int = 11
 
 
 class Postgres:
@@ -50,9 +59,25 @@ class Postgres:
                 raise OSError(body.replace(b"\0", b" ").decode(errors="replace"))
             if head[:1] == b"Z":
                 return rows
+            if head[:1] == b"R" and (answer := self.authenticate(int.from_bytes(body[:4], "big"), body[4:])):
+                return self.send(b"p", answer)
             if head[:1] == b"D":
                 rows.append(body[6:].decode())
         raise OSError("the connection has ended")
+
+    def authenticate(self, step: int, challenge: bytes) -> bytes:
+        """The next message of SCRAM-SHA-256, if any. The nonce is fixed, and the server's proof is not checked."""
+        first = b"n=,r=rows"
+        if step == SASL_BEGIN:
+            return b"SCRAM-SHA-256\0" + struct.pack("!I", len(first) + 3) + b"n,," + first
+        if step != SASL_CONTINUE:
+            return b""
+        nonce, salt, rounds = (field[2:] for field in challenge.split(b","))
+        password = pathlib.Path("/run/secrets/postgres_password").read_bytes().strip()
+        salted = hashlib.pbkdf2_hmac("sha256", password, base64.b64decode(salt), int(rounds))
+        key, last = hmac.digest(salted, b"Client Key", "sha256"), b"c=biws,r=" + nonce
+        signature = hmac.digest(hashlib.sha256(key).digest(), b",".join([first, challenge, last]), "sha256")
+        return last + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True)))
 
     def close(self) -> None:
         self.input.close()
@@ -80,9 +105,10 @@ class SQLite(Postgres):
 
 def write(engine: type[Postgres], host: str, path: str) -> None:
     deadline = time.monotonic() + MAXIMUM_SECONDS
-    record = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    record, times = (os.open(name, os.O_WRONLY | os.O_CREAT | os.O_APPEND) for name in (path, f"{path}.times"))
+    hosts = itertools.cycle(host.split(","))
     while time.monotonic() < deadline:
-        with contextlib.suppress(OSError), contextlib.closing(engine(host, 3)) as database:
+        with contextlib.suppress(OSError), contextlib.closing(engine(next(hosts), 3)) as database:
             # A task that starts on an empty volume takes rows too, so that `check` finds the earlier ones missing.
             database.query("create table if not exists written (n bigint, filler text)")
             database.query("create index if not exists numbers on written (n)")
@@ -91,8 +117,9 @@ def write(engine: type[Postgres], host: str, path: str) -> None:
                 number = time.monotonic_ns() // 1000
                 database.query(f"insert into written values ({number}, '{os.urandom(200).hex()}')")
                 os.write(record, b"%d\n" % number)
+                os.write(times, b"%f\n" % time.monotonic())
                 time.sleep(PAUSE_SECONDS)
-        time.sleep(5 * PAUSE_SECONDS)
+        time.sleep(RETRY_SECONDS)
 
 
 def check(engine: type[Postgres], host: str, path: str) -> None:
