@@ -1,6 +1,6 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
-import deaths, endurance, followers, lossless, outages, security, speed, volume_moves, volume_speed, wide
+import deaths, endurance, failover, followers, lossless, outages, security, speed, volume_moves, volume_speed, wide
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -18,6 +18,7 @@ TRIALS = {
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
     "volume-moves": (volume_moves.moves, 3, 3, 20, "PostgreSQL moves under writes and random kills (--seed); then SQLite"),
     "volume-speed": (volume_speed.speed, 3, 3, 3, "moves and backups beside bare rsync and restic (BENCH_VOLUME_MB)"),
+    "failover": (failover.failover, 5, 3, 20, "postgres-ha loses its primary, is updated and drained; beside HAProxy"),
     "sealing": (security.sealing, 5, 3, 1, "searches LAN traffic and data directories for unencrypted secrets"),
     "bad-join": (security.bad_join, 3, 1, 1, "joins, demotions and promotions that must fail with a clear error"),
     "spread-of-change": (speed.spread_of_change, 5, 3, 20, "time until a new task is in every node's DNS and balancer"),
