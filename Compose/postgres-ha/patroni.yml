@@ -40,5 +40,5 @@ bootstrap:
       parameters:
         wal_keep_size: 1GB
         wal_retrieve_retry_interval: 500ms
-        # A primary that was cut off waits this long for its replicas before it can follow the new one.
-        wal_sender_timeout: 10s
+        # A former primary cannot stop, and so cannot follow, while a half-open connection waits for this.
+        authentication_timeout: 10s

@@ -13,7 +13,6 @@ x-member: &member
   build: .
   image: postgres-ha
   init: true
-  stop_grace_period: 1m
 
 x-three-nodes: &three-nodes
   replicas: 3
@@ -31,6 +30,7 @@ services:
     <<: *member
     hostname: db-{{.Task.Slot}}
     command: [member, start]
+    stop_grace_period: 1m
     configs:
       - {source: member, target: /usr/local/bin/member, mode: 0555}
       - {source: patroni, target: /etc/patroni.yml}
