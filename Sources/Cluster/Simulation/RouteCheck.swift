@@ -43,7 +43,10 @@ struct RouteCheck {
             let since = withdrawnAt[id], now - since < DrainSettings.confirmationTimeout.wholeNanoseconds
         else { return }
         for node in nodes where node.isUp && !node.hasLeft && truth.nodes.contains(node.id) {
-            guard boots[node.id] == node.boot, doubtedAt[node.id] ?? 0 < since, Self.routes(node.networking, to: task)
+            // A container that its guard has killed sends nothing, although a paused daemon keeps its network.
+            var networking: DesiredNetworking = node.networking
+            networking.sandboxes = networking.sandboxes.filter { node.containers[$0.key]?.leaseEnd ?? .max > now }
+            guard boots[node.id] == node.boot, doubtedAt[node.id] ?? 0 < since, Self.routes(networking, to: task)
             else { continue }
             throw Violation(text: "task \(id) is signalled while \(node.id) still routes to it")
         }

@@ -10,7 +10,7 @@ import SwarmNode
 /// the seconds of both parts; `--mutant NAME` plants a fault that some seed must notice, `--all` goes on after it;
 /// `--upgrade` starts the nodes at the lowest feature level and upgrades them during the run;
 /// `--workload NAME`, which can be repeated, adds the clients and checks of one feature;
-/// `--no-clients` leaves out all other clients;
+/// `--no-clients` leaves out all other clients, and `--calm` all faults but a workload's own;
 /// `bench`, `scale` and `growth` measure; `lifecycle` runs seeds of one node's membership and certificates.
 let words = Array(CommandLine.arguments.dropFirst())
 let workloads = zip(words, words.dropFirst()).filter { $0.0 == "--workload" }.map(\.1)
@@ -26,6 +26,7 @@ func run(_ seed: UInt64, _ mutant: Mutant?) -> Bool {
     plan.sharesSteps = words.contains("--shared")
     if words.contains("--upgrade") { plan.levels = .rollingUpgrade }
     plan.workloads = workloads
+    plan.hasFaults = !words.contains("--calm")
     plan.hasClients = !words.contains("--no-clients")
     if let seconds = number(after: "--faults") { plan.faultSeconds = Int64(clamping: seconds) }
     if let seconds = number(after: "--settle") { plan.settleSeconds = Int64(clamping: seconds) }

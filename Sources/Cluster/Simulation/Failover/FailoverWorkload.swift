@@ -11,11 +11,13 @@ struct FailoverWorkload: Workload {
 
     /// Nil once every node routes to the member that has the lock.
     private var wrongRoute: String? = "the routes have not been checked"
+    /// Outages that overlap would mostly leave no quorum, and so no successor.
+    private var outageEnd: Int64 = 0
 
     func owns(_ service: Service) -> Bool { [Self.database, Self.fenced].contains(service.spec.name) }
     func replacesRestCheck(of service: Service) -> Bool { false }
 
-    func act(in world: inout World, through manager: Int) throws(Violation) {
+    mutating func act(in world: inout World, through manager: Int) throws(Violation) {
         let name: String = world.pick([Self.database, Self.fenced])
         guard let service = world.checker.truth.services.named(name) else {
             return try world.ask(manager, .other, .createService(Self.spec(name, &world), registryAuth: nil))
@@ -29,10 +31,10 @@ struct FailoverWorkload: Workload {
         case 4, 5:
             let end: Int64 = world.now + world.milliseconds(0...6000)
             world.failover.depose(claimingUntil: end)
-        case 6, 7:
+        case 6...15 where world.now > outageEnd:
             let running: [SwarmTask] = world.checker.truth.tasks(ofService: service.id).filter(\.isServing)
             guard !running.isEmpty, let node = world.index(of: world.pick(running).nodeID ?? "") else { break }
-            Self.startOutage(of: node, in: &world)
+            outageEnd = Self.startOutage(of: node, in: &world)
         default: break
         }
     }
@@ -72,8 +74,8 @@ struct FailoverWorkload: Workload {
 
     func unsettled(_ store: ObjectStore) -> String? { wrongRoute }
 
-    /// A partition, or a daemon that is paused or dead while its containers run.
-    private static func startOutage(of node: Int, in world: inout World) {
+    /// A partition, or a daemon that is paused or dead while its containers run. Returns its end.
+    private static func startOutage(of node: Int, in world: inout World) -> Int64 {
         let length: Int64 = world.milliseconds(4000...16000)
         world.note("node-\(node) has an outage of \(length / 1_000_000) ms")
         world.trouble(Array(world.nodes.indices), until: world.now + length)
@@ -89,6 +91,7 @@ struct FailoverWorkload: Workload {
             world.network.cut(Set(links), as: "outage \(world.now)")
             world.schedule(.heal("outage \(world.now)"), after: length)
         }
+        return world.now + length
     }
 
     private static func spec(_ name: String, _ world: inout World) -> ServiceSpec {
