@@ -113,6 +113,7 @@ groups:
           max by (stack, service, reason) (
             (
               swarmd_service_verdict{verdict="unreachable"}
+              or swarmd_service_verdict{reason="no-primary"}
               or swarmd_service_verdict{
                 verdict="degraded", reason=~"loopback-only|wrong-address|wrong-port|not-listening|bad-route|edge-down"
               }
