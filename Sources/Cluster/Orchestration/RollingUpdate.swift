@@ -34,6 +34,12 @@ extension Workspace {
         let busy = movable.filter { isBusy($0, config) }
         if open.isEmpty && busy.isEmpty && !isWatching(movable, config) {
             if let held { return pauseUpdate(of: service, for: held) }
+            if service.spec.options.hasPrimaryProbe, outdated.isEmpty, all.contains(where: \.slot.isRunning),
+                !all.contains(where: { $0.slot.live.contains { $0.role == .primary } })
+            {
+                _ = enforceDeadline(of: service, movable, config, obstacle: "no task is the primary")
+                return
+            }
             return finish(service, movable, notReplaced: outdated)
         }
         // The last serving task gives its turn to the slots that it waits for.
@@ -65,7 +71,10 @@ extension Workspace {
 
     /// Nothing is lost with a task that does not serve. One without a node may need the room of the others.
     private func isIdle(_ slot: Slot) -> Bool {
-        !slot.current.contains { $0.isServing && !RequiredPorts.isUnreachable($0) || $0.isUnplaceable }
+        !slot.current.contains { task in
+            task.isServing && !RequiredPorts.isUnreachable(task) && ![.undecided, .rival].contains(task.role)
+                || task.isUnplaceable
+        }
     }
 
     mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {

@@ -52,7 +52,7 @@ extension World {
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
                 .detached, .namespaceCreated, .imageVolumesFound,
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness, .primaryProbed,
-                .handOverEnded, .leased, .leaseFailed:
+                .handOverEnded, .leased, .leaseFailed, .roleUnknown:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
         case .container(.exited(let id, let code, _, _, _)): "container \(id.prefix(5)) exits \(code)"

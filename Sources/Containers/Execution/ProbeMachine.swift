@@ -31,7 +31,8 @@ package struct ProbeMachine: Sendable {
         /// The runtime enforces a command's timeout, because only it can tell a slow command from a slow containerd.
         case run(UInt64, ProbeCheck, ProbeTarget.Location, timeout: Duration)
         case cancel(UInt64)
-        /// A new verdict or a new reason. The reason is one line, and empty for a ready target.
+        /// A new verdict or a new reason. The reason is one line, and empty for a ready target. It is also empty if
+        /// the probe for the primary has timed out, which is no answer.
         case report(id: ObjectID, ProbeTarget, isReady: Bool, reason: String)
     }
 
@@ -162,7 +163,7 @@ package struct ProbeMachine: Sendable {
         case .passed:
             if entry.readiness != .ready { effects = [.report(id: id, entry.target, isReady: true, reason: "")] }
             (entry.readiness, entry.failures, entry.lastReport) = (.ready, 0, nil)
-        case .inconclusive where entry.readiness == .ready: break
+        case .inconclusive where entry.readiness == .ready || entry.purpose == .primary: break
         case .failed(let text), .inconclusive(let text):
             entry.failures = min(entry.failures + 1, entry.target.settings.failures)
             // A slow primary may still be one, but one that says no is not.
@@ -170,7 +171,7 @@ package struct ProbeMachine: Sendable {
             if entry.readiness == .ready, isDenial || entry.failures == entry.target.settings.failures {
                 entry.readiness = .notReady
             }
-            let reason: String = "\(entry.check): \(Self.oneLine(text))"
+            let reason: String = entry.purpose == .primary && !isDenial ? "" : "\(entry.check): \(Self.oneLine(text))"
             if Self.isWorthReporting(reason, entry, at: now) {
                 entry.lastReport = (reason, now)
                 effects = [.report(id: id, entry.target, isReady: false, reason: reason)]
@@ -187,7 +188,7 @@ package struct ProbeMachine: Sendable {
             return false
         }
         guard let last = entry.lastReport else { return true }
-        return last.reason != reason && now - last.at >= reasonInterval
+        return last.reason != reason && (now - last.at >= reasonInterval || last.reason.isEmpty || reason.isEmpty)
     }
 
     /// A starting target is probed often, so that waiting for its first pass adds about a tenth to its start-up time.

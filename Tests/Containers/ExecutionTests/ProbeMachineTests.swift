@@ -69,6 +69,8 @@ import Testing
         #expect(reports.isEmpty)
         try probe(.failed("exit code 1"))
         #expect(reports == ["a cmd: exit code 1"])
+        try probe(.timedOut(after: .seconds(2)), .failed("exit code 1"))
+        #expect(reports.dropFirst() == ["a ", "a cmd: exit code 1"])
     }
 
     @Test mutating func `a hand-over is repeated, gets time to take effect, and is never cut short`() throws {

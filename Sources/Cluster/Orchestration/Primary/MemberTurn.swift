@@ -34,8 +34,8 @@ package enum MemberTurn: Equatable {
             return
         } else if let missing {
             self = .waits("\(missing.displayName) to be ready")
-        } else if task.status.roleReport == nil {
-            self = .waits("the first result of its primary probe")
+        } else if task.status.roleReport == nil, !ready.contains(where: { $0.role == .primary }), !ready.isEmpty {
+            self = .waits("an answer to its primary probe")
         } else if task.status.claimsPrimary, !ready.contains(where: { $0.role == .primary }) {
             if let leaving = ready.first(where: { store.nodes[$0.nodeID ?? ""]?.spec.availability == "drain" }) {
                 self = .waits("\(leaving.displayName) to leave its drained node")

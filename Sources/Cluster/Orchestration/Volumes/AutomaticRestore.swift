@@ -66,8 +66,18 @@ extension Workspace {
         let holders: [SwarmTask] = volumes.flatMap { store.tasks(claiming: $0.name, on: $0.node ?? "") }
         guard volumes.contains(where: store.isLost), store.volumes.survey == nil,
             !holders.contains(where: \.mayHoldLease),
-            volumes.allSatisfy({ $0.hasRestoreFailed != true && store.volumes.activeOperation(on: $0.name) == nil })
+            volumes.allSatisfy({ store.volumes.activeOperation(on: $0.name) == nil })
         else { return }
+        // Only a lack of room is worth another attempt. The backup's age limits their number.
+        let attempts: [VolumeOperation] = store.volumes.operations.filter { operation in
+            operation.isAutomaticRestore && volumes.contains { operation.names == [$0.name] }
+        }
+        let full: [VolumeOperation] = attempts.filter { $0.result?.fault == .noRoom }
+        if volumes.contains(where: { $0.hasRestoreFailed == true }) {
+            let latest: Timestamp? = attempts.map(\.startedAt).max()
+            guard let end = full.first(where: { $0.startedAt == latest })?.endedAt else { return }
+            guard end + .seconds(30) <= now else { return revisit(at: end + .seconds(30)) }
+        }
         let unfenced: SwarmTask? = holders.first {
             store.services[$0.serviceID ?? ""]?.spec.options.volumeOnLoss == .restore
         }
@@ -76,21 +86,26 @@ extension Workspace {
         }
         switch AutomaticRestore(volumes, in: store, at: now) {
         case .blocked(let reason): obstacle = reason
-        case .restore(let parts): if obstacle == nil { obstacle = startRestores(parts, of: group) }
+        case .restore(let parts):
+            if obstacle == nil { obstacle = startRestores(parts, of: group, avoiding: Set(full.map(\.node))) }
         }
         for var record in volumes where store.isLost(record) {
-            record.restoreObstacle = obstacle
+            (record.restoreObstacle, record.hasRestoreFailed) = (obstacle, nil)
             draft.put(record)
         }
     }
 
     /// Returns why they cannot start.
-    private mutating func startRestores(_ parts: [(name: String, backup: BackupResult)], of group: VolumeGroup)
+    private mutating func startRestores(
+        _ parts: [(name: String, backup: BackupResult)], of group: VolumeGroup, avoiding full: Set<ObjectID>
+    )
         -> String?
     {
         let targets: MoveTargets = moveTargets ?? MoveTargets(of: store, at: now)
         moveTargets = targets
-        guard let node = targets.best(for: group, excluding: []) else { return "no node suits its services" }
+        guard let node = targets.best(for: group, excluding: full) ?? targets.best(for: group, excluding: []) else {
+            return "no node suits its services"
+        }
         var operations: [VolumeOperation] = []
         for (name, backup) in parts {
             var source = VolumeOperation.Restore(volume: name, target: backup.target, snapshot: backup.snapshot)

@@ -100,6 +100,9 @@ struct TaskVolumes {
             record.isMissing
             ? "is gone from \(record.hostname)"
             : "is on \(record.hostname), which \(store.nodes.contains(record.node ?? "") ? "is lost" : "was removed")"
+        if record.restoreObstacle == nil, store.maximumBackupAge(ofVolume: record.name) != nil {
+            return "\(state): its newest backup is restored once the old task's lease has ended"
+        }
         let obstacle: String = record.restoreObstacle.map { ", and is not restored because " + $0 } ?? ""
         return "\(state)\(obstacle): wait for it, or run `swarmctl volume restore \(record.name)` or "
             + "`swarmctl volume start-empty \(record.name)`"

@@ -15,8 +15,8 @@ struct VolumeSpecCheck {
             case .create(.service(let service)), .update(.service(let service)):
                 let old: ServiceSpec? = store.services[service.id]?.spec
                 outcome.warn(try backupWarnings(of: service.spec, old))
-                let known: [String] = old.map { FailoverOptions($0).warnings } ?? []
-                outcome.warn(FailoverOptions(service.spec).warnings.filter { !known.contains($0) })
+                let known: [String] = old.map(failoverWarnings) ?? []
+                outcome.warn(failoverWarnings(service.spec).filter { !known.contains($0) })
                 // Without mounts, only a replaced task can lose data.
                 let hasMounts: Bool = service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
                 guard hasMounts || old != nil && old?.taskTemplate != service.spec.taskTemplate else { continue }
@@ -32,6 +32,24 @@ struct VolumeSpecCheck {
             default: break
             }
         }
+    }
+
+    private func failoverWarnings(_ spec: ServiceSpec) -> [String] {
+        let (options, found): (ServiceOptions, [String]) = (spec.options, FailoverOptions(spec).warnings)
+        guard let limit = options.volumeMaxAge, let lease = options.fenceAfter else { return found }
+        var age: Duration = max(Lease.withMargin(lease), options.rescheduleAfter ?? .zero)
+        if let text = options.backupSchedule, let schedule = try? Schedule(text),
+            let first = schedule.next(after: store.cluster?.createdAt ?? .zero),
+            let second = schedule.next(after: first)
+        {
+            age += second - first
+        }
+        guard age > limit else { return found }
+        return found + [
+            "by backup.schedule, fence.after and reschedule.after, the newest backup can be "
+                + "\(GoDuration.format(age.wholeNanoseconds)) old when it is needed, and volume.max-age then prevents "
+                + "the restore"
+        ]
     }
 
     private func retentions(of service: Service, in store: ObjectStore) -> [ShorterRetention] {

@@ -44,7 +44,9 @@ struct PrimaryFindings {
         guard context.store.nodes[task.nodeID ?? ""]?.status.state == "ready" else {
             return "its node does not respond"
         }
-        guard let report = task.status.roleReport else { return "the probe has no result yet" }
+        guard let report = task.status.roleReport else {
+            return "the probe has not run yet, or takes longer than ready.timeout"
+        }
         return report.probeFailure.map { "the probe fails with " + context.shown($0) } ?? "it passes, but is not ready"
     }
 

@@ -36,10 +36,13 @@ struct VolumeWaitFindings {
 
     private func addChoices(to finding: inout ExplainFinding) {
         let lost: [VolumeText] = volumes.filter(\.health.isLost)
-        let open: [VolumeText] = lost.filter { $0.operation?.action != .restore }
+        let open: [VolumeText] = lost.filter { $0.operation?.action != .restore && !awaitsLease($0) }
         finding.reason = "volume-lost"
         finding.details = context.lines(lost) {
             $0.place + ($0.volume.restoreObstacle.map { ", and is not restored because " + $0 } ?? "")
+        }
+        if lost.contains(where: awaitsLease) {
+            finding.details.append("The newest backup is restored once the old task's lease has ended.")
         }
         guard !open.isEmpty || lost.isEmpty else { return }
         (finding.severity, finding.remedies) = (.problem, context.choices(for: open))
@@ -49,6 +52,11 @@ struct VolumeWaitFindings {
         let label: String = "--label-add \(ServiceOptionTable.prefix)volume.on-loss=start-empty"
         finding.remedies.append(
             "If it is only a cache, always start empty with \(context.update(service.spec.name, label)).")
+    }
+
+    private func awaitsLease(_ text: VolumeText) -> Bool {
+        text.operation == nil && text.volume.restoreObstacle == nil
+            && context.store.maximumBackupAge(ofVolume: text.volume.name) != nil
     }
 
     private func addSurvey(to finding: inout ExplainFinding) {

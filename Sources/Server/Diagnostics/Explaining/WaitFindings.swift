@@ -129,6 +129,9 @@ struct WaitFindings {
     }
 
     private func stopProgress(of task: SwarmTask) -> String {
+        if task.mayHoldLease, context.store.nodes[task.nodeID ?? ""]?.status.state != "ready" {
+            return "out of reach, and may run until its lease has ended"
+        }
         if let step = task.status.message, task.status.reason == .draining { return step }
         let grace = Wording.duration(task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero)
         return "draining or stopping, with a stop grace period of \(grace)"
@@ -147,6 +150,7 @@ struct WaitFindings {
     private func addAdvice(for wait: TaskWait, _ task: SwarmTask, to finding: inout ExplainFinding) {
         let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
         switch wait {
+        case .predecessor where task.options.fenceAfter != nil: break
         case .predecessor, .storage, .stop:
             finding.remedies = ["To stop tasks sooner, lower --drain-timeout or --stop-grace-period."]
         case .preparation where context.now - task.status.timestamp >= Self.slowPreparation:

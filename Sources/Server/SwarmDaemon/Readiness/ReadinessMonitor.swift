@@ -86,6 +86,9 @@ final class ReadinessMonitor {
     private func report(_ id: ObjectID, _ target: ProbeTarget, isReady: Bool, _ reason: String) {
         let purpose: ProbePurpose = target.settings.purpose
         guard purpose == .readiness else {
+            guard isReady || !reason.isEmpty else {
+                return driver.step(.agent(.task(purpose.task(ofProbe: id), .roleUnknown)))
+            }
             let failure: String? = isReady ? nil : reason
             let event: TaskEvent =
                 purpose == .primary ? .primaryProbed(failure: failure) : .handOverEnded(failure: failure)

@@ -75,6 +75,22 @@ import Testing
         }
     }
 
+    @Test mutating func `a restore that lacks room is tried again, on another node`() throws {
+        try swarm.lose("n1")
+        try expire()
+        var result = VolumeStepResult(error: "full")
+        result.fault = .noRoom
+        try swarm.finishPhase(of: try #require(operations.first), result)
+        swarm.addNode()
+        #expect(operations.isEmpty)
+        swarm.advance(31)
+        #expect(operations.map(\.node) == ["n3", "n3"])
+    }
+
+    @Test mutating func `a delay that outlasts the backup gives a warning`() throws {
+        #expect(try swarm.update("db") { $0.set("reschedule.after", "2h") }.contains("prevents the restore"))
+    }
+
     @Test mutating func `a node that returns during the restore keeps its newer data`() throws {
         let copy = try swarm.volume().copy
         try swarm.lose("n1")

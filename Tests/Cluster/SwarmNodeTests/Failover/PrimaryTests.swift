@@ -71,11 +71,19 @@ import Testing
         #expect(images[0] == "v1" && roles[0] == .primary && members[0].isHandingOver == nil)
     }
 
-    @Test mutating func `an update repairs a service without a primary`() throws {
+    @Test mutating func `an update goes on without a primary, but does not complete`() throws {
         try probe()
         try swarm.update("db") { $0.taskTemplate.containerSpec?.image = "v2" }
         for _ in 0..<2 { try probe() }
         #expect(images == ["v2", "v2", "v2"])
+        swarm.advance(1000)
+        #expect(try swarm.service("db").updateStatus?.message?.hasSuffix("no task is the primary") == true)
+    }
+
+    @Test mutating func `an update stops nothing while the primary's probe times out`() throws {
+        try swarm.change(members[0]) { $0.status.roleReport = nil }
+        try swarm.update("db") { $0.taskTemplate.containerSpec?.image = "v2" }
+        #expect(images == ["v1", "v1", "v1"] && roles[0] == .undecided)
     }
 
     @Test(arguments: [false, true]) mutating func `a drain waits for the hand-over`(hasSpareNode: Bool) throws {

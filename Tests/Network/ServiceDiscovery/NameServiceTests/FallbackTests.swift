@@ -94,10 +94,11 @@ import Testing
 
     @Test mutating func `an empty slot is denied here, with no record that would let a client cache that`() {
         put("db", aliases: ["com"], [])
-        for name in ["db.2", "DB.200", "2.db"] {
+        zones["front"]?.services[id: "db"]?.slotHostnames = ["db-2"]
+        for name in ["db.2", "DB.200", "2.db", "DB-2"] {
             #expect(response(name).flatMap(Reply.init)?.code == .noSuchName)
             #expect(response(name)?.count == query(name).count)
         }
-        for name in ["other.2", "2.com", "163.db", "www.db", "db.2.example"] { #expect(response(name) == nil) }
+        for name in ["db-3", "other.2", "2.com", "163.db", "www.db", "db.2.example"] { #expect(response(name) == nil) }
     }
 }

@@ -31,6 +31,19 @@ struct VerdictTests {
         swarm.report(task, state) { $0.listeners = Listeners(ports, isOverdue: isLate) }
     }
 
+    @Test mutating func `a service is down without a primary, and degraded with two`() throws {
+        swarm.create(replicas: 2) { $0.labels = ["com.swarmd.primary.cmd": "role"] }
+        swarm.startTasks()
+        #expect(try verdict() == "starting no-primary")
+        swarm.report(try swarm.task(), .running) { $0.roleReport = RoleReport(probeFailure: "cmd: exit code 127") }
+        swarm.advance(31)
+        #expect(try verdict() == "down no-primary" && swarm.finding("no-primary").details[0].hasSuffix("code 127"))
+        for name in ["web.1", "web.2"] { swarm.report(try swarm.task(name), .running) { $0.roleReport = RoleReport() } }
+        #expect(try verdict() == "running")
+        swarm.advance(3)
+        #expect(try verdict() == "degraded several-primaries")
+    }
+
     @Test mutating func `only a service with a check is healthy, and a silent node proves nothing`() throws {
         swarm.create()
         #expect(try verdict() == "starting")
