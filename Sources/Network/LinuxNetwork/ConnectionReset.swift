@@ -7,8 +7,9 @@ import SwarmCore
 /// Resets balanced TCP connections, also those whose client only waits and whose task is out of reach.
 ///
 /// A reset needs the client's sequence number, which conntrack does not tell. So the flow is deleted, and the client
-/// gets a SYN from the address that it connected to. It answers with an ACK (RFC 5961), and this kernel, which has no
-/// such connection, answers that with the reset. If a firewall drops the SYN, the client's next packet has that effect.
+/// gets a segment outside its window from the address that it connected to. It answers with an ACK, and this kernel,
+/// which has no such connection, answers that with the reset. If a firewall drops the segment, the client's next packet
+/// has that effect. A SYN would make a client that is connecting from the same port fail.
 struct ConnectionReset {
     /// The addresses and ports of one direction of a flow.
     struct Ends: Hashable {
@@ -45,7 +46,7 @@ struct ConnectionReset {
         }
         defer { close(socket) }
         for ends in clients where ends.source.count == length && ends.target.count == length {
-            _ = unsafe clinux_send_syn(
+            _ = unsafe clinux_send_ack(
                 socket, Int32(length), ends.target, ends.targetPort, ends.source, ends.sourcePort)
         }
     }

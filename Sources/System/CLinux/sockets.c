@@ -107,20 +107,20 @@ int clinux_open_raw(int is_ipv6) {
     return socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
 }
 
-int clinux_send_syn(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
+int clinux_send_ack(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
                     uint16_t target_port) {
-    struct tcphdr syn = {.source = htons(source_port), .dest = htons(target_port), .doff = 5, .syn = 1};
+    struct tcphdr ack = {.source = htons(source_port), .dest = htons(target_port), .doff = 5, .ack = 1};
     // The kernel fills in the length and the checksum of an IPv4 header.
-    uint8_t ipv4[40] = {0x45, [8] = 64, IPPROTO_TCP}, ipv6[60] = {0x60, [5] = sizeof syn, IPPROTO_TCP, 64};
+    uint8_t ipv4[40] = {0x45, [8] = 64, IPPROTO_TCP}, ipv6[60] = {0x60, [5] = sizeof ack, IPPROTO_TCP, 64};
     uint8_t *addresses = length == 4 ? ipv4 + 12 : ipv6 + 8, *segment = addresses + 2 * length;
     memcpy(addresses, source, length);
     memcpy(addresses + length, target, length);
-    memcpy(segment, &syn, sizeof syn);
-    uint32_t sum = IPPROTO_TCP + sizeof syn;
-    for (uint8_t *word = addresses; word < segment + sizeof syn; word += 2) sum += word[0] << 8 | word[1];
+    memcpy(segment, &ack, sizeof ack);
+    uint32_t sum = IPPROTO_TCP + sizeof ack;
+    for (uint8_t *word = addresses; word < segment + sizeof ack; word += 2) sum += word[0] << 8 | word[1];
     while (sum >> 16) sum = (sum & 0xffff) + (sum >> 16);
-    syn.check = htons((uint16_t)~sum);
-    memcpy(segment, &syn, sizeof syn);
+    ack.check = htons((uint16_t)~sum);
+    memcpy(segment, &ack, sizeof ack);
     if (length == 4) {
         struct sockaddr_in peer = {.sin_family = AF_INET};
         memcpy(&peer.sin_addr, target, 4);

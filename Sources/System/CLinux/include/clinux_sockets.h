@@ -19,7 +19,7 @@ uint32_t clinux_source_towards(uint32_t destination);
 void clinux_ask_neighbour(uint32_t address);
 /// A non-blocking socket for whole IPv4 or IPv6 packets, closed on exec; -1 with errno.
 int clinux_open_raw(int is_ipv6);
-/// Sends a TCP SYN through such a socket. Addresses have `length` bytes, 4 or 16. Returns -1 with errno.
-int clinux_send_syn(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
+/// Sends an empty TCP segment through such a socket. Addresses have `length` bytes, 4 or 16. Returns -1 with errno.
+int clinux_send_ack(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
                     uint16_t target_port);
 #endif
