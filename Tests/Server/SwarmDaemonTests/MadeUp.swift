@@ -66,6 +66,7 @@ enum MadeUp {
                 case is TaskPort.Type: TaskPort(UInt16(1 + dice.roll(999)))
                 case is Listeners.State.Type: [Listeners.State.open, .loopback][dice.roll(2)]
                 case is VolumeWait.Type: [VolumeWait.dataLost, .arriving][dice.roll(2)]
+                case is TaskRole.Type: [TaskRole.primary, .replica][dice.roll(2)]
                 case is TaskReplacement.Order.Type: TaskReplacement.Order.allCases[dice.roll(2)]
                 case is TaskReplacement.Outcome.Type: TaskReplacement.Outcome.allCases[dice.roll(3)]
                 case is IPv4Address.Type: IPv4Address("10.0.\(dice.roll(256)).\(dice.roll(256))")
