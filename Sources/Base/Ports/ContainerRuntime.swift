@@ -147,6 +147,8 @@ package struct ContainerRequest: Sendable, Equatable {
     package var resolvConf: String?
     /// Contents of secrets and configs by path in the container.
     package var files: [ContainerFile] = []
+    /// `NAME=VALUE` for the container's processes alone: no inspection shows these.
+    package var secretVariables: [String] = []
     /// `json-file` when empty.
     package var logDriver = ""
     package var logOptions: [String: String] = [:]

@@ -22,6 +22,8 @@ package struct StandaloneContainer: Sendable, Equatable, Codable {
     /// Standard input ends with the first client that was attached to it.
     package var closesStdinWithClient = false
     package var isPrivileged = false
+    /// For a build: the egress list of its stack.
+    package var egressCeiling: String?
     /// Seconds; nil leaves it to the daemon (10).
     package var stopTimeout: Int?
     package var domainname = ""

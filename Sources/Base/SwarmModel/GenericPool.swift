@@ -60,6 +60,8 @@ package struct GenericPool: Sendable, Equatable {
         }
     }
 
+    package mutating func takeAll() { (counts, names) = (counts.mapValues { min($0, 0) }, names.mapValues { _ in [] }) }
+
     /// Returns what a task was given.
     package mutating func release(_ given: [GenericResource]) {
         for resource in given {

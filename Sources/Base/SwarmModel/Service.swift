@@ -312,6 +312,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
     package var isRotationUpdate: Bool?
     /// Its tasks have `ingress` as their last interface, unless this is nil or lists exactly their networks.
     package var ingressFirstNetworks: [String]?
+    package var imposedRules: ImposedRules?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -347,7 +348,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
             scalingDecisions = "ScalingDecisions",
             volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
             secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
-            ingressFirstNetworks = "IngressFirstNetworks"
+            ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules"
     }
 
     package var uniqueName: String? { spec.name }

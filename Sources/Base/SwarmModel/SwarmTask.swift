@@ -224,6 +224,9 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var assignedRole: TaskRole?
     /// The task is to stop once another one is the primary. Its node runs `primary.hand-over` meanwhile.
     package var isHandingOver: Bool?
+    package var imposedRules: ImposedRules?
+    /// The task that this one has been told to make room for.
+    package var preemptor: ObjectID?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -274,7 +277,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
             secretGeneration = "SecretGeneration",
             volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",
-            stopsForVolume = "StopsForVolume", assignedRole = "AssignedRole", isHandingOver = "HandingOver"
+            stopsForVolume = "StopsForVolume", assignedRole = "AssignedRole", isHandingOver = "HandingOver",
+            imposedRules = "ImposedRules", preemptor = "Preemptor"
     }
 
     package var uniqueName: String? { nil }

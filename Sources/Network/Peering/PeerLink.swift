@@ -52,7 +52,7 @@ package struct PeerLink: Sendable, Equatable, Codable {
 /// The addresses that `SERVICE.PEER` resolves to. They never leave a node.
 package enum ImportAddress {
     /// Reserved addresses, which no network of either swarm has.
-    package static let range: IPv4Subnet = IPv4Subnet(IPv4Address(248 << 24), prefixLength: 6)
+    package static let range: IPv4Subnet = EgressRule.peers
     static let blocks: UInt16 = 1024
 
     static func address(block: UInt16, number: UInt16) -> IPv4Address {

@@ -46,9 +46,9 @@ import Testing
         func candidates(_ words: String...) -> [String] {
             Completion(of: ["service"] + words, in: SwarmCommand.root).candidates { _ in [] }.map(\.text)
         }
-        #expect(candidates("create", "--container-s") == ["--container-shm-size"])
+        #expect(candidates("create", "--container-sh") == ["--container-shm-size"])
         #expect(candidates("update", "--container-privileged=f") == ["--container-privileged=false"])
-        #expect(candidates("create", "--label", "com.swarmd.container.s") == [size + "="])
-        #expect(candidates("update", "--label-rm", "com.swarmd.container.s") == [size])
+        #expect(candidates("create", "--label", "com.swarmd.container.sh") == [size + "="])
+        #expect(candidates("update", "--label-rm", "com.swarmd.container.sh") == [size])
     }
 }

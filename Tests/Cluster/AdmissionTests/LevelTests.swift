@@ -178,7 +178,7 @@ import Testing
         #expect(
             others.sorted() == [
                 "api.role", "api.stacks", "container.cdi-devices", "container.devices", "container.privileged",
-                "container.runtime", "container.shm-size", "external.addresses",
+                "container.runtime", "container.secret-env", "container.shm-size", "external.addresses", "run.of",
             ])
     }
 }

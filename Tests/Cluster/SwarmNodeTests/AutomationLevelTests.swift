@@ -37,7 +37,7 @@ import Testing
 
     @Test mutating func `every option of the level is refused`() {
         let rows = ServiceOptionTable.rows.filter { Self.families.contains($0.key.prefix { $0 != "." }) }
-            .filter { $0.key != "cron.alerts" }
+            .filter { !["cron.alerts", "placement.priority"].contains($0.key) }
         #expect(rows.map(\.key) == ServiceOptionTable.rows.filter { $0.level == .automation }.map(\.key))
         for (label, value) in rows.map({ ($0.label, "1") }) + [(AllowRule.label, "web@east")] {
             var spec = NodeHarness.spec("web")

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// What the client, which creates the edge's service, and the daemon, which configures its tasks, agree on.

@@ -32,8 +32,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let verification = FeatureLevel(rawValue: 13)
     /// Traffic that follows a primary, fencing, and restoring a lost volume automatically.
     package static let failover = FeatureLevel(rawValue: 14)
+    /// Egress lists, secrets as variables, priorities, weights and one-off commands.
+    package static let sharing = FeatureLevel(rawValue: 15)
     /// The level of this build.
-    package static let newest = failover
+    package static let newest = sharing
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

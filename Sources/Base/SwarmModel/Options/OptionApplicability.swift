@@ -16,6 +16,7 @@ enum OptionApplicability {
         problems += PersistOption.problems(of: spec)
         problems += VolumeBackupSettings.problems(of: spec)
         problems += FailoverOptions(spec).problems
+        problems += SecretVariable.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }

@@ -117,9 +117,14 @@ package struct ServiceOptionTable: Sendable {
         help: "Accept connections to published ports only from these addresses or subnets")
 
     package let allowFrom = ServiceOption<[AllowRule]?>(
-        "allow.from", .optional(.allowRules), default: nil, since: .security,
+        "allow.from", .optional(.rules(like: "web:5432,monitoring/*:9187")), default: nil, since: .security,
         scope: .protection("every task on its networks can reach it"),
         help: "Accept connections only from these services, such as web:5432,monitoring/*:9187, or from none")
+
+    package let allowTo = ServiceOption<[EgressRule]?>(
+        "allow.to", .optional(.rules(like: "10.1.0.0/16:5432,internet:443")), default: nil, since: .sharing,
+        scope: .protection("its tasks can connect to every address that its stack's policy allows"),
+        help: "Connect beyond the service's networks only to these, such as 10.1.0.0/16:5432,internet:443, or to none")
 
     package let faultReset = ServiceOption<Share>(
         "fault.reset", .text("percent", "a share from 0% to 100%"), default: .zero, since: .balancing, scope: .policy,
@@ -229,6 +234,10 @@ package struct ServiceOptionTable: Sendable {
         scope: .protection("its tasks can start on nodes that do not have their volumes"),
         help: "Keep each slot on the node that holds its local volumes, and wait if that node is unavailable")
 
+    package let placementPriority = ServiceOption<Int>(
+        "placement.priority", .number(TaskPriority.range), default: 0, since: .sharing, scope: .policy,
+        help: "Waiting tasks with a higher priority get room first; below 0, they can be preempted")
+
     package let rebalance = ServiceOption(
         "rebalance", .bool, default: false, since: .automation, scope: .policy,
         help: "Move running tasks to nodes that join or return")
@@ -271,6 +280,11 @@ package struct ServiceOptionTable: Sendable {
 
     package let cronSuspend = ServiceOption(
         "cron.suspend", .bool, default: false, since: .automation, scope: .policy, help: "Start runs only on request")
+
+    package let runOf = ServiceOption<String?>(
+        "run.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil, since: .sharing,
+        scope: .version, replacesTasks: true, help: "Set by `service run`: the job is a one-off command of this service"
+    )
 
     package let restartMaxDelay = ServiceOption(
         "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, since: .extensions,
@@ -360,6 +374,11 @@ package struct ServiceOptionTable: Sendable {
     package let containerCDIDevices = ServiceOption(
         "container.cdi-devices", .deviceClaims, default: [], since: .devices, scope: .version, replacesTasks: true,
         help: "Reserve CDI devices for each task, such as gpu:2, gpu=all or vendor.com/class=name")
+
+    package let containerSecretEnv = ServiceOption<[SecretVariable]>(
+        "container.secret-env", .list("items such as DB_PASSWORD=db_password", maximum: 256), default: [],
+        since: .sharing, scope: .version, replacesTasks: true,
+        help: "Set variables from the service's secret files, such as DB_PASSWORD=db_password")
 
     package let containerShmSize = ServiceOption(
         "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,

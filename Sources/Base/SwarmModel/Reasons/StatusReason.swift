@@ -19,6 +19,10 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let volumeWait: Self = Self(rawValue: "volume-wait")
     /// The user has to restore the volume, or give it up.
     package static let volumeLost: Self = Self(rawValue: "volume-lost")
+    /// A node has room, but keeps it for a task that is ahead in the queue.
+    package static let queued: Self = Self(rawValue: "queued")
+    /// Tasks of a lower priority are stopping to make room.
+    package static let preempting: Self = Self(rawValue: "preempting")
 
     // MARK: Tasks on their nodes
 
@@ -39,6 +43,7 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     /// The node no longer meets the task's constraints or reservations, or has rejected a task that another can take.
     package static let nodeUnsuitable: Self = Self(rawValue: "node-unsuitable")
     package static let containerLost: Self = Self(rawValue: "container-lost")
+    package static let preempted: Self = Self(rawValue: "preempted")
     /// The task's lease ended, so its node has killed it.
     package static let fenced: Self = Self(rawValue: "fenced")
     /// The primary serves on, because `primary.hand-over` fails.

@@ -44,6 +44,7 @@ package struct OptionGenerator: Sendable {
         "publish.address-by-port": .init("127.0.0.1::80"),
         "publish.from": .init("192.0.2.0/24"),
         "allow.from": .init("OTHER"),
+        "allow.to": .init("none", "10.1.0.0/16:5432,internet:443"),
         "fault.reset": .init("10%"),
         "fault.drop": .init("10%"),
         "fault.for": .init("2s", needs: ["fault.drop"]),
@@ -69,6 +70,9 @@ package struct OptionGenerator: Sendable {
         "placement.with": .init("OTHER"),
         "placement.avoid": .init("OTHER"),
         "placement.sticky": .init("true"),
+        "placement.priority": .init("-20", "-5", "0", "10"),
+        "run.of": .init("OTHER"),
+        "container.secret-env": .init("PASSWORD=password"),
         "rebalance": .init("true"),
         "cron.schedule": .init("@every 3s"),
         "cron.timezone": .init("UTC", needs: schedule),
@@ -102,9 +106,11 @@ package struct OptionGenerator: Sendable {
     ]
 
     /// The keys of each feature that a service can store, except those of failover. They rule out most others, so
-    /// ``FailoverWorkload`` has services for them.
+    /// ``FailoverWorkload`` has services for them. Priorities need the full nodes of ``SharingWorkload``.
     static let features: [String: [String]] = Dictionary(
-        grouping: ServiceOptionTable.rows.filter { $0.level != .failover }.map(\.key).filter { $0 != "do" }, by: feature
+        grouping: ServiceOptionTable.rows.filter { ![.failover, .sharing].contains($0.level) }.map(\.key).filter {
+            $0 != "do"
+        }, by: feature
     )
 
     /// The first part of a key. Each placement option is a feature of its own.

@@ -1,0 +1,56 @@
+package import SwarmCore
+
+/// The network rules of a service that are not in its spec. The leader keeps them current, also in the live tasks.
+package struct ImposedRules: Sendable, Hashable, Codable {
+    /// The kind of the resources that they come from.
+    package static let policyKind: String = "stack-policy"
+
+    /// The stack's list for services without `allow.from`.
+    package var allowFrom: String?
+    /// The stack's egress list, which applies beside the service's own.
+    package var allowTo: String?
+    /// True if `ingress` gives no egress to a task whose own networks are all internal. Earlier services rely on that.
+    package var closesIngress: Bool?
+
+    package init() {}
+
+    enum CodingKeys: String, CodingKey {
+        case allowFrom = "AllowFrom"
+        case allowTo = "AllowTo"
+        case closesIngress = "ClosesIngress"
+    }
+}
+
+extension EgressRule {
+    package static let label: String = ServiceOptionTable.prefix + "allow.to"
+}
+
+extension Service {
+    /// The spec's labels, with the stack's `allow.from` if it has none of its own.
+    package var enforcedLabels: [String: String]? { imposedRules?.completing(spec.labels) ?? spec.labels }
+
+    /// Stores no rules if they are empty.
+    package mutating func editImposedRules(_ edit: (inout ImposedRules) -> Void) {
+        var rules: ImposedRules = imposedRules ?? ImposedRules()
+        edit(&rules)
+        imposedRules = rules == ImposedRules() ? nil : rules
+    }
+}
+
+extension SwarmTask {
+    package var enforcedLabels: [String: String]? { imposedRules?.completing(serviceLabels) ?? serviceLabels }
+
+    /// The task's own egress list; nil if it has none.
+    package var egressList: String? {
+        if let own = serviceLabels?[EgressRule.label] { return own }
+        guard imposedRules?.closesIngress == true else { return nil }
+        let own: [NetworkSpec] = (networksAttachments ?? []).map(\.network.spec).filter { $0.ingress != true }
+        return !own.isEmpty && own.allSatisfy { $0.isInternal == true } ? EgressRule.nobody : nil
+    }
+}
+
+extension ImposedRules {
+    fileprivate func completing(_ labels: [String: String]?) -> [String: String]? {
+        allowFrom.map { [AllowRule.label: $0].merging(labels ?? [:]) { _, own in own } }
+    }
+}
