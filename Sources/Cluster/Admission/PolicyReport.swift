@@ -23,6 +23,10 @@ package struct PolicyReport: Sendable, Encodable {
     package let mode: AdmissionMode
     package let quota: Amounts
     package let usage: Amounts
+    package let allowFrom: String?
+    package let allowTo: String?
+    package let weight: Int
+    package let maxPriority: Int?
     /// One line for each violation, ordered by service.
     package let violations: [String]
 
@@ -40,6 +44,8 @@ package struct PolicyReport: Sendable, Encodable {
         policy = policies.stored(name)
         version = policy == nil ? 0 : store.resource(ofKind: StackPolicy.kind, named: name)?.version.index ?? 0
         (level, mode) = (effective.level, effective.mode)
+        (allowFrom, allowTo) = (effective.allowFrom, effective.allowTo)
+        (weight, maxPriority) = (effective.weight, effective.maxPriority)
         quota = Amounts(nanoCPUs: effective.nanoCPUs, memoryBytes: effective.memoryBytes)
         func total(_ resource: QuotaResource) -> Int64 {
             services.reduce(0) { $0.saturatingSum(resource.usage(of: $1, in: store)) }
@@ -89,6 +95,10 @@ package struct PolicyReport: Sendable, Encodable {
         case mode = "Mode"
         case quota = "Quota"
         case usage = "Usage"
+        case allowFrom = "AllowFrom"
+        case allowTo = "AllowTo"
+        case weight = "Weight"
+        case maxPriority = "MaxPriority"
         case violations = "Violations"
     }
 }

@@ -1,6 +1,6 @@
 package import Store
 import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// The policies of a swarm.
 package struct PolicySet: Sendable {
@@ -12,6 +12,13 @@ package struct PolicySet: Sendable {
     package func policy(of stack: String?) -> EffectivePolicy {
         let own = stack == StackPolicy.defaultName ? nil : stack.flatMap(stored)
         return EffectivePolicy(own: own, default: stored(StackPolicy.defaultName))
+    }
+
+    /// Gives the service the lists of its stack.
+    package func imposeRules(on service: inout Service) {
+        guard store.featureLevelInUse >= .sharing else { return }
+        let policy: EffectivePolicy = policy(of: stackName(in: service.spec.labels))
+        service.editImposedRules { ($0.allowFrom, $0.allowTo) = (policy.allowFrom, policy.allowTo) }
     }
 
     /// Whether an admin has shared the object with one of the stacks.
@@ -41,6 +48,10 @@ package struct EffectivePolicy: Sendable {
     package let mode: AdmissionMode
     package let nanoCPUs: Int64?
     package let memoryBytes: Int64?
+    package let allowFrom: String?
+    package let allowTo: String?
+    package let weight: Int
+    package let maxPriority: Int?
     private let own: StackPolicy?
     private let allowed: [AdmissionRule]
     private let shared: [String]
@@ -51,6 +62,10 @@ package struct EffectivePolicy: Sendable {
         mode = own?.mode ?? (own?.level == nil ? inherited?.mode : nil) ?? .enforce
         nanoCPUs = own?.nanoCPUs ?? inherited?.nanoCPUs
         memoryBytes = own?.memoryBytes ?? inherited?.memoryBytes
+        allowFrom = (own?.allowFrom ?? inherited?.allowFrom).flatMap { $0 == StackPolicy.unrestricted ? nil : $0 }
+        allowTo = (own?.allowTo ?? inherited?.allowTo).flatMap { $0 == StackPolicy.unrestricted ? nil : $0 }
+        weight = own?.weight ?? inherited?.weight ?? 1
+        maxPriority = own?.maxPriority ?? inherited?.maxPriority
         allowed = (own?.allowed ?? []) + (inherited?.allowed ?? [])
         shared = (own?.shared ?? []) + (inherited?.shared ?? [])
     }

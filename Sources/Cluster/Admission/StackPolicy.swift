@@ -3,10 +3,13 @@ import SwarmModel
 
 /// What an admin has set for one stack, or as the swarm's default. An absent value is inherited from the default.
 package struct StackPolicy: ResourcePayload, Equatable {
-    package static let kind = "stack-policy"
+    package static let kind = ImposedRules.policyKind
     /// The name of the swarm's default policy. No stack has it, because a service's name cannot contain a dot.
     package static let defaultName = "swarm.default"
     package static let maximumShared = 1000
+    /// As a stack's list: the default policy's list does not apply.
+    package static let unrestricted: String = "any"
+    package static let weights: ClosedRange<Int> = 1...1000
 
     package var level: AdmissionLevel?
     package var mode: AdmissionMode?
@@ -17,6 +20,13 @@ package struct StackPolicy: ResourcePayload, Equatable {
     /// The CPU quota, in billionths of a CPU.
     package var nanoCPUs: Int64?
     package var memoryBytes: Int64?
+    /// The `allow.from` of services that have none.
+    package var allowFrom: String?
+    /// The egress list that all services and builds must keep to.
+    package var allowTo: String?
+    /// Divides the stack's dominant share when tasks wait for room.
+    package var weight: Int?
+    package var maxPriority: Int?
 
     package init(
         level: AdmissionLevel? = nil, mode: AdmissionMode? = nil, allowed: [AdmissionRule]? = nil,
@@ -40,6 +50,21 @@ package struct StackPolicy: ResourcePayload, Equatable {
             throw Self.invalid("it shares more than \(Self.maximumShared) objects: end a name in * to match many")
         }
         for entry in shared ?? [] { try Self.validate(share: entry) }
+        try Self.validate(allowFrom, as: AllowRule.self, named: "allow-from")
+        try Self.validate(allowTo, as: EgressRule.self, named: "allow-to")
+        for (name, value, range) in [
+            ("weight", weight, Self.weights), ("max-priority", maxPriority, TaskPriority.range),
+        ]
+        where value.map(range.contains) == false {
+            throw Self.invalid("\(name) must be a number from \(range.lowerBound) to \(range.upperBound)")
+        }
+    }
+
+    private static func validate<Rule: NetworkRule>(_ list: String?, as _: Rule.Type, named name: String)
+        throws(SwarmError)
+    {
+        guard let list, list != unrestricted else { return }
+        do { _ = try Rule.list(list) } catch { throw invalid("\(name): \(error.message)") }
     }
 
     /// Throws unless a stack can have this name, or it is the default policy's.
@@ -68,5 +93,9 @@ package struct StackPolicy: ResourcePayload, Equatable {
         case shared = "Shared"
         case nanoCPUs = "NanoCPUs"
         case memoryBytes = "MemoryBytes"
+        case allowFrom = "AllowFrom"
+        case allowTo = "AllowTo"
+        case weight = "Weight"
+        case maxPriority = "MaxPriority"
     }
 }

@@ -23,7 +23,8 @@ package enum AdmissionRule: String, Sendable, Codable, CaseIterable {
     case networkOptions = "network-options"
     case rootUser = "root-user"
     case dropCapabilities = "drop-capabilities"
-    case label, name, ownership, quota
+    case label, name, ownership, quota, egress, priority
+    case allowFrom = "allow-from"
     case apiGrant = "api-grant"
 
     /// Decides when a rule applies.
@@ -40,7 +41,7 @@ package enum AdmissionRule: String, Sendable, Codable, CaseIterable {
         switch self {
         case .rootUser, .dropCapabilities: .level(.restricted)
         case .label, .name, .ownership: .isolation
-        case .quota, .apiGrant: .always
+        case .quota, .apiGrant, .egress, .priority, .allowFrom: .always
         default: .level(.baseline)
         }
     }

@@ -161,9 +161,11 @@ extension ServiceEndpoints {
         guard !tasks.isEmpty else { return nil }
         self.init(id: id, name: "", isRoundRobin: true)
         // Network policy still applies to the tasks, as sources and as destinations.
-        let labels = tasks.last { !$0.status.state.isTerminal }?.serviceLabels
+        let labels = tasks.last { !$0.status.state.isTerminal }?.enforcedLabels
         stack = labels?[StackLabel.namespace]
-        optionLabels = labels?[AllowRule.label].map { [AllowRule.label: $0] }
+        optionLabels =
+            ServiceOptions(labels: labels?.filter { [AllowRule.label, ServiceSpec.runOfLabel].contains($0.key) })
+            .labels
         for task in tasks {
             endpoints[id: task.id] = TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })
         }
@@ -182,7 +184,10 @@ extension ServiceEndpoints {
             aliases[target] = attachment.aliases ?? []
         }
         ports = service.endpoint.ports ?? []
-        (optionLabels, slotHostnames) = (service.spec.options.labels, TaskTemplate.slotHostnames(of: service))
+        optionLabels = ServiceOptions(labels: service.enforcedLabels).labels
+        // Only its own tasks need that list, which can be long.
+        optionLabels?[EgressRule.label] = nil
+        slotHostnames = TaskTemplate.slotHostnames(of: service)
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
         for task in store.tasks(ofService: service.id) {
             let node = task.nodeID.flatMap { store.nodes[$0] }

@@ -136,6 +136,7 @@ extension ObjectStore {
         case .secret, .config: usage.replaceFile(before, with: after)
         case .resource(let resource):
             usage.replaceResource(before, with: after)
+            if resource.spec.kind == ImposedRules.policyKind { surroundingsChangedAt = index }
             var former: CustomResource?
             if case .resource(let old)? = before { former = old }
             for user in volumes.replace(former, with: after == nil ? nil : resource) { noteChange(of: user, at: index) }

@@ -40,6 +40,9 @@ package enum StatusUpdate {
                 task.status.message = current.message
                 task.status.setError(current.err, .nodeUnsuitable)
                 if status.state.isTerminal { task.status.state = max(status.state, .rejected) }
+            } else if task.isPreempted, status.state == .shutdown {
+                task.status.isInterrupted = true
+                task.status.setError("preempted by a task of a higher priority", .preempted)
             } else if status.state == .rejected, current.state < .rejected {
                 Redirection.apply(to: &task, in: store, at: now)
             }

@@ -79,6 +79,7 @@ extension KernelNetwork {
         found.routes += addresses.filter { !ours.contains($0.index) }.map {
             .init(destination: $0.subnet.canonical, isOnLink: true)
         }
+        found.addresses = addresses.filter { !ours.contains($0.index) }.map(\.subnet.address)
         let defaultLink = main.first { $0.destination.prefixLength == 0 }?.index
         found.defaultMTU = others.first { $0.index == defaultLink }?.mtu
         observed.host = found

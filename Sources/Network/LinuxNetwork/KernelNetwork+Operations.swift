@@ -67,6 +67,7 @@ extension KernelNetwork {
         if networkHandles[network.id] == nil {
             nftables.close(path)
             policy.forget(network.id)
+            egress.forget(network.id)
             removeNetworkNamespace(path)
             networkHandles[network.id] = try createNetworkNamespace(path) { () throws(SwarmError) in
                 try Self.writeNetworkSysctls()

@@ -90,6 +90,7 @@ package actor KernelNetwork {
     package nonisolated let firewallEvents = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     var ipv6: KernelIPv6
     var policy: KernelPolicy
+    var egress = KernelEgress()
     /// By network: the table that hands connections to the daemon.
     var redirectRules: [String: String] = [:]
     /// What notifications have pointed to since the last repair.
@@ -137,6 +138,7 @@ package actor KernelNetwork {
         }
         try observe()
         policy.adopt(observed.networks.keys)
+        egress.adopt(observed.networks.keys)
     }
 
     /// Makes the kernel match; one bad object never keeps the others from being applied.
@@ -153,9 +155,11 @@ package actor KernelNetwork {
         // A new network or address is planned against the host's routes and links as they are now.
         let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
+        egress.prepare(for: desired, &nftables)
         var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied), onNamespace).report
         applyIPv6(desired, &report)
         applyPolicy(desired, &report)
+        applyEgress(desired, &report)
         return report
     }
 
@@ -227,6 +231,7 @@ package actor KernelNetwork {
             observed.networks[id]?.balancer = nil
             observed.networks[id]?.gatewayTable = nil
             policy.suspect(id)
+            egress.suspect(id)
             restoreRedirects(inNetwork: id)
         }
         do throws(SwarmError) {
@@ -247,7 +252,7 @@ package actor KernelNetwork {
             if case .setHostRuleset = operation { damage.hostRules } else { true }
         }.map(\.summary)
         repairs += applyIPv6(desired, &report)
-        repairs += applyPolicy(desired, &report)
+        repairs += applyPolicy(desired, &report) + applyEgress(desired, &report)
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
         if damage.firewall, ipv6.firewall.isOpen == true { repairs += ipv6.firewall.update(isOpen: true) }
         log(repairs)
@@ -296,6 +301,7 @@ package actor KernelNetwork {
         networkHandles = [:]
         nftables = NFTablesPool()
         portLinks = [:]
+        egress = KernelEgress()
         policy = KernelPolicy(logger: logger)
         ipv6.stopRelay()
         reservations = [:]

@@ -153,7 +153,7 @@ extension KernelNetwork {
     }
 
     /// The packets that allow lists have refused on this node since the last call.
-    package func collectRefusals() -> [Refusal] { policy.collect(&nftables) }
+    package func collectRefusals() -> [Refusal] { policy.collect(&nftables) + egress.collect(&nftables) }
 
     /// The tables that were last loaded for a network.
     package func policyTables(of networkID: String) -> PolicyTables? { policy.tables(of: networkID) }

@@ -37,6 +37,8 @@ package struct ObservedHost: Sendable, Equatable {
     package var links: [Link] = []
     /// Of the main table, without default routes and without the routes through uplinks.
     package var routes: [Route] = []
+    /// Without those of the uplinks.
+    package var addresses: [IPv4Address] = []
     /// The MTU of the link that carries the default route.
     package var defaultMTU: Int?
     /// `net.ipv4.ip_forward`. swarmd never sets it, so if it is on, somebody else wants the host to route.

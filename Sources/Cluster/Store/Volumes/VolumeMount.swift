@@ -43,9 +43,11 @@ package struct VolumeMount: Sendable, Equatable {
             guard mount.isLocalVolume, mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil,
                 let parts = parts(of: mount.source ?? "", service, node)
             else { return nil }
+            let hasOneSlot: Bool = parts.count > 1 ? !service.spec.isGlobal : service.spec.settingForSeveralTasks == nil
+            // A one-off command goes to the data, and must never make it move.
             return VolumeMount(
                 parts: parts, path: mount.mountPoint, isWritable: mount.readOnly != true,
-                hasOneSlot: parts.count > 1 ? !service.spec.isGlobal : service.spec.settingForSeveralTasks == nil,
+                hasOneSlot: hasOneSlot && !service.spec.isOneOff,
                 labels: mount.volumeOptions?.labels ?? [:])
         }
     }

@@ -8,13 +8,15 @@ package struct Refusal: Sendable, Equatable, Codable {
     /// As a rule would name it, or an address.
     package var source: String
     package var destination: String
-    /// The destination's stack; empty if it has none.
+    /// The stack of the service that has the list; empty if it has none.
     package var stack: String
     package var packets: UInt64
     /// The first ``maximumPorts`` that were tried, such as `5432/tcp`.
     package var ports: [String]
     /// When the daemon last saw the count rise.
     package var lastSeen = Timestamp.zero
+    /// True if it is the source's egress list that has refused them. The destination is then an address.
+    package var isEgress: Bool?
 
     package init(source: String, destination: String, stack: String, packets: UInt64, ports: [String]) {
         (self.source, self.destination, self.stack) = (source, destination, stack)
@@ -23,7 +25,7 @@ package struct Refusal: Sendable, Equatable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case source = "Source", destination = "Destination", stack = "Stack", packets = "Packets", ports = "Ports"
-        case lastSeen = "LastSeen"
+        case lastSeen = "LastSeen", isEgress = "Egress"
     }
 }
 
@@ -76,24 +78,44 @@ package struct RefusalReader: Sendable {
 
     /// `listing` is the output of all ``PolicyTables/refusalQueries``. Returns what was counted since the last call.
     package mutating func read(_ listing: String, _ tables: PolicyTables) -> [Refusal] {
+        defer { departed = [:] }
+        return increases(listing, in: AddressFilter.tableName).map { counted in
+            var refusal: Refusal = counted
+            let destination = identity(at: counted.destination, tables)
+            refusal.source = identity(at: counted.source, tables)?.description ?? counted.source
+            refusal.destination = destination?.description ?? counted.destination
+            if case .service(_, let stack)? = destination { refusal.stack = stack }
+            return refusal
+        }
+    }
+
+    /// The same for egress lists, whose counters must be read before a container leaves.
+    package mutating func read(_ listing: String, _ tables: EgressTables) -> [Refusal] {
+        increases(listing, in: EgressTables.filterName).map { counted in
+            var refusal: Refusal = counted
+            let source: PolicyIdentity? = tables.identity(of: counted.source)
+            (refusal.source, refusal.isEgress) = (source?.description ?? counted.source, true)
+            if case .service(_, let stack)? = source { refusal.stack = stack }
+            return refusal
+        }
+    }
+
+    /// With the kernel's addresses in place of names.
+    private mutating func increases(_ listing: String, in table: String) -> [Refusal] {
         var (current, refusals): ([[String]: UInt64], [Refusal]) = ([:], [])
-        for words in RulesetListing(listing).elements(in: AddressFilter.tableName) {
+        for words in RulesetListing(listing).elements(in: table) {
             let (key, number) = (RulesetListing.key(of: words), words.drop { $0 != "packets" }.dropFirst().first)
             guard key.count >= 2, let count = number.flatMap({ UInt64($0) }) else { continue }
             current[key] = count
             // A lower count belongs to an entry that expired and came back.
             let fresh = counts[key].map { $0 <= count ? count - $0 : count } ?? count
             guard fresh > 0 else { continue }
-            let destination = identity(at: key[1], tables)
-            var stack = ""
-            if case .service(_, let own)? = destination { stack = own }
             refusals.append(
                 Refusal(
-                    source: identity(at: key[0], tables)?.description ?? key[0],
-                    destination: destination?.description ?? key[1], stack: stack, packets: fresh,
+                    source: key[0], destination: key[1], stack: "", packets: fresh,
                     ports: key.count == 4 ? ["\(key[3])/\(Self.transport(key[2]))"] : []))
         }
-        (counts, departed) = (current, [:])
+        counts = current
         return refusals
     }
 

@@ -56,7 +56,7 @@ package actor NameServer {
         var scope = settings.scope
         let own = ContainerUpstreams(
             containerID: id, addresses: settings.upstreams, namespace: settings.namespace,
-            hasEgress: scope.forwardsUpstream)
+            hasEgress: scope.forwardsUpstream && scope.hasEgressList != true)
         // A container on internal networks may still query its own servers: those queries cannot leave its networks.
         if own != nil { scope.forwardsUpstream = true }
         if let present = attached[id] { return present.view.set(scope, own) }

@@ -4,8 +4,10 @@ import SwarmCore
 package struct ResolverScope: Sendable, Equatable, Codable {
     /// In order of preference, never the ingress network.
     package var networks: [String]
-    /// False when the container is on internal networks only.
+    /// False when the container is on internal networks only, or its egress list is `none`.
     package var forwardsUpstream: Bool
+    /// True if it has an egress list, which queries to its own servers must pass.
+    package var hasEgressList: Bool?
     /// The container's own `ndots`; above 0, unknown single-label names are not forwarded.
     package var ndots: Int
     /// The container's own `--dns-option` values. If there are none, the host's options apply.
