@@ -7,6 +7,7 @@ package struct BuildPermit: Sendable, Equatable {
     package struct Policy: Sendable {
         package var forbidsHostPaths = false
         package var forbidsHostNetwork = false
+        package var egressList: String?
         /// Whether an admission level or an image policy applies, so that a name must not be forged.
         package var restrictsNames = false
         /// The build's names that another stack owns, or that a service outside the stack would run.
@@ -17,6 +18,7 @@ package struct BuildPermit: Sendable, Equatable {
 
     package let forbidsHostPaths: Bool
     package let forbidsHostNetwork: Bool
+    package let egressList: String?
 
     /// The stack that a build belongs to. A limited caller need not name it, because the image's name tells.
     package static func stack(of options: BuildOptions, for principal: Principal) throws(SwarmError) -> String? {
@@ -31,7 +33,8 @@ package struct BuildPermit: Sendable, Equatable {
     }
 
     package init(_ options: BuildOptions, for principal: Principal, under policy: Policy) throws(SwarmError) {
-        (forbidsHostPaths, forbidsHostNetwork) = (policy.forbidsHostPaths, policy.forbidsHostNetwork)
+        (forbidsHostPaths, egressList) = (policy.forbidsHostPaths, policy.egressList)
+        forbidsHostNetwork = policy.forbidsHostNetwork || egressList != nil
         if forbidsHostNetwork, options.network == .host {
             throw Self.refusal("[host-network] the build asks for the node's network: use the default network")
         }

@@ -287,7 +287,7 @@ extension Commit {
         changes.contains { change in
             switch change.after?.kind ?? change.before?.kind {
             case .secret, .config, nil: false
-            case .resource: change.concernsVolumes
+            case .resource: change.isPlannedResource
             case .task: !change.isProgress(in: store)
             case .cluster, .node, .service, .network: true
             }
@@ -296,9 +296,10 @@ extension Commit {
 }
 
 extension StoreChange {
-    fileprivate var concernsVolumes: Bool {
+    fileprivate var isPlannedResource: Bool {
         guard case .resource(let resource)? = after ?? before else { return false }
-        return [TrackedVolume.kind, VolumeOperation.kind, VolumeSurvey.kind].contains(resource.spec.kind)
+        return [TrackedVolume.kind, VolumeOperation.kind, VolumeSurvey.kind, ImposedRules.policyKind]
+            .contains(resource.spec.kind)
     }
 
     /// The planner ignores an assigned task that is starting, unless an update waits for that task to run.

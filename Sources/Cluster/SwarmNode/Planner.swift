@@ -1,3 +1,4 @@
+import Admission
 package import Allocation
 import Orchestration
 package import Scheduling
@@ -37,7 +38,7 @@ package enum Planner {
         var generator = SeededGenerator(seed: seed)
         let revisit = Reconciler.reconcile(&draft, at: now, using: &generator)
         Allocator.allocate(&draft, at: now, facts: facts)
-        Scheduler.schedule(&draft, at: now, loads: loads)
+        Scheduler.schedule(&draft, at: now, loads: loads) { PolicySet(store).policy(of: $0).weight }
         return Plan(
             actions: draft.actions, revisitAt: draft.isFull ? now : revisit, settled: draft.store.settled)
     }

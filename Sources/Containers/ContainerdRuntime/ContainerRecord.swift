@@ -62,6 +62,9 @@ struct ContainerRecord: Codable, Sendable {
     /// Whether it had a process when the record was saved. A task's container has one from its creation.
     var hadProcess: Bool { finishedAt == nil && (standalone == nil || startedAt != nil) }
 
+    var isOneOff: Bool { standalone == nil && labels[OneOffCommand.containerLabel] != nil }
+    var takesInput: Bool { spec.openStdin == true && (standalone != nil || isOneOff) }
+
     /// Whether its output is kept.
     var isLogged: Bool { logDriver != "none" || spec.tty == true }
 

@@ -95,6 +95,8 @@ extension ContainerdRuntimeService {
             if request.spec.oomScoreAdj ?? 0 == 0 {
                 specification.process.oomScoreAdj = ranking.score(reserving: request.reservations?.memoryBytes ?? 0)
             }
+            let secretNames = Set(request.secretVariables.map { $0.prefix { $0 != "=" } })
+            specification.process.env.removeAll { secretNames.contains($0.prefix { $0 != "=" }) }
             var record = ContainerRecord(
                 id: request.id, name: request.name, image: request.image, imageID: image.id,
                 labels: request.labels,
@@ -105,6 +107,8 @@ extension ContainerdRuntimeService {
             record.anonymousVolumes = anonymous
             if edits != nil, request.standalone != nil { record.deviceBaseline = specification.baseline }
             if let edits { try specification.apply(edits) }
+            // After the record has its environment, which clients can inspect.
+            specification.process.env += request.secretVariables
             record.process = specification.process
             record.imageDirectory = image.configuration.workingDir
             record.imagePorts = (image.configuration.exposedPorts ?? [:]).keys.sorted()
@@ -126,8 +130,11 @@ extension ContainerdRuntimeService {
             if request.standalone == nil {
                 try await appArmor.prepare(specification.process.apparmorProfile)
                 do throws(SwarmError) {
-                    try await createTask(of: record, rootfs: mounts.proto, readsOutput: record.isLogged)
-                } catch where error.rpc?.runcMessage != nil {
+                    try openInput(of: record)
+                    try await createTask(
+                        of: record, rootfs: mounts.proto, input: inputPath(of: record.id),
+                        readsOutput: record.isLogged || record.isOneOff)
+                } catch  where error.rpc?.runcMessage != nil {
                     // runc refuses at creation what Docker meets at the start.
                     throw RequestCheck.startFailure(error.message, underlying: error)
                 }
@@ -217,6 +224,7 @@ extension ContainerdRuntimeService {
             table[containerID].operations.starts -= 1
             releaseEndedTasks()
         }
+        defer { if record.isOneOff, table[containerID].pid == nil { endAttachments(of: containerID) } }
         let pid = try await startProcess(of: containerID)
         watchHealth(of: containerID)
         return pid

@@ -72,8 +72,7 @@ extension ContainerdRuntimeService {
         defer { sharedNamespaces.release(record) }
         try openInput(of: record)
         logStore.open(record)
-        let input = table[id].input == nil ? "" : inputBase(of: id) + "-stdin"
-        try await createTask(of: record, rootfs: mounts, input: input)
+        try await createTask(of: record, rootfs: mounts, input: inputPath(of: id))
     }
 
     /// runc's words with Docker's in front.
@@ -99,11 +98,10 @@ extension ContainerdRuntimeService {
     // MARK: Standard input
 
     private func inputBase(of id: String) -> String { pipeDirectory(of: id) + "/main" }
+    func inputPath(of id: String) -> String { table[id].input == nil ? "" : inputBase(of: id) + "-stdin" }
 
     func openInput(of record: ContainerRecord) throws(SwarmError) {
-        guard record.spec.openStdin == true, record.standalone != nil, table[record.id].input == nil else {
-            return
-        }
+        guard record.takesInput, table[record.id].input == nil else { return }
         try Directory.make(pipeDirectory(of: record.id))
         table[record.id].input = try ExecSession(
             base: inputBase(of: record.id), input: true, outputs: [], poller: poller)
@@ -122,11 +120,16 @@ extension ContainerdRuntimeService {
             throw SwarmError(
                 .conflict, "container \(containerID) is paused, unpause the container before attach")
         }
-        let takesInput = input && record.spec.openStdin == true && record.standalone != nil
-        let closes = takesInput && record.standalone?.closesStdinWithClient == true && record.spec.tty != true
+        let takesInput = input && record.takesInput
+        let closes = takesInput && record.standalone?.closesStdinWithClient != false && record.spec.tty != true
         return ContainerStreams(
             runtime: self, tap: pump.attach(containerID: containerID), pump: pump,
             takesInput: takesInput, closesInput: closes)
+    }
+
+    /// Whether the container could start, and no client would get its first output.
+    package func awaitsClient(_ containerID: String) -> Bool {
+        table[containerID].record != nil && pump.taps(of: containerID).isEmpty
     }
 
     func write(_ bytes: [UInt8], toInputOf id: String) async throws {

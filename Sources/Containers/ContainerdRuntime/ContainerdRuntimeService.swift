@@ -175,7 +175,7 @@ package actor ContainerdRuntimeService {
             if state == .exited {
                 settle(id, exit: running[id])
             } else {
-                if record.isLogged || record.standalone != nil {
+                if record.isLogged || record.standalone != nil || record.isOneOff {
                     try OutputPipes(in: pipeDirectory(of: id), hasTerminal: record.spec.tty == true)
                         .attach(to: pump, containerID: id, file: logStore[id] ?? .nowhere)
                 }

@@ -12,6 +12,7 @@ import SwarmNode
 extension EngineRoutes {
     func addServices(_ router: inout Router) {
         JobRoutes(node: node).add(to: &router)
+        OneOffRoutes(node: node).add(to: &router)
         router.on(.GET, "/services", access: .viewer, stacks: .filtered, mayBlock: false) { try await listServices($0) }
         router.on(.GET, "/services/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             var service = try await findService(request)

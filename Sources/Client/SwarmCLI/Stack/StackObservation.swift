@@ -17,7 +17,7 @@ enum StackObservation {
         let upToDate = Set(try await current.map(\.id))
         let lost = Set(try await nodes.filter { $0.status.state == "down" }.map(\.id))
         var result: [String: ServiceProgress] = [:]
-        for service in services {
+        for service in services where !service.spec.isOneOff {
             result[service.spec.name] = ServiceProgress(
                 service, tasks: byService[service.id] ?? [], current: upToDate, lost: lost)
         }

@@ -39,8 +39,8 @@ package struct StackSnapshot: Sendable {
     /// The oldest first.
     package var revisions: [RevisionRecord]
 
-    /// Reads all of it side by side.
-    static func read(_ stack: String, _ client: EngineClient) async throws -> StackSnapshot {
+    /// Reads all of it side by side. A deployment must neither prune nor record a one-off command.
+    static func read(_ stack: String, _ client: EngineClient, withOneOffs: Bool = false) async throws -> StackSnapshot {
         let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
         async let networks = client.networks(filters: [(key: "scope", value: "swarm")])
         async let secrets = client.secrets()
@@ -53,7 +53,7 @@ package struct StackSnapshot: Sendable {
         let state = StackState(
             networks: try await networks.map(\.network), secrets: try await secrets,
             configs: ours + (try await configs.filter { !known.contains($0.id) }),
-            services: try await services)
+            services: try await services.filter { withOneOffs || !$0.spec.isOneOff })
         let revisions = ours.compactMap { RevisionRecord($0) }.sorted {
             $0.revision.number < $1.revision.number
         }

@@ -75,7 +75,9 @@ package struct RouteReview: Sendable {
         if !isAttached {
             problems.append(RouteProblem(.allRoutes, "it is on no network of the edge", "add the network edge to it"))
         }
-        if !EdgeService.mayConnect(to: spec) {
+        var enforced: Service = Service(id: "", spec: spec)
+        PolicySet(store).imposeRules(on: &enforced)
+        if !EdgeService.mayConnect(to: ServiceSpec(labels: enforced.enforcedLabels)) {
             problems.append(RouteProblem(.allRoutes, "its allow.from needs the rule /edge", "add it"))
         }
         let check: LabelCheck = LabelCheck(labels: labels, entryPoints: entryPoints)

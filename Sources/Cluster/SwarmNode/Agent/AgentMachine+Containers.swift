@@ -52,6 +52,7 @@ extension AgentMachine {
         }
         request.files = try TaskFiles(secrets: assignment?.secrets ?? [], configs: assignment?.configs ?? [])
             .files(of: spec, template)
+        try request.setSecretVariables(of: task)
         let logDriver = task.spec.logDriver ?? task.defaultLogDriver
         request.logDriver = logDriver?.name ?? ""
         request.logOptions = logDriver?.options ?? [:]
@@ -67,6 +68,7 @@ extension AgentMachine {
         labels[Label.nodeID] = task.nodeID ?? ""
         labels[Label.serviceID] = task.serviceID ?? ""
         labels[Label.serviceName] = task.serviceName ?? ""
+        labels[OneOffCommand.containerLabel] = task.serviceLabels?[ServiceSpec.runOfLabel]
         if let address = localAddresses[containerID] { labels[Label.localAddress] = address.description }
         if let given = givenAddresses[task.id] { labels[Label.givenAddresses] = Self.label(given) }
         return labels

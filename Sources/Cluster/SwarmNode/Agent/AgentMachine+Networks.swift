@@ -169,6 +169,8 @@ extension AgentMachine {
         }
         guard networkMode(task) == nil else { return entry }
         entry.sandbox = sandbox(for: task, machine.containerID)
+        let limit = EgressLimit(task)
+        entry.sandbox?.egressLimit = limit
         guard task.quarantine == nil else {
             // The resolver forwards from outside the container, so it would be a way out.
             entry.scope = ResolverScope(networks: [], forwardsUpstream: false)
@@ -177,9 +179,10 @@ extension AgentMachine {
         let attached = overlayAttachments(task).map(\.network).filter { $0.spec.ingress != true }
         let hasWayOut = attached.isEmpty || overlayAttachments(task).contains { $0.network.spec.isInternal != true }
         entry.scope = ResolverScope(
-            networks: attached.map(\.id), forwardsUpstream: hasWayOut,
+            networks: attached.map(\.id), forwardsUpstream: hasWayOut && limit?.allowsNothing != true,
             options: task.spec.containerSpec?.dnsConfig?.options ?? [],
             search: task.spec.containerSpec?.dnsConfig?.search ?? [])
+        if limit != nil { entry.scope?.hasEgressList = true }
         entry.scope?.stack = task.serviceID.flatMap { assignment?.services[id: $0]?.stack }
         if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
             entry.upstreams = servers

@@ -24,7 +24,8 @@ struct PolicyMember: Sendable, Equatable {
         let name = service.name.isEmpty ? String(first?.taskName.prefix { $0 != "." } ?? "") : service.name
         identity =
             first?.taskID == service.id
-            ? PolicyIdentity(containerNamed: name) : PolicyIdentity(service: name, stack: service.stack)
+            ? PolicyIdentity(containerNamed: name)
+            : PolicyIdentity(service: name, service.optionLabels, stack: service.stack)
         rules = service.optionLabels?[AllowRule.label].map { Rules(text: $0, stack: service.stack ?? "") }
         for network in service.networks + service.virtualIPs.keys where overlays.contains(network) {
             addresses[network] = []
@@ -39,9 +40,26 @@ struct PolicyMember: Sendable, Equatable {
     /// `service` is the task's service, if this node knows it. Its stack is newer than the task's copy.
     init(_ task: SwarmTask, _ sandbox: DesiredSandbox, service: ServiceEndpoints?) {
         let stack = service.map(\.stack) ?? task.serviceLabels?[StackLabel.namespace]
-        identity = PolicyIdentity(service: task.serviceName ?? "", stack: stack)
-        rules = task.serviceLabels?[AllowRule.label].map { Rules(text: $0, stack: stack ?? "") }
+        identity = PolicyIdentity(service: task.serviceName ?? "", task.serviceLabels, stack: stack)
+        rules = task.enforcedLabels?[AllowRule.label].map { Rules(text: $0, stack: stack ?? "") }
         for interface in sandbox.interfaces { addresses[interface.networkID] = [interface.address] }
+    }
+}
+
+extension PolicyIdentity {
+    /// A one-off command counts as its service.
+    package init(service name: String, _ labels: [String: String]?, stack: String?) {
+        self.init(service: labels?[ServiceSpec.runOfLabel] ?? name, stack: stack)
+    }
+}
+
+extension EgressLimit {
+    init?(_ task: SwarmTask) {
+        let (own, labels): (String?, [String: String]?) = (task.egressList, task.serviceLabels)
+        guard own != nil || task.imposedRules != nil else { return nil }
+        self.init(
+            of: PolicyIdentity(service: task.serviceName ?? "", labels, stack: labels?[StackLabel.namespace]), own: own,
+            ceiling: task.imposedRules?.allowTo)
     }
 }
 

@@ -74,3 +74,15 @@ struct TaskFiles {
         String(decoding: Base64.decode(data ?? "", allowing: .anyAlphabet) ?? [], as: UTF8.self)
     }
 }
+
+extension ContainerRequest {
+    /// Call it once the request has its files.
+    mutating func setSecretVariables(of task: SwarmTask) throws(SwarmError) {
+        for variable in task.options.containerSecretEnv {
+            guard let file = files.first(where: { $0.isSecret && $0.path == variable.path }) else {
+                throw SwarmError(.notFound, "cannot set \(variable.name): the task has no secret at \(variable.path)")
+            }
+            secretVariables.append(try variable.entry(for: file.data))
+        }
+    }
+}

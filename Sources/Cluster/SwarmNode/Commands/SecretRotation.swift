@@ -63,6 +63,7 @@ package struct SecretRotation {
         let replaced: Set<ObjectID> = Set(versions.filter { $0.spec.data != encoded }.map(\.id))
         let affected: Set<ObjectID> = Set(services(using: replaced).map(\.id))
         let secrets: [Secret] = versions(holding: encoded)
+        for user in users { try SecretVariableCheck.check(user.spec) { id in secrets.first { $0.id == id } } }
         // A job's next task gets the new value by itself.
         let services: [Service] = users.filter { !$0.spec.isJob }.compactMap {
             updated($0, hasNewValue: affected.contains($0.id))

@@ -39,6 +39,11 @@ extension ResourceRequest {
         let kind: String = kind.lowercased()
         if ["token", "certificate-role", "identity-provider"].contains(kind), grantsAlerter { return .alerterRole }
         if kind == "edge" || kind.hasPrefix("edge-") { return Feature("the edge", level: .teams) }
+        if kind == StackPolicy.kind, let policy,
+            policy.allowFrom ?? policy.allowTo != nil || policy.weight ?? policy.maxPriority != nil
+        {
+            return Feature("a policy with a network list, a weight or a priority", level: .sharing)
+        }
         if kind == StackPolicy.kind, policy?.allowed?.contains(.edgeRoute) == true {
             return Feature("the rule \(AdmissionRule.edgeRoute.rawValue)", level: .teams)
         }

@@ -27,16 +27,21 @@ struct NetworkPolicyCheck {
 
     private func check(_ service: Service) throws(SwarmError) {
         if service.spec != store.services[service.id]?.spec { try PeeringCheck(store: store).check(service.spec) }
-        let hasList = service.spec.labels?[AllowRule.label] != nil
-        guard hasList || service.quarantine != nil, service.spec != store.services[service.id]?.spec,
+        guard Self.list(of: service.spec) != nil || service.quarantine != nil,
+            service.spec != store.services[service.id]?.spec,
             let obstacle = obstacle(in: service.spec)
         else { return }
-        guard hasList else {
+        guard let label = Self.list(of: service.spec) else {
             throw SwarmError(
                 .failedPrecondition,
                 "cannot update service \(service.spec.name) while it is quarantined: \(obstacle). Release it first")
         }
-        throw SwarmError(.invalidArgument, "\(AllowRule.label) cannot be used: \(obstacle). Remove the label")
+        throw SwarmError(.invalidArgument, "\(label) cannot be used: \(obstacle). Remove the label")
+    }
+
+    /// The label of the first list that the service has.
+    static func list(of spec: ServiceSpec) -> String? {
+        [AllowRule.label, EgressRule.label].first { spec.labels?[$0] != nil }
     }
 
     /// Why a service's traffic cannot be filtered; nil if it can.
@@ -51,10 +56,6 @@ struct NetworkPolicyCheck {
     }
 
     private func obstacle(on networks: [ObjectID]) -> String? {
-        if networks.contains("host") { return "swarmd does not filter the traffic of the host network" }
-        let other = networks.lazy.compactMap { store.networks[$0]?.spec }.first {
-            !$0.isOverlay && $0.driverName != "bridge"
-        }
-        return other.map { "swarmd does not filter the traffic of \($0.driverName) network \($0.name)" }
+        store.unfilteredNetwork(among: networks).map { "swarmd does not filter the traffic of \($0)" }
     }
 }

@@ -6,6 +6,7 @@ import SwarmModel
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
     case admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
+    case egress, secretVariables, priority, oneOff
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -33,9 +34,49 @@ enum OutcomeCheck: CaseIterable {
         case .volumes: try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
         case .stickySlots: try SlotRetention(store: store).apply(to: &outcome)
         case .lostRestrictions: outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
+        case .egress: try outcome.review { EgressCheck(store: store).apply(to: &$0) }
+        case .secretVariables:
+            try outcome.review { service throws(SwarmError) in
+                if returning == nil { try SecretVariableCheck.check(service.spec) { store.secrets[$0] } }
+                return []
+            }
+        case .priority: try outcome.review { TaskPriority.warnings(of: $0.spec, was: store.services[$0.id]?.spec) }
+        case .oneOff:
+            try outcome.review { service throws(SwarmError) in
+                try OneOffCheck(store: store).check(service)
+                return []
+            }
         case .imagePolicy:
             guard returning == nil else { return }
             try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+        }
+    }
+}
+
+extension RequestHandler.Outcome {
+    /// Lets `body` change or refuse each service that is stored. It returns warnings.
+    fileprivate mutating func review(_ body: (inout Service) throws(SwarmError) -> [String]) throws(SwarmError) {
+        for (index, action) in actions.enumerated() {
+            switch action {
+            case .create(.service(var service)):
+                warn(try body(&service))
+                actions[index] = .create(.service(service))
+            case .update(.service(var service)):
+                warn(try body(&service))
+                actions[index] = .update(.service(service))
+            default: break
+            }
+        }
+    }
+
+    /// The level that nodes need for what the checks have added.
+    var imposedLevels: [FeatureLevel] {
+        actions.compactMap { action in
+            switch action {
+            case .create(.service(let service)), .update(.service(let service)):
+                service.imposedRules.map { _ in .sharing }
+            default: nil
+            }
         }
     }
 }

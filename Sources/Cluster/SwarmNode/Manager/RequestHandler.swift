@@ -58,7 +58,8 @@ package struct RequestHandler {
         for check in OutcomeCheck.allCases {
             try check.apply(to: &outcome, of: request, by: principal, in: store, returning: returning)
         }
-        if let level = features.map(\.level).max(), let record = try store.recordingUse(of: level) {
+        let levels = features.map(\.level) + outcome.imposedLevels
+        if let level = levels.max(), let record = try store.recordingUse(of: level) {
             outcome.actions.insert(record, at: 0)
         }
         return outcome

@@ -38,10 +38,11 @@ struct RollbackTarget {
     }
 
     private func problem(of spec: ServiceSpec, replacing old: ServiceSpec?) -> String? {
-        let unfiltered: String? =
-            spec.options.allowFrom == nil ? nil : NetworkPolicyCheck(store: store).obstacle(in: spec)
+        let unfiltered: String? = NetworkPolicyCheck.list(of: spec).flatMap { label in
+            NetworkPolicyCheck(store: store).obstacle(in: spec).map { "\(label) cannot be used: \($0)" }
+        }
         return OptionValidation.problem(of: spec, replacing: old)
             ?? PlacementValidation.problem(of: spec, replacing: old)
-            ?? unfiltered.map { "\(AllowRule.label) cannot be used: \($0)" }
+            ?? unfiltered
     }
 }

@@ -461,6 +461,12 @@ extension StandaloneMachine {
         result.scopes[member.id] = ResolverScope(
             networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links, options: member.dnsOptions,
             search: member.dnsSearch)
+        if let ceiling = member.wishes.egressCeiling,
+            let limit = EgressLimit(of: PolicyIdentity(containerNamed: member.name), own: nil, ceiling: ceiling)
+        {
+            result.sandboxes[member.id]?.egressLimit = limit
+            if limit.allowsNothing { result.scopes[member.id]?.forwardsUpstream = false }
+        }
         if !member.nameservers.isEmpty { result.upstreams[member.id] = member.nameservers }
         for port in member.wishes.ports {
             guard let key = port.key, let address = defaultAddress else { continue }

@@ -58,6 +58,7 @@ package struct VerificationContainer {
         request.healthProbe = HealthProbe(task.options, addresses: [])
         request.hosts = ["127.0.0.1 " + (spec.hostname ?? String(id.prefix(12)))]
         request.files = try TaskFiles(secrets: subject.secrets, configs: subject.configs).files(of: spec, template)
+        try request.setSecretVariables(of: task)
         return request
     }
 

@@ -13,6 +13,7 @@ struct VolumeSpecCheck {
         for action in outcome.actions {
             switch action {
             case .create(.service(let service)), .update(.service(let service)):
+                guard !service.spec.isOneOff else { continue }
                 let old: ServiceSpec? = store.services[service.id]?.spec
                 outcome.warn(try backupWarnings(of: service.spec, old))
                 let known: [String] = old.map(failoverWarnings) ?? []

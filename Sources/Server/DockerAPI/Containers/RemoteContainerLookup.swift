@@ -26,7 +26,8 @@ package struct RemoteContainerLookup: Sendable {
         "HEAD /containers/{id}/archive", "GET /containers/{id}/archive", "PUT /containers/{id}/archive",
         "POST /containers/{id}/exec", "POST /exec/{id}/start", "POST /exec/{id}/resize", "GET /exec/{id}/json",
         "GET /swarmd/exec/{id}/ws", "GET /swarmd/containers/{id}/port-forward",
-        "POST /swarmd/containers/{id}/port-forward",
+        "POST /swarmd/containers/{id}/port-forward", "POST /swarmd/containers/{id}/run",
+        "POST /swarmd/containers/{id}/resize",
     ]
 
     private let node: any ControlPlane

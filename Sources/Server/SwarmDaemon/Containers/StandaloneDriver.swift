@@ -126,9 +126,12 @@ final class StandaloneDriver {
         if let info { events.publish("destroy", info) }
     }
 
-    func openSandbox(_ id: String, on network: String?, stack: String?) async throws(SwarmError) {
+    func openSandbox(_ id: String, on network: String?, stack: String?, egress: String?) async throws(SwarmError) {
         sandboxes.insert(id)
-        step(.created(BuildSandbox.container(id: id, on: network, stack: stack, at: context.clock.timestamp())))
+        step(
+            .created(
+                BuildSandbox.container(id: id, on: network, stack: stack, egress: egress, at: context.clock.timestamp())
+            ))
         try await request { .start(containerID: id, ticket: $0) }
     }
 

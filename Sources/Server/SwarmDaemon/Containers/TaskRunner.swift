@@ -1,3 +1,4 @@
+import ContainerdRuntime
 import Execution
 import Logging
 import Monitoring
@@ -54,6 +55,10 @@ final class TaskRunner {
                 return .created
             }
         case .startContainer(let task, let id):
+            if driver.machine?.agent.task(inContainer: id)?.options.runOf != nil {
+                Task { [generation = driver.generation] in await startWithClient(task, id, of: generation) }
+                return
+            }
             guard files.hasFile(id) else { return start(task, id) }
             // Not queued: waiting for a manager must not delay other tasks.
             Task { [generation = driver.generation] in await restoreAndStart(task, id, of: generation) }
@@ -118,6 +123,19 @@ final class TaskRunner {
             return driver.step(.agent(.task(task, .failed(.startContainer, error.description))), of: generation)
         }
         if generation == driver.generation { start(task, id) }
+    }
+
+    /// A one-off command starts once its client has attached, so that no output is lost and nothing runs unwatched.
+    private func startWithClient(_ task: ObjectID, _ id: String, of generation: Int) async {
+        for _ in 0..<1500 where generation == driver.generation {
+            guard driver.machine?.agent.task(inContainer: id)?.desiredState == .complete else { break }
+            guard await (context.runtime as? ContainerdRuntimeService)?.awaitsClient(id) == true else {
+                return start(task, id)
+            }
+            await context.clock.sleep(for: .milliseconds(20))
+        }
+        let reason: String = "the command was not started, because no client attached to it within 30s"
+        driver.step(.agent(.task(task, .failed(.startContainer, reason))), of: generation)
     }
 
     /// Retries until it succeeds, because nothing else would stop the container.

@@ -91,17 +91,17 @@ extension ContainerVerbs {
 
     /// Tells the engine whenever the terminal's size has changed.
     static func followSize(
-        _ path: String, _ client: EngineClient, _ console: Console
+        _ path: String, _ client: EngineClient, _ console: Console, isKnown: Bool = true
     ) -> Task<Void, any Error> {
-        let first = console.size()
+        let first = isKnown ? console.size() : nil
         return Task {
             var known = first
             while !Task.isCancelled {
                 try await Task.sleep(for: .milliseconds(sizePollMilliseconds))
                 guard let size = console.size(), size != known else { continue }
-                known = size
                 // An engine that cannot resize still runs the command.
-                _ = try? await client.bytes(.post, path, ["h": String(size[0]), "w": String(size[1])])
+                let answer = try? await client.bytes(.post, path, ["h": String(size[0]), "w": String(size[1])])
+                if isKnown || answer != nil { known = size }
             }
         }
     }
@@ -125,8 +125,10 @@ extension ContainerVerbs {
         }
     }
 
+    /// With `needsLastFrame`, output that does not end with an empty frame of stream 0 is an error.
     static func exchange(
-        _ stream: RawStream, _ console: Console, isRaw: Bool, sendsInput: Bool, letGo: Detaching?
+        _ stream: RawStream, _ console: Console, isRaw: Bool, sendsInput: Bool, letGo: Detaching?,
+        needsLastFrame: Bool = false
     ) async throws {
         var stream = stream
         let sender = Task { [stream] in
@@ -144,10 +146,11 @@ extension ContainerVerbs {
             stream.finish()
         }
         var splitter = FrameSplitter()
-        var hasFailed = false
+        var (hasFailed, isCut) = (false, needsLastFrame)
         func show(_ bytes: [UInt8]) {
             for frame in isRaw ? [.init(stream: .stdout, bytes: bytes)] : splitter.frames(adding: bytes) {
                 if frame.stream == .systemError { hasFailed = true }
+                if frame.stream == .stdin { isCut = false }
                 if frame.stream == .stderr || frame.stream == .systemError {
                     console.writeError(bytes: frame.bytes)
                 } else {
@@ -160,7 +163,7 @@ extension ContainerVerbs {
         while let bytes = try await stream.next() { show(bytes) }
         // The command has ended; nobody reads what is still typed.
         sender.cancel()
-        if hasFailed { throw CommandFailure("") }
+        if hasFailed || isCut { throw CommandFailure("") }
     }
 }
 

@@ -14,6 +14,10 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         Flag("unshare", .list(), "Remove an entry of --share"),
         Flag("allow", .list(), "Exempt the stack from one rule of its level, such as host-port"),
         Flag("disallow", .list(), "Remove an entry of --allow"),
+        Flag("allow-to", .list(), "Egress list that all services and builds must keep to (\"any\", \"inherit\")"),
+        Flag("allow-from", .list(), "Allow list of the services that have none, such as ./* (\"any\", \"inherit\")"),
+        Flag("weight", .string, "Weight of the stack's share when tasks wait for room (1 to 1000, \"inherit\")"),
+        Flag("max-priority", .string, "Highest placement.priority of its services (-100 to 100, \"inherit\")"),
     ]
 
     var level: String?
@@ -22,6 +26,10 @@ struct PolicyChange: Encodable, Sendable, Equatable {
     var shared: [String]?
     var nanoCPUs: Int64?
     var memoryBytes: Int64?
+    var allowTo: String?
+    var allowFrom: String?
+    var weight: Int64?
+    var maxPriority: Int64?
 
     init() {}
 
@@ -30,6 +38,8 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         allowed = stored["Allowed"]?.elements.compactMap(\.text)
         shared = stored["Shared"]?.elements.compactMap(\.text)
         (nanoCPUs, memoryBytes) = (stored["NanoCPUs"]?.integer, stored["MemoryBytes"]?.integer)
+        (allowTo, allowFrom) = (stored["AllowTo"]?.text, stored["AllowFrom"]?.text)
+        (weight, maxPriority) = (stored["Weight"]?.integer, stored["MaxPriority"]?.integer)
     }
 
     mutating func apply(_ flags: ParsedFlags) throws {
@@ -39,6 +49,18 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         if let amount = try flags.text("memory").map(ByteCount.flag.parse) { memoryBytes = amount == 0 ? nil : amount }
         shared = try Self.edited(shared, flags, adding: "share", removing: "unshare")
         allowed = try Self.edited(allowed, flags, adding: "allow", removing: "disallow")
+        for (name, path) in [("allow-to", \Self.allowTo), ("allow-from", \Self.allowFrom)] where flags.isSet(name) {
+            let text: String = flags.list(name).joined(separator: ",")
+            self[keyPath: path] = text == "inherit" ? nil : text
+        }
+        for (name, path) in [("weight", \Self.weight), ("max-priority", \Self.maxPriority)] {
+            guard let text = flags.text(name) else { continue }
+            guard text == "inherit" || Int64(text) != nil else {
+                throw CommandFailure(
+                    "invalid value \(text.debugDescription) for --\(name): use a whole number or inherit")
+            }
+            self[keyPath: path] = Int64(text)
+        }
     }
 
     /// Removing an entry that is not there fails, so that a typing mistake does not leave a stack its access.
@@ -60,5 +82,9 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         case shared = "Shared"
         case nanoCPUs = "NanoCPUs"
         case memoryBytes = "MemoryBytes"
+        case allowTo = "AllowTo"
+        case allowFrom = "AllowFrom"
+        case weight = "Weight"
+        case maxPriority = "MaxPriority"
     }
 }

@@ -12,7 +12,7 @@ enum ServiceVerbs {
             ServiceRestart.command,
             update, TaskAccessVerbs.exec, TaskAccessVerbs.copy, ServiceStats.command, PortForward.command,
             PlacementVerbs.rebalance, PlacementVerbs.reassign, JobVerbs.runs, JobVerbs.trigger, JobVerbs.retry,
-            JobVerbs.cancel,
+            JobVerbs.cancel, ServiceRun.command,
         ])
 
     static let list = Command(

@@ -42,7 +42,7 @@ private struct StackRemoval {
 
     /// - Returns: what could not be removed, in words.
     func run() async throws -> [String] {
-        let snapshot = try await StackSnapshot.read(stack, client)
+        let snapshot = try await StackSnapshot.read(stack, client, withOneOffs: true)
         let state = snapshot.state
         func isOurs(_ labels: [String: String]?) -> Bool { labels?[StackLabel.namespace] == stack }
         let secrets = state.secrets.filter { isOurs($0.spec.labels) }

@@ -93,6 +93,7 @@ enum BuildRoutes {
         }
         var policy = BuildPermit.Policy()
         (policy.forbidsHostPaths, policy.forbidsHostNetwork) = (enforces(.hostPath), enforces(.hostNetwork))
+        policy.egressList = effective.allowTo
         policy.restrictsNames = enforces(.name) || !store.resources(ofKind: ImagePolicy.kind).isEmpty
         return policy
     }

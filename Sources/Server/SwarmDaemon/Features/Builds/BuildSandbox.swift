@@ -12,9 +12,12 @@ import SwarmNode
 /// It so gets what a container on that network gets: an address, DNS and a route out. It is never saved, so its
 /// namespace goes when the daemon restarts.
 enum BuildSandbox {
-    static func container(id: String, on network: String?, stack: String?, at time: Timestamp) -> ContainerInfo {
+    static func container(id: String, on network: String?, stack: String?, egress: String?, at time: Timestamp)
+        -> ContainerInfo
+    {
         var settings = StandaloneContainer()
         settings.endpoints = network.map { [.init(networkID: $0, networkName: $0, isOverlay: false)] } ?? []
+        settings.egressCeiling = egress
         let name = PolicyIdentity.containerName(ofBuild: id, stack: stack)
         var info = ContainerInfo(
             id: id, name: name, image: "", imageID: "", labels: [:], state: .created, createdAt: time)
@@ -41,6 +44,12 @@ enum BuildSandbox {
         let verdict = AdmissionCheck(store: store, principal: principal).verdict(
             onBuildOf: options.stack, joining: spec)
         if let error = verdict.error { throw error }
+        guard spec.isOverlay || spec.driverName == "bridge" || PolicySet(store).policy(of: options.stack).allowTo == nil
+        else {
+            throw SwarmError(
+                .permissionDenied,
+                "cannot build: the policy's allow-to is not enforced on network \(name). Use an overlay")
+        }
         guard shared == nil || spec.attachable == true else {
             throw SwarmError(
                 .permissionDenied, "cannot build: network \(name) is not attachable. Create it with --attachable")

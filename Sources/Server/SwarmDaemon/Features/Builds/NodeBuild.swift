@@ -55,7 +55,8 @@ struct NodeBuild: BuildNode {
 
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     {
-        try await api.node.standalone.openSandbox(id, on: isConnected ? networkID ?? "bridge" : nil, stack: stack)
+        try await api.node.standalone.openSandbox(
+            id, on: isConnected ? networkID ?? "bridge" : nil, stack: stack, egress: permit.egressList)
         let search = api.node.context.ports.network.hostResolver().search
         return (
             api.facts.namespaceDirectory + "/" + id, DNSConfig().resolverFile(isOnOverlay: true, searchDomains: search)

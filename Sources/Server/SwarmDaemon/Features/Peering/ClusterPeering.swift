@@ -127,7 +127,7 @@ final class ClusterPeering: DaemonFeature {
         case .incoming(let peerID, let node, let request):
             try driver.requireManager()
             guard let peer = keeper.directory[id: peerID] else { throw PeerCredentials.stranger }
-            let labels: [String: String]? = machine.store.services.named(request.service)?.spec.labels
+            let labels: [String: String]? = machine.store.services.named(request.service)?.enforcedLabels
             try PeerAccess.check(request, from: node, of: peer, labels: labels)
         case .outgoing(let peerID, let request, let serviceID):
             guard keeper.directory[id: peerID] != nil else {

@@ -107,7 +107,7 @@ final class ImportRelay {
         }
         guard let sandbox, let agent = driver.machine?.agent else { return client.abort() }
         let task: SwarmTask? = agent.task(inContainer: sandbox.id)
-        let caller: PeerCaller? = task?.serviceName.map { name in
+        let caller: PeerCaller? = (task?.options.runOf ?? task?.serviceName).map { name in
             let service: ServiceEndpoints? = task?.serviceID.flatMap { agent.assignment?.services[id: $0] }
             return PeerCaller(service: name, stack: service.map(\.stack) ?? task?.serviceLabels?[StackLabel.namespace])
         }

@@ -1,0 +1,29 @@
+import Admission
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Gives a service that is being stored its ``ImposedRules``, and warns where its egress is not what its spec suggests.
+struct EgressCheck {
+    let store: ObjectStore
+
+    func apply(to service: inout Service) -> [String] {
+        PolicySet(store).imposeRules(on: &service)
+        let (name, old): (String, Service?) = (service.spec.name, store.services[service.id])
+        guard store.routesOnlyThroughIngress(service.spec) else {
+            guard store.hasOnlyInternalNetworks(service.spec), service.spec.options.allowTo?.isEmpty == false else {
+                return []
+            }
+            return ["service \(name) has only internal networks, so allow.to gives it no egress: add another network"]
+        }
+        let hadEgress: Bool = [old?.spec, old?.previousSpec].compactMap(\.self).contains(
+            where: store.routesOnlyThroughIngress)
+        if !hadEgress, store.featureLevel >= .sharing { service.editImposedRules { $0.closesIngress = true } }
+        guard store.leaksThroughIngress(service) else { return [] }
+        return [
+            "service \(name) has only internal networks, but its published port lets it connect to every address: "
+                + (store.featureLevel >= .sharing ? "" : "upgrade all nodes, and ")
+                + "set allow.to to none, or to what it needs"
+        ]
+    }
+}

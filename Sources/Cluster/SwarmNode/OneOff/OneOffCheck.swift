@@ -1,0 +1,70 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Keeps a one-off command within its service's stack, and keeps the two from writing to the same storage.
+struct OneOffCheck {
+    let store: ObjectStore
+
+    func check(_ service: Service) throws(SwarmError) {
+        let (spec, old): (ServiceSpec, ServiceSpec?) = (service.spec, store.services[service.id]?.spec)
+        guard spec != old || old?.isJob == true else { return }
+        guard let name = spec.labels?[ServiceSpec.runOfLabel] ?? old?.labels?[ServiceSpec.runOfLabel] else {
+            guard Self.mayStartTasks(spec) || spec.isJob, let run = runWriting(to: Self.guarded(spec), of: spec.name)
+            else { return }
+            throw SwarmError(
+                .failedPrecondition,
+                "cannot start service \(spec.name) while the one-off command \(run) writes to its storage: wait for "
+                    + "its end, or stop it with `swarmctl service rm \(run)`")
+        }
+        guard old == nil, spec.mode.replicatedJob != nil, !spec.isScheduledJob,
+            let parent = store.services.named(name), parent.spec.name == name, !parent.spec.isOneOff,
+            parent.spec.labels?[StackLabel.namespace] == spec.labels?[StackLabel.namespace]
+        else {
+            throw SwarmError(
+                .invalidArgument,
+                "\(ServiceSpec.runOfLabel) is only for a new job that names a service of its own stack: use "
+                    + "`swarmctl service run`")
+        }
+        guard parent.quarantine == nil else {
+            throw SwarmError(
+                .failedPrecondition, "cannot run a command of service \(name): release its quarantine first")
+        }
+        if let writer = writer(of: parent, beside: spec.writableStorage) {
+            throw SwarmError(.failedPrecondition, "cannot run the command: \(writer) writes to its storage. Try again")
+        }
+    }
+
+    /// Names what keeps a command of the service from writing to some of this storage.
+    func writer(of parent: Service, beside storage: [WritableStorage]) -> String? {
+        let guarded: [WritableStorage] = Self.guarded(parent.spec).filter { Self.overlaps($0, storage) }
+        guard !guarded.isEmpty else { return nil }
+        let isRunning: Bool = store.tasks(ofService: parent.id).contains { !$0.status.state.isTerminal }
+        if isRunning || Self.mayStartTasks(parent.spec) { return "service \(parent.spec.name)" }
+        return runWriting(to: guarded, of: parent.spec.name).map { "the one-off command \($0)" }
+    }
+
+    /// The nodes' own gate covers a command that has been removed and is still stopping.
+    private func runWriting(to storage: [WritableStorage], of name: String) -> String? {
+        guard !storage.isEmpty, store.featureLevelInUse >= .sharing else { return nil }
+        return store.services.sorted.first { run in
+            guard run.spec.labels?[ServiceSpec.runOfLabel] == name else { return false }
+            let tasks: [SwarmTask] = store.tasks(ofService: run.id)
+            return (tasks.isEmpty || tasks.contains { !$0.status.state.isTerminal })
+                && storage.contains { Self.overlaps($0, run.spec.writableStorage) }
+        }?.spec.name
+    }
+
+    private static func guarded(_ spec: ServiceSpec) -> [WritableStorage] {
+        spec.writableStorage.filter { $0.access != .shared }
+    }
+
+    /// By the path in the container too, because the service's source may be a template.
+    private static func overlaps(_ own: WritableStorage, _ others: [WritableStorage]) -> Bool {
+        others.contains { $0.target == own.target || $0.overlaps(own, ofSameService: false) }
+    }
+
+    private static func mayStartTasks(_ spec: ServiceSpec) -> Bool {
+        spec.isJob ? spec.isScheduledJob : spec.isGlobal || spec.replicas > 0
+    }
+}

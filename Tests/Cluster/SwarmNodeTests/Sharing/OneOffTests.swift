@@ -1,0 +1,53 @@
+import Store
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import SwarmNode
+
+struct OneOffTests {
+    private var swarm = PlacementSwarm(nodes: 3, onLoss: .wait)
+
+    init() throws {
+        try swarm.deploy("a_db", ["ready.tcp": "5432", "allow.to": "none"], cpus: 4) {
+            $0.labels?["traefik.enable"] = "true"
+            $0.taskTemplate.containerSpec?.env = ["NAME={{.Service.Name}}"]
+            $0.taskTemplate.containerSpec?.mounts = [
+                Mount(type: "volume", source: "data{{.Task.Slot}}", target: "/data")
+            ]
+        }
+    }
+
+    private mutating func run(_ id: String) throws -> SwarmTask {
+        let job = try OneOffJob(OneOffCommand(["migrate"]), of: swarm.service("a_db"), id: id, in: swarm.store)
+        try swarm.submit(.createService(job.spec, registryAuth: nil))
+        return try #require(swarm.holders.first { $0.serviceName == job.spec.name })
+    }
+
+    @Test mutating func `it reads the data beside the writer on a full node, and has no routes`() throws {
+        let task = try run("x")
+        let container = try #require(task.spec.containerSpec)
+        #expect(task.nodeID == swarm.nodes("a_db")[0] && container.env == ["NAME=a_db"])
+        #expect(container.mounts?[0].source == "data1" && task.writableStorage.isEmpty)
+        #expect(task.serviceLabels?.keys.sorted() == [StackLabel.namespace, EgressRule.label, ServiceSpec.runOfLabel])
+    }
+
+    @Test mutating func `while it writes, neither the service nor another command does`() throws {
+        let home = swarm.nodes("a_db")[0]
+        try swarm.update("a_db") { $0.scale(to: 0) }
+        let (first, second) = (try run("x"), try run("y"))
+        #expect(first.nodeID == home && first.writableStorage.count == 1 && second.writableStorage.isEmpty)
+        let refusal = swarm.refusal { try $0.update("a_db") { $0.scale(to: 1) } }
+        #expect(refusal.contains("a_db-run-x writes"))
+        try swarm.finishOldest()
+        try swarm.update("a_db") { $0.scale(to: 1) }
+        #expect(swarm.nodes("a_db") == [home])
+        swarm.advance(3601)
+        #expect(swarm.store.services.sorted.map(\.spec.name).sorted() == ["a_db", "a_db-run-y"])
+    }
+
+    @Test mutating func `no job can count as another stack's service`() {
+        let refusal = swarm.refusal { try $0.job("b_job", 1, cpus: 0, ["run.of": "a_db"]) }
+        #expect(refusal.contains("of its own stack"))
+    }
+}
