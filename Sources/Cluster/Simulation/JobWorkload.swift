@@ -137,13 +137,6 @@ struct JobWorkload: Workload {
 
     /// Both chances are of a thousand.
     private func endTasks(in world: inout World, chance: Int, failures: Int) {
-        for node in world.nodes {
-            for (id, container) in node.containers.sorted(by: { $0.key < $1.key })
-            where container.info.state == .running && container.info.name.hasPrefix(Self.stack + "_") {
-                guard world.chance(chance) else { continue }
-                let code = world.chance(failures) ? 1 : 0
-                world.endContainer(id, on: node.index, code: code)
-            }
-        }
+        world.endContainers(named: Self.stack + "_", chance: chance, failures: failures)
     }
 }

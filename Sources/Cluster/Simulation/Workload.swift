@@ -38,6 +38,7 @@ package enum Workloads {
         all["features"] = FeatureWorkload()
         all["volumes"] = VolumeWorkload()
         all[FailoverWorkload.name] = FailoverWorkload()
+        all["sharing"] = SharingWorkload()
         return all
     }
 }

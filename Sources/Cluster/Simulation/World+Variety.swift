@@ -40,6 +40,18 @@ extension World {
         }
     }
 
+    /// Ends some of the running containers whose names begin with `prefix`. The chances are in thousandths.
+    mutating func endContainers(named prefix: String, chance share: Int, failures: Int) {
+        for node in nodes {
+            for (id, container) in node.containers.sorted(by: { $0.key < $1.key })
+            where container.info.state == .running && container.info.name.hasPrefix(prefix) {
+                guard chance(share) else { continue }
+                let code = chance(failures) ? 1 : 0
+                endContainer(id, on: node.index, code: code)
+            }
+        }
+    }
+
     mutating func becomeHealthy(_ container: String, on node: Int) {
         nodes[node].containers[container]?.info.health = .healthy
         schedule(
