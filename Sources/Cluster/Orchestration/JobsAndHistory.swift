@@ -39,9 +39,14 @@ extension Workspace {
             var startAfter: Timestamp?
             var backoff: Duration?
             if let last = slot.newest {
+                // It may yet complete before its node hears of the preemption.
+                if last.isPreempted, !last.isStopped, last.isAbandoned != true {
+                    room -= 1
+                    continue
+                }
                 // A task that waited for a move which then failed has not run.
                 let isLost =
-                    last.isAbandoned == true && last.spec.restartCondition != "none"
+                    last.isAbandoned == true && last.spec.restartCondition != "none" || last.isPreempted
                     || last.volumeWait == .arriving && !last.isCurrent && !last.hasFailed
                 guard isLost || RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 want(.shutdown, of: last)
@@ -54,6 +59,16 @@ extension Workspace {
             room -= 1
         }
         promote(service, to: .complete)
+    }
+
+    /// Removes the job of a one-off command whose client has gone.
+    mutating func removeIfExpired(_ service: Service) {
+        let tasks: [SwarmTask] = store.tasks(ofService: service.id)
+        guard tasks.allSatisfy({ $0.isStopped || $0.status.state < .assigned }), service.quarantine == nil,
+            let expiry = tasks.map({ $0.status.timestamp + OneOffCommand.retention }).max()
+        else { return }
+        guard expiry <= now, draft.accepts(.service, service.id) else { return revisit(at: max(expiry, now)) }
+        draft.remove(.service, service.id)
     }
 
     /// Whether a replicated job's task is given up with its node. One that must not run twice waits for the node.

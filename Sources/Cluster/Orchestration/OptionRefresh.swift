@@ -20,10 +20,10 @@ extension Workspace {
                 rows.removeAll { $0.scope == .version }
                 hasNewPorts = false
             }
-            guard !rows.isEmpty || hasNewPorts else { return }
+            guard !rows.isEmpty || hasNewPorts || task.imposedRules != service.imposedRules else { return }
             var (copy, labels) = (task, task.serviceLabels ?? [:])
             for row in rows { labels[row.label] = service.spec.labels?[row.label] }
-            copy.serviceLabels = labels
+            (copy.serviceLabels, copy.imposedRules) = (labels, service.imposedRules)
             if hasNewPorts { copy.edgePorts = edgePorts }
             refreshed.append(copy)
         }

@@ -1,3 +1,4 @@
+import Admission
 package import Store
 package import SwarmCore
 import SwarmModel
@@ -44,8 +45,11 @@ package enum Reconciler {
 
 extension Workspace {
     /// Reconciles one service, and remembers when there was nothing to do.
-    mutating func consider(_ service: Service) {
+    mutating func consider(_ stored: Service) {
         let before = draft.changes
+        var service = stored
+        PolicySet(store).imposeRules(on: &service)
+        if service.imposedRules != stored.imposedRules { draft.put(.service(service)) }
         begin(service)
         let revisit = collectingRevisit { work in
             work.assignRoles(of: service)
@@ -56,6 +60,7 @@ extension Workspace {
             guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
+            if service.spec.isOneOff { work.removeIfExpired(dated) }
         }
         if draft.changes == before, !draft.isFull, !awaitsOtherService {
             draft.settle(service.id, until: revisit)

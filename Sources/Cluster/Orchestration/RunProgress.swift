@@ -6,6 +6,7 @@ import SwarmModel
 struct RunProgress {
     /// Of a job's finished runs. The newest of them keeps all of its tasks.
     static let maximumKeptTasks = 1000
+    static let maximumKeptPreempted: Int = 20
     /// Tasks of one slot whose node went down before it had accepted them, and that cost no retry.
     private static let maximumUnaccepted = 5
 
@@ -19,11 +20,11 @@ struct RunProgress {
 
     init(_ job: ScheduledJob, wanted: [SlotKey], tasks: [SwarmTask], nodes: Table<Node>) {
         let spec = job.service.spec
-        // These were replaced before they started, and cost no attempt.
-        let tasks = tasks.filter { $0.desiredState != .remove }
+        // These were replaced before they started, or preempted, and cost no attempt.
+        let tasks = tasks.filter { $0.desiredState != .remove && !($0.isPreempted && $0.isStopped) }
         let slots = Slot.group(tasks, isGlobal: spec.isGlobal)
         for task in tasks where task.status.state != .complete {
-            let isOver = task.isStopped || !task.isCurrent || Self.isLost(task, nodes: nodes)
+            let isOver = task.isStopped || !task.isCurrent && !task.isPreempted || Self.isLost(task, nodes: nodes)
             if isOver { failed.append(task) } else { live.append(task) }
         }
         // A global job's task that has not reached its node waits for no node that has stopped taking tasks.

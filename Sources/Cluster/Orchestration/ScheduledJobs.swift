@@ -69,6 +69,12 @@ extension Workspace {
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
             want(.shutdown, of: task)
         }
+        // A run can be preempted any number of times.
+        let preempted: [SwarmTask] = tasks.filter { $0.isPreempted && $0.isStopped && $0.desiredState != .remove }
+        for task in preempted.sorted(by: { $0.createdAt < $1.createdAt }).dropLast(RunProgress.maximumKeptPreempted)
+        where draft.accepts(.task, task.id) {
+            want(.remove, of: task)
+        }
         var service = job.service
         service.jobStatus?.jobIteration = ObjectVersion(index: run.number)
         let variables = ["SWARMD_RUN=\(run.number)", "SWARMD_RUN_TIME=\(run.scheduledAt)"]

@@ -102,6 +102,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.isIngressLast = service.isIngressLast && task.canHaveIngressLast ? true : nil
         task.secretGeneration = service.secretGeneration
         task.imageRule = service.imageRule
+        task.imposedRules = service.imposedRules
         (task.volumeRule, task.isRestricted) = (service.volumeRule, service.isRestricted)
         if service.spec.taskTemplate.logDriver == nil {
             task.defaultLogDriver = store.cluster?.spec.taskDefaults?.logDriver

@@ -146,6 +146,13 @@ struct FilterChain {
         return antiAffinity.accepts(node, ledger, tally) ? nil : .avoid
     }
 
+    /// The same without the filters for reservations and host ports, which another task's end can satisfy.
+    var ignoringRoom: FilterChain {
+        var chain: FilterChain = self
+        (chain.resources, chain.devices, chain.hostPorts) = (ResourceFilter(), DeviceFilter(), HostPortFilter())
+        return chain
+    }
+
     /// For a node that has passed all filters earlier in this pass: runs only those that more tasks can make fail.
     func refusal(afterFilling node: Int, _ ledger: NodeLedger, _ tally: ServiceTally) -> Refusal? {
         if !resources.accepts(node, ledger, tally) { return .resources }

@@ -70,17 +70,50 @@ struct NodeLedger {
     func without(_ tasks: [SwarmTask]) -> NodeLedger {
         var ledger = self
         for task in tasks {
-            guard let position = task.nodeID.flatMap({ positions[$0] }) else { continue }
-            let reserved = task.spec.reservedResources
-            ledger.freeNanoCPUs[position] = ledger.freeNanoCPUs[position].saturatingSubtract(-(reserved.nanoCPUs ?? 0))
-            ledger.freeMemory[position] = ledger.freeMemory[position].saturatingSubtract(-(reserved.memoryBytes ?? 0))
-            // A device that the node no longer offers is not handed on.
-            let offered = GenericPool(of: nodes[position].description)
-            ledger.freeGeneric[position].release((task.genericResources ?? []).filter { offered.holds([$0]) })
-            ledger.hostPorts[position].subtract(task.fixedHostPorts)
-            ledger.totals[position] -= 1
+            if let position = task.nodeID.flatMap({ positions[$0] }) { ledger.release(task, at: position) }
         }
         return ledger
+    }
+
+    /// The tasks that must stop, beside `others`, for `isEnough` to hold; nil if all of them are too few.
+    ///
+    /// The first ones are spared first. The ledger ends as it was, and is changed only because copies are slow.
+    mutating func fewest(
+        of tasks: [SwarmTask], beside others: [SwarmTask], at position: Int, isEnough: (NodeLedger) -> Bool
+    ) -> [SwarmTask]? {
+        let amounts: (Int, Int64, Int64) = (totals[position], freeNanoCPUs[position], freeMemory[position])
+        let named: (GenericPool, Set<PortConfig>) = (freeGeneric[position], hostPorts[position])
+        defer {
+            (totals[position], freeNanoCPUs[position], freeMemory[position]) = amounts
+            (freeGeneric[position], hostPorts[position]) = named
+        }
+        for task in others + tasks { release(task, at: position) }
+        guard isEnough(self) else { return nil }
+        return tasks.filter { task in
+            _ = add(task, at: position)
+            guard !isEnough(self) else { return false }
+            release(task, at: position)
+            return true
+        }
+    }
+
+    /// Keeps room for a task that does not fit yet. Which devices it will get is open, so all are kept.
+    mutating func hold(for task: SwarmTask, at position: Int) {
+        _ = add(task, at: position)
+        if task.reservesDevices { freeGeneric[position].takeAll() }
+    }
+
+    private mutating func release(_ task: SwarmTask, at position: Int) {
+        let reserved = task.spec.reservedResources
+        freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(-(reserved.nanoCPUs ?? 0))
+        freeMemory[position] = freeMemory[position].saturatingSubtract(-(reserved.memoryBytes ?? 0))
+        if let held = task.genericResources {
+            // A device that the node no longer offers is not handed on.
+            let offered = GenericPool(of: nodes[position].description)
+            freeGeneric[position].release(held.filter { offered.holds([$0]) })
+        }
+        hostPorts[position].subtract(task.fixedHostPorts)
+        totals[position] -= 1
     }
 
     /// A task is being moved off the node. It no longer counts there, but keeps its reservations until it has stopped.

@@ -123,6 +123,30 @@ struct ServicePlacer {
         return .refused(search.refusals)
     }
 
+    /// Searches assume that nodes only fill up, and that no other service is placed meanwhile if there are affinities.
+    mutating func forgetSearches() { kinds = [] }
+
+    /// The nodes that would take the task if they had room, and the test of that room by another ledger.
+    mutating func fullNodes(
+        for task: SwarmTask, boundTo node: ObjectID?, after predecessors: [SwarmTask], _ ledger: NodeLedger,
+        _ locations: ServiceLocations
+    ) -> (positions: [Int], fits: (Int, NodeLedger) -> Bool) {
+        let index: Int = kind(of: task, locations)
+        let (filters, others): (FilterChain, FilterChain) = (kinds[index].filters, kinds[index].filters.ignoringRoom)
+        var tally: ServiceTally = tally
+        for position in predecessors.compactMap({ ledger.positions[$0.nodeID ?? ""] }) { tally.counts[position] -= 1 }
+        let only: ObjectID? = task.slot.flatMap { slotNodes?[$0] } ?? task.nodeID ?? node
+        let all: [Int] = only.map { [ledger.positions[$0]].compactMap(\.self) } ?? Array(ledger.nodes.indices)
+        let full: [Int] = all.filter {
+            [.resources, .devices].contains(filters.refusal(at: $0, ledger, tally))
+                && others.refusal(at: $0, ledger, tally) == nil
+        }
+        return (full, { [tally] in filters.refusal(afterFilling: $0, $1, tally) == nil })
+    }
+
+    /// Room is kept for one of the service's tasks there.
+    mutating func hold(at position: Int) { tally.counts[position] += 1 }
+
     /// The task was given to a node.
     mutating func add(_ task: SwarmTask, at position: Int) {
         tally.counts[position] += 1

@@ -21,7 +21,7 @@ package enum CommitLog {
                 entries += UpdateLog.entries(from: old, to: new) + ScalingLog.entries(from: old, to: new)
             case (.task(let old)?, .task(let new)?):
                 entries += TaskLog.entries(from: old.status, to: new, hostname: hostname)
-                entries += FailoverEvent.all(in: change).map(\.logEntry)
+                entries += TaskNews.all(in: change).map(\.logEntry)
             case (nil, .task(let new)?): entries += TaskLog.entries(from: TaskStatus(), to: new, hostname: hostname)
             default: break
             }

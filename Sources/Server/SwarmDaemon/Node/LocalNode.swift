@@ -171,7 +171,7 @@ final class LocalNode: NodeDriverDelegate, SessionObserver {
             switch change.after ?? change.before {
             case .cluster: autolock.check()
             case .task:
-                for news in FailoverEvent.all(in: change) {
+                for news in TaskNews.all(in: change) {
                     context.events.publish(news.event(at: commit.time) { driver.store.nodes[$0]?.displayName })
                 }
             case .resource, nil: break

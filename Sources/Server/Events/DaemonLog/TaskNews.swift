@@ -3,25 +3,26 @@ package import SwarmCore
 package import SwarmModel
 package import SwarmNode
 
-/// A change of a task's role, or the end of its lease. It becomes an event of the API and a line of the daemon's log.
-package struct FailoverEvent {
+/// A task's new role, the end of its lease, or its preemption: an event of the API and a line of the daemon's log.
+package struct TaskNews {
     private let task: SwarmTask
     private let action: String
     private let state: String
     private let level: LogEntry.Level
     private let message: String
 
-    package static func all(in change: StoreChange) -> [FailoverEvent] {
+    package static func all(in change: StoreChange) -> [TaskNews] {
         guard case .task(let old)? = change.before, case .task(let new)? = change.after,
             old.assignedRole != nil || new.status.roleReport != nil || new.status.storedReason == .fenced
+                || new.preemptor != nil
         else { return [] }
-        var events: [FailoverEvent] = []
+        var events: [TaskNews] = []
         func add(
             _ action: String, _ state: String, _ level: LogEntry.Level, _ message: String,
             when holds: (SwarmTask) -> Bool
         ) {
             guard holds(new), !holds(old) else { return }
-            events.append(FailoverEvent(task: new, action: action, state: state, level: level, message: message))
+            events.append(TaskNews(task: new, action: action, state: state, level: level, message: message))
         }
         add("primary", "withdrawn", .info, "task is no longer the primary") { $0.assignedRole != .primary }
         add("primary", "chosen", .info, "task is the primary") { $0.assignedRole == .primary }
@@ -33,6 +34,7 @@ package struct FailoverEvent {
             $0.status.roleReport?.handOverFailure != nil
         }
         add("fence", "expired", .warning, "task's lease has ended") { $0.status.storedReason == .fenced }
+        add("preempt", "started", .info, "task is preempted by one of a higher priority") { $0.preemptor != nil }
         return events
     }
 
