@@ -26,13 +26,13 @@ struct PolicyExpectation: Sendable {
     init?(_ networkID: ObjectID, services: [Service], tasks: [String: SwarmTask], owners: [String: String]) {
         self.networkID = networkID
         var grants: [ObjectID: [AllowList.Grant]] = [:]
-        for service in services { grants[service.id] = Self.grants(service.spec.labels) }
+        for service in services { grants[service.id] = Self.grants(service.enforcedLabels) }
         guard !grants.isEmpty || tasks.values.contains(where: { $0.quarantine != nil }) else { return nil }
         let listed = Dictionary(services.map { ($0.id, $0) }) { first, _ in first }
         let named = Set(grants.values.joined().map(\.source))
         // Only some nodes know the rules of tasks whose service has left the network.
         let leftovers = tasks.values.filter { listed[$0.serviceID ?? ""] == nil }
-            .compactMap { Self.grants($0.serviceLabels) }
+            .compactMap { Self.grants($0.enforcedLabels) }
         let perhapsNamed = Set(leftovers.joined().map(\.source))
         var rows: [String: ExpectedTable.Row] = [:]
         for (address, task) in tasks {
@@ -42,7 +42,8 @@ struct PolicyExpectation: Sendable {
             if grants.isEmpty { port.optional = [PolicyEntry.pinning] }
             ports[task.nodeID ?? "", default: [:]][address] = port
             if let service = listed[task.serviceID ?? ""] {
-                let own = PolicyIdentity(service: service.spec.name, stack: service.spec.labels?[StackLabel.namespace])
+                let own = PolicyIdentity(
+                    service: service.spec.name, service.spec.labels, stack: service.spec.labels?[StackLabel.namespace])
                 let names = [own, own.enclosingStack].compactMap(\.self)
                 row.values = names.filter { named.contains($0) || perhapsNamed.contains($0) }.map(PolicyEntry.identity)
                 row.optional = Set(names.filter { !named.contains($0) }.map(PolicyEntry.identity))

@@ -1,3 +1,4 @@
+import Overlay
 import Reports
 import Scheduling
 import Store
@@ -18,6 +19,9 @@ final class ExplainContext {
     let listsAll: Bool
     /// The nodes' measured loads, as far as they are known.
     var loads: [ObjectID: NodeLoad] = [:]
+    var refusals: [Refusal] = []
+    /// The names of those that were asked, and did not respond.
+    var nodesWithoutRefusals: [String] = []
     private(set) lazy var nodes = NodeSurvey(of: store, at: now)
     lazy var judge = ServiceJudge(store, at: now)
     private var policies: [ObjectID: (affinities: [Requirement], slotNodes: [Int: ObjectID])] = [:]

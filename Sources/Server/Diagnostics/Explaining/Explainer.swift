@@ -1,4 +1,5 @@
 package import Orchestration
+package import Overlay
 package import Reports
 package import Scheduling
 package import Store
@@ -41,6 +42,21 @@ package struct Explainer {
         }
     }
 
+    /// The nodes that may have refused connections of the tasks that this name covers.
+    package func nodesWithEgressLists(of name: String, kind: Explanation.Kind?) throws(SwarmError) -> [Node] {
+        var ids: [ObjectID] = try services(of: name, kind: kind).map(\.id)
+        if case .task(let task) = try SubjectLookup(context: context).find(name, kind: kind) {
+            ids = [task.serviceID ?? ""]
+        }
+        let tasks: [SwarmTask] = ids.flatMap(context.store.tasks(ofService:))
+        return Set(tasks.filter { $0.egressList ?? $0.imposedRules?.allowTo != nil }.compactMap(\.nodeID)).sorted()
+            .compactMap { context.store.nodes[$0] }
+    }
+
+    package func note(_ refusals: [Refusal], silentNodes: [String]) {
+        (context.refusals, context.nodesWithoutRefusals) = (refusals, silentNodes)
+    }
+
     /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.
     package func explain(
         _ name: String, kind: Explanation.Kind? = nil, autoscaling: [AutoscaleStatus] = []
@@ -51,11 +67,17 @@ package struct Explainer {
             result.verdict = context.judge.verdict(of: service).state.rawValue
             return result
         }
+        func explanation(of task: SwarmTask) -> Explanation {
+            var result: Explanation = TaskExplanation(task, context).explanation
+            guard let service = context.store.services[task.serviceID ?? ""] else { return result }
+            result.findings += EgressFindings(service: service, context: context).findings
+            return result
+        }
         return switch try SubjectLookup(context: context).find(name, kind: kind) {
         case .service(let service): explanation(of: service)
         case .stack(let name, let services):
             StackExplanation(name: name, services: services.map(explanation), listsAll: context.listsAll).explanation
-        case .task(let task): TaskExplanation(task, context).explanation
+        case .task(let task): explanation(of: task)
         case .node(let node): NodeExplanation(node: node, context: context).explanation
         }
     }

@@ -10,6 +10,21 @@ struct PendingFindings {
 
     /// All of the tasks have these requirements.
     func scheduling(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> ExplainFinding {
+        let reasons: Set<StatusReason> = Set(tasks.compactMap(\.status.reason))
+        var finding: ExplainFinding
+        if let reason = [StatusReason.preempting, .queued].first(where: reasons.contains) {
+            let cause: String =
+                reason == .queued ? " in the queue: the free resources are held" : " for preempted tasks to stop"
+            let message: String = context.sentence(tasks, "waits", "wait") + cause
+            finding = context.finding(.waiting, .scheduling, reason.rawValue, message, tasks: tasks)
+        } else {
+            finding = byFilters(tasks, requirements)
+        }
+        finding.details += QueueReport(context: context).lines(for: tasks[0])
+        return finding
+    }
+
+    private func byFilters(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> ExplainFinding {
         if case .slotNode(let node) = requirements.last {
             return StickyFindings(context: context).waiting(tasks, for: node, requirements)
         }

@@ -21,6 +21,7 @@ struct ServiceExplanation {
         findings += restarts.failures(in: survey.slots, isJob: service.spec.isJob) + restarts.finished(survey.slots)
         findings += WaitFindings(context: context).findings(live)
         findings += PrimaryFindings(service: service, context: context).findings
+        findings += EgressFindings(service: service, context: context).findings
         let reach = ReachFindings(context: context)
         findings += reach.ports(of: live.map(\.task)) + reach.routes(of: service)
         let runs = RunFindings(service, context)

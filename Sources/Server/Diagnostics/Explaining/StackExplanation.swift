@@ -22,8 +22,10 @@ struct StackExplanation {
 
     private func findings(of service: Explanation) -> [ExplainFinding] {
         // A service that was rolled back is healthy, but does not run what was deployed.
-        let rollbacks: [ExplainFinding] = service.findings.filter { $0.reason == "rolled-back" }
-        return (listsAll ? service.findings : rollbacks + service.essentialFindings).map { original in
+        let notable: [ExplainFinding] = service.findings.filter {
+            ["rolled-back", "egress-refused", "egress-open"].contains($0.reason)
+        }
+        return (listsAll ? service.findings : notable + service.essentialFindings).map { original in
             var finding: ExplainFinding = original
             finding.service = service.name
             return finding

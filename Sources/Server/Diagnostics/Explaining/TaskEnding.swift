@@ -50,6 +50,12 @@ enum TaskEnding: Hashable {
         if task.status.isNodeUnsuitable {
             return "because its node no longer met its constraints or reservations"
         }
+        if let id = task.preemptor {
+            let name: String? = context.store.tasks[id].flatMap {
+                context.audience.seesTask($0) ? context.name($0) : nil
+            }
+            return "by preemption, to make room for \(name ?? "a task") with a higher priority"
+        }
         if task.status.reason == .fenced { return "by fencing, because its node did not renew its lease" }
         if task.isAbandoned == true { return "because its node went down" }
         if task.status.state == .orphaned { return "because its node was lost (\(task.status.message ?? "orphaned"))" }

@@ -31,6 +31,12 @@ struct ExplainRoute: DaemonFeature {
             let explainer = Explainer(store, at: api.now(), for: audience, listsAll: listsAll, loads: loads)
             let services = try explainer.services(of: request.capture("name"), kind: kind)
             let statuses = await api.node.feature(AutoscaleDriver.self)?.statuses(of: services) ?? []
+            // Clients that wait ask for no output, and ask often.
+            let asked = lines == 0 ? [] : try explainer.nodesWithEgressLists(of: request.capture("name"), kind: kind)
+            if !asked.isEmpty {
+                let report = await RefusalRoute.collect(from: asked, for: request.principal, api)
+                explainer.note(report.refusals, silentNodes: report.silentNodes)
+            }
             var explanation = try explainer.explain(request.capture("name"), kind: kind, autoscaling: statuses)
             if lines == 0 {
                 explanation.removeOutput()

@@ -35,7 +35,7 @@ actor RefusalMonitor {
         for index in fresh.indices { fresh[index].lastSeen = time }
         ledger.add(fresh)
         for refusal in fresh {
-            var pair = [refusal.source, refusal.destination]
+            var pair = [refusal.source, refusal.isEgress == true ? "(outside)" : refusal.destination]
             if labelledPairs.count < Self.maximumLabelledPairs { labelledPairs.insert(pair) }
             // No service can have this name.
             if !labelledPairs.contains(pair) { pair = ["(other)", "(other)"] }

@@ -7,7 +7,7 @@ import SwarmModel
 
 /// `GET /swarmd/refusals`: the packets that allow lists have refused, by pair and summed over all nodes.
 enum RefusalRoute {
-    private struct Report: Encodable {
+    struct Report: Encodable {
         var refusals: [Refusal]
         /// The host names of nodes that are up but did not respond.
         var silentNodes: [String]
@@ -19,20 +19,24 @@ enum RefusalRoute {
         router.on(.GET, "/swarmd/refusals", access: .viewer, stacks: .filtered) { request in
             let store = try await api.read()
             // Below that level no service has had an allow list, and nodes may lack the call.
-            let isInUse: Bool = store.featureLevelInUse >= RefusalMonitor.call.level
-            let nodes = isInUse ? store.nodes.sorted.filter { $0.status.state != "down" } : []
-            let results = await api.node.nodeCalls.callAll(
-                RefusalMonitor.call, on: nodes.map(\.id), timeout: .seconds(3), totalTimeout: .seconds(10)
-            ) { _ in true }
-            var (ledger, silent): (RefusalLedger, [String]) = (RefusalLedger(), [])
-            for node in nodes {
-                guard case .success(let refusals)? = results[node.id] else {
-                    silent.append(node.description.hostname ?? node.id)
-                    continue
-                }
-                ledger.add(refusals.filter { request.principal.covers(stack: $0.stack.isEmpty ? nil : $0.stack) })
-            }
-            return try .report(Report(refusals: ledger.refusals, silentNodes: silent))
+            let nodes = store.featureLevelInUse >= RefusalMonitor.call.level ? store.nodes.sorted : []
+            return try .report(await collect(from: nodes, for: request.principal, api))
         }
+    }
+
+    static func collect(from all: [Node], for principal: Principal, _ api: NodeAPI) async -> Report {
+        let nodes = all.filter { $0.status.state != "down" }
+        let results = await api.node.nodeCalls.callAll(
+            RefusalMonitor.call, on: nodes.map(\.id), timeout: .seconds(3), totalTimeout: .seconds(10)
+        ) { _ in true }
+        var (ledger, silent): (RefusalLedger, [String]) = (RefusalLedger(), [])
+        for node in nodes {
+            guard case .success(let refusals)? = results[node.id] else {
+                silent.append(node.description.hostname ?? node.id)
+                continue
+            }
+            ledger.add(refusals.filter { principal.covers(stack: $0.stack.isEmpty ? nil : $0.stack) })
+        }
+        return Report(refusals: ledger.refusals, silentNodes: silent)
     }
 }
