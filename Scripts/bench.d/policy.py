@@ -3,9 +3,12 @@
 Two equal networks each have a client and nginx, on one node and on two. On one the server has the rules, and the
 clients' rules come last. Every round measures all paths, in an order that alternates. A ratio is the median of the
 rounds' ratios.
+
+A third path leads to nginx outside the swarm, from a client with as many egress rules, of 17 prefix lengths.
 """
 
 import argparse
+import ipaddress
 import json
 import os
 import signal
@@ -18,6 +21,9 @@ from pathlib import Path
 from balancer import CLUSTER, SETTINGS, Bed, Route, ctl, requests_per_second, run
 
 GOAL: float = 0.95
+EGRESS_GOAL: float = 0.9
+# Stands for the path to the outside server, in place of a node.
+OUTSIDE: int = 0
 # By the client's node: the title, and the server's port.
 PATHS: dict[int, tuple[str, int]] = {1: ("client on the server's node", 8101), 2: ("client on another node", 8102)}
 
@@ -35,6 +41,23 @@ def create(name: str, network: str, node: int, *options: str) -> list[str]:
 
 def answers(route: Route, port: int) -> bool:
     return run(*route.enter, "curl", "-s", "-m", "1", f"{route.address}:{port}", check=False) == "ok"
+
+
+def start_egress(bed: Bed, rule_count: int) -> dict[tuple[str, int], Route]:
+    for place in (["client"], ["run", "1"]):
+        run(CLUSTER, *place, "sh", "-c", SETTINGS)
+    bed.nginx("outside", [CLUSTER, "client"], [8100, 8103])
+    subnets = [ipaddress.IPv4Network(((10 << 24) + (n << 16), 16 + n % 17)) for n in range(rule_count - 1)]
+    # The longest prefix is looked up last.
+    rules = ",".join(f"{subnet}:8103" for subnet in [*subnets, "198.18.0.200"])
+    routes: dict[tuple[str, int], Route] = {}
+    for kind, options in (("open", []), ("guarded", ["--allow-to", rules])):
+        ctl("network", "create", "--driver", "overlay", f"{kind}-egress")
+        route = Route(create(f"{kind}-caller", f"{kind}-egress", 1, *options), "198.18.0.200", 8103)
+        if not answers(route, 8103) or answers(route, 8100) != (kind == "open"):
+            sys.exit(f"bench: the {kind} client's egress is not filtered as it should be")
+        routes[kind, OUTSIDE] = route
+    return routes
 
 
 def start(bed: Bed, rule_count: int) -> dict[tuple[str, int], Route]:
@@ -57,6 +80,7 @@ def start(bed: Bed, rule_count: int) -> dict[tuple[str, int], Route]:
                 time.sleep(0.1)
             if answers(route, 8100) != (network == "open"):
                 sys.exit(f"bench: network {network} does not filter as it should")
+    routes |= start_egress(bed, rule_count)
     for node in PATHS:
         holder = Path(os.environ["CLUSTER_DIR"], f"n{node}/holder.pid").read_text().strip()
         for namespace in Path(f"/proc/{holder}/root/run/swarmd/network/networks").glob("*"):
@@ -89,13 +113,14 @@ def main() -> None:
     print(
         f"{'new connections a second':30} {f'{arguments.rules} rules':>10} {'none':>9} {'ratio':>6} {'range':>10} goal"
     )
-    for node, (title, _) in PATHS.items():
+    rows = [(node, title, GOAL) for node, (title, _) in PATHS.items()] + [(OUTSIDE, "egress list", EGRESS_GOAL)]
+    for node, title, goal in rows:
         guarded, baseline = samples[f"guarded {node}"], samples[f"open {node}"]
         ratios = [first / second for first, second in zip(guarded, baseline, strict=True)]
         ratio = statistics.median(ratios)
         print(
             f"{title:30} {statistics.median(guarded):10.0f} {statistics.median(baseline):9.0f} {ratio:6.2f} "
-            f"{min(ratios):5.2f}-{max(ratios):4.2f} {GOAL:4.2f} {'pass' if ratio >= GOAL else 'FAIL'}"
+            f"{min(ratios):5.2f}-{max(ratios):4.2f} {goal:4.2f} {'pass' if ratio >= goal else 'FAIL'}"
         )
 
 

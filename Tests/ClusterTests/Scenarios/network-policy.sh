@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Allow lists and quarantines on three nodes, with real connections. The checks are in network-policy/check.py.
+# Allow lists, quarantines and egress lists on three nodes, with real connections. The checks are in network-policy/.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "$0")/common.sh"
 DAEMON_ARGS="--metrics-addr 127.0.0.1:9323" cluster up 3 --managers 1 >/dev/null
@@ -30,10 +30,13 @@ services:
     deploy: {placement: {constraints: [node.hostname == node1]}}
     x-swarmd: {allow: {from: ["friend:80"]}}
   friend: {<<: *task, networks: [local], deploy: {placement: {constraints: [node.hostname == node1]}}}
+  sealed: {<<: *task, networks: [inner], ports: ["8083:80"], deploy: {placement: {constraints: [node.hostname == node3]}}}
 networks:
+  inner: {internal: true}
   back: {external: true}
   local: {external: true}
 END
 ctl stack deploy --resolve-image never --detach=false -c "$CLUSTER_DIR/stack.yml" shop >/dev/null
 cluster ctl 3 run -d --name visitor --network back busybox:latest sleep 1000 >/dev/null
 python3 -B "$(dirname "$0")/network-policy/check.py" "$root/Scripts/cluster"
+python3 -B "$(dirname "$0")/network-policy/egress.py" "$root/Scripts/cluster"

@@ -167,3 +167,26 @@ def udp_packet(source, destination, port, payload):
 def ipv6_packet(source, destination, protocol, payload):
     addresses = socket.inet_pton(socket.AF_INET6, source) + socket.inet_pton(socket.AF_INET6, destination)
     return b"\x86\xdd" + struct.pack("!IHBB", 6 << 28, len(payload), protocol, 255) + addresses + payload
+
+
+def is_reset(end):
+    try:
+        end.send(b"x")
+        end.recv(1)
+    except ConnectionError:
+        return True
+    return False
+
+
+def refusals():
+    """The rows by source and destination, or nothing if a node did not respond."""
+    result = cluster("ctl", 1, "network", "refusals", "--format", "json")
+    lines = [] if result.stderr else result.stdout.splitlines()
+    return {(row["Source"], row["Destination"]): row for row in map(json.loads, lines)}
+
+
+def forwards_dns(task, upstream):
+    with task.open(socket.AF_INET, socket.SOCK_DGRAM) as client:
+        label = os.urandom(8).hex().encode()
+        client.sendto(bytes.fromhex("00010100000100000000000010") + label + b"\x04test\0\0\1\0\1", ("127.0.0.11", 53))
+        return label in received(upstream)

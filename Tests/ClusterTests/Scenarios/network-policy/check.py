@@ -1,13 +1,27 @@
 """The checks of network-policy.sh. The argument is the path of Scripts/cluster."""
 
-import json
 import os
 import socket
 import subprocess
 import time
 from pathlib import Path
 
-from bed import Place, Task, cluster, connected, ctl, eventually, expect, ipv6, ipv6_packet, received, udp_packet
+from bed import (
+    Place,
+    Task,
+    cluster,
+    connected,
+    ctl,
+    eventually,
+    expect,
+    forwards_dns,
+    ipv6,
+    ipv6_packet,
+    is_reset,
+    received,
+    refusals,
+    udp_packet,
+)
 
 RULES = "web:5432,web:5353/udp,web:7000-7010,monitoring/*:9187,*:6000"
 NODES = (1, 2, 3)
@@ -68,15 +82,6 @@ def establish(task, address, port):
     return client, accept(port)
 
 
-def is_reset(end):
-    try:
-        end.send(b"x")
-        end.recv(1)
-    except ConnectionError:
-        return True
-    return False
-
-
 def send_forgeries():
     """Sends frames that no list allows from `other` to db. Returns their names."""
     names = set()
@@ -118,20 +123,6 @@ def forgeries():
         names = send_forgeries()
         data = received(capture)
     return names, {name for name in names if name in data}
-
-
-def refusals():
-    """The rows by source and destination, or nothing if a node did not respond."""
-    result = cluster("ctl", 1, "network", "refusals", "--format", "json")
-    lines = [] if result.stderr else result.stdout.splitlines()
-    return {(row["Source"], row["Destination"]): row for row in map(json.loads, lines)}
-
-
-def forwards_dns(task):
-    with task.open(socket.AF_INET, socket.SOCK_DGRAM) as client:
-        label = os.urandom(8).hex().encode()
-        client.sendto(bytes.fromhex("00010100000100000000000010") + label + b"\x04test\0\0\1\0\1", ("127.0.0.11", 53))
-        return label in received(upstream)
 
 
 step("without a list, everything arrives, except over ingress")
@@ -209,7 +200,7 @@ consistent()
 
 step("a quarantine cuts a task off in both directions")
 everything = to_db(web.values()) + published + [(db, "198.18.0.200", 9000), (db, web[2].ip, 80), (db, web[1].ip, 80)]
-eventually("DNS forwarding", lambda: forwards_dns(db))
+eventually("DNS forwarding", lambda: forwards_dns(db, upstream))
 client, server = establish(web[2], db.ip, 5432)
 result = cluster("ctl", 1, "quarantine", "--reason", "odd traffic", "shop_db.1")
 if "WARNING" in result.stderr:
@@ -218,7 +209,7 @@ assert not any(connected(everything, 0.3).values())
 client.send(b"in")
 server.send(b"out")
 assert received(server) + received(client) == b""
-eventually("no DNS forwarding", lambda: not forwards_dns(db))
+eventually("no DNS forwarding", lambda: not forwards_dns(db, upstream))
 eventually("out of DNS", lambda: web[1].resolve("tasks.db") == [])
 assert ctl("quarantine", "--format", "{{.Kind}} {{.Name}} {{.Reason}}") == "task shop_db.1 odd traffic\n"
 cluster("stop", 2)
