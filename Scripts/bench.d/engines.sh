@@ -18,6 +18,7 @@ install_packages() {
       balancer) wanted+=(python3 wrk nginx-light haproxy bind9-dnsutils) ;;
       schedules | backup | dashboard) wanted+=(python3) ;;
       encryption | peering) wanted+=(iperf3 wireguard-go wireguard-tools) ;;
+      tunnel) wanted+=(iperf3 wireguard-go wireguard-tools dnsmasq-base) ;;
       pull) wanted+=(python3 docker-registry skopeo) ;;
       scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac
   done

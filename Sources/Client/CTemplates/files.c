@@ -1,4 +1,4 @@
-// The files of `swarmctl stack init`. Each file in a template's folder needs an entry, and must be UTF-8 text.
+// The files of `stack init` and `tunnel add`. Each file in their folders needs an entry, and must be UTF-8 text.
 #include "templates.h"
 #include <stddef.h>
 
@@ -67,6 +67,12 @@ BEGIN("postgres-ha/patroni.yml")
 END
 BEGIN("postgres-ha/stack.yml")
 #embed "../../../Compose/postgres-ha/stack.yml"
+END
+BEGIN("tunnel/Dockerfile")
+#embed "../../../Compose/tunnel/Dockerfile"
+END
+BEGIN("tunnel/tunnel.sh")
+#embed "../../../Compose/tunnel/tunnel.sh"
 END
 {NULL, NULL}};
 

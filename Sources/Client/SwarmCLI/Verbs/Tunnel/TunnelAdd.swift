@@ -1,0 +1,154 @@
+import BuildPlanning
+import FoundationEssentials
+import LibCrypto
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// `swarmctl tunnel add`. Only the machine's file goes to standard output.
+struct TunnelAdd {
+    private typealias KeyPair = (privateKey: [UInt8], publicKey: [UInt8])
+    private static let imageName: String = "swarmd-tunnel:latest"
+
+    static let command = Command(
+        "add", "Let a machine join networks, and print its file for wg-quick", usage: "[OPTIONS] NAME",
+        arguments: .exactly(1),
+        flags: [
+            Flag("endpoint", .list(), "Address or name at which the machine reaches a node (default: three nodes)"),
+            Flag("image", .string, "Use this image instead of building one"),
+            Flag("network", .list("network"), "Overlay network that the machine joins"),
+            Flag("no-dns", .bool, "Leave the machine's DNS settings as they are"),
+            Flag("port", .uint16, "UDP port to publish (default: a free one from 30000 on)"),
+            Flag("public-key", .string, "The machine's public key, if it has made its own pair"),
+            Flag("quiet", short: "q", .bool, "Suppress progress output"),
+            Flag("subnet", .string, "Subnet for the tunnel's two ends (default: a /30 of 198.19.0.0/16)"),
+        ] + ServiceFlags.create.filter { TunnelPlan.serviceFlags.contains($0.name) || $0.name == "with-registry-auth" }
+    ) { invocation in
+        var aside: Invocation = invocation
+        aside.console = Console(output: 2, errors: 2)
+        defer { aside.console.flush() }
+        invocation.console.surviveLostOutput()
+        try await TunnelAdd(invocation: aside).run(printingTo: invocation.console)
+    }
+
+    let invocation: Invocation
+
+    private var client: EngineClient { invocation.client }
+    private var name: String { invocation.arguments[0] }
+
+    private func run(printingTo output: Console) async throws {
+        let givenKey: String? = try invocation.flag("public-key").map(TunnelPlan.publicKey)
+        try await TunnelVerbs.requireAdmin(client)
+        let plan: TunnelPlan = try await makePlan()
+        let machine: KeyPair = try X25519.generate()
+        let swarm: KeyPair = try X25519.generate()
+        let machineKey: String = givenKey ?? Base64.string(machine.publicKey)
+        // A bad flag is refused before the build.
+        _ = try plan.spec(image: Self.imageName, machineKey: machineKey, secretID: "")
+        let (image, platforms): (String, [Platform]?) = try await findImage()
+        var secret: SecretSpec = SecretSpec(
+            name: TunnelPlan.secretName(name), labels: [TunnelPlan.label: plan.subnet.description])
+        secret.data = Base64.string(Base64.encode(swarm.privateKey))
+        let secretID: String = try await client.create("/secrets/create", body: secret).id
+        var serviceID: String?
+        do {
+            var spec: ServiceSpec = try plan.spec(image: image, machineKey: machineKey, secretID: secretID)
+            spec.taskTemplate.placement?.platforms = platforms
+            let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+            let created: CreatedObject = try await client.createService(spec, registryAuth: auth)
+            serviceID = created.id
+            for warning in created.warnings { invocation.console.complain(warning) }
+            let port: UInt32 = try await awaitPort(of: created.id)
+            let file: String = plan.file(
+                privateKey: givenKey == nil ? Base64.string(machine.privateKey) : nil,
+                swarmKey: Base64.string(swarm.publicKey), port: port)
+            output.write(file)
+            output.flush()
+            guard !output.hasLostOutput else { throw CommandFailure("cannot write the file to standard output") }
+            advise(plan, port: port)
+        } catch {
+            let outcome: String = await undo(service: serviceID, secret: secretID)
+            throw CommandFailure(FleetWait.text(of: error) + "\n" + outcome)
+        }
+    }
+
+    private func undo(service: String?, secret: String) async -> String {
+        do {
+            if let service { try await client.removeService(service) }
+            try await client.remove("secret", secret)
+            return "The tunnel was not added."
+        } catch {
+            return "Remove what is left of the tunnel with `swarmctl tunnel rm \(name)`."
+        }
+    }
+
+    private func makePlan() async throws -> TunnelPlan {
+        let services: [Service] = try await client.services()
+        guard !services.contains(where: { $0.spec.name.lowercased() == name.lowercased() }) else {
+            throw CommandFailure("a tunnel or another service is already named \(name)")
+        }
+        guard try await TunnelVerbs.secret(of: name, client) == nil else {
+            throw CommandFailure("the key of an earlier tunnel is left: run `swarmctl tunnel rm \(name)` first")
+        }
+        var networks: [NetworkSummary] = []
+        for network in invocation.list("network") where !network.isEmpty {
+            networks.append(try await client.network(network))
+        }
+        for service in services {
+            let shared = service.spec.attachments.filter { networks.map(\.id).contains($0.target ?? "") }
+            guard shared.flatMap({ $0.aliases ?? [] }).contains(where: { $0.lowercased() == name.lowercased() }) else { continue }
+            throw CommandFailure("service \(service.spec.name) answers to \(name) on that network: choose another name")
+        }
+        var taken: [IPv4Subnet] = try await client.networks().flatMap { TunnelPlan.subnets(of: $0) }
+        taken += services.compactMap { IPv4Subnet($0.spec.labels?[TunnelPlan.label] ?? "") }
+        let nodes: [Node] = try await client.nodes()
+        return try TunnelPlan(name: name, flags: invocation.flags, networks: networks, nodes: nodes, taken: taken)
+    }
+
+    /// A built image is named by its digest, so that other nodes fetch it and the swarm keeps a second copy.
+    private func findImage() async throws -> (String, [Platform]?) {
+        if let image = invocation.flag("image") { return (image, nil) }
+        let folder: String = FileManager.default.temporaryDirectory.path + "/swarmctl-" + UUID().uuidString
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        for (path, text) in invocation.templateFiles() where path.hasPrefix("tunnel/") {
+            try Data(text.utf8).write(to: URL(fileURLWithPath: folder + String(path.dropFirst("tunnel".count))))
+        }
+        var build: BuildClient = BuildClient(context: folder, options: BuildOptions())
+        build.options.names = [Self.imageName]
+        let console: Console = invocation.console
+        let digest: String
+        do {
+            digest = try await build.run(client, isQuiet: invocation.isOn("quiet"), console) {
+                console.writeError(bytes: Array($0.utf8))
+            }.digest
+        } catch {
+            throw CommandFailure(
+                "cannot build the tunnel's image: \(FleetWait.text(of: error))\nBuild it elsewhere, and give --image.")
+        }
+        let architecture: String? = try await client.json("/version")["Arch"]?.text
+        return ("\(Self.imageName)@\(digest)", architecture.map { [Platform(architecture: $0, os: "linux")] })
+    }
+
+    private func awaitPort(of id: String) async throws -> UInt32 {
+        try await ConvergenceWait.run(id, name: name, invocation, quiet: invocation.isOn("quiet"))
+        guard !Interrupt.happened else { throw CommandFailure("interrupted") }
+        guard let port = TunnelVerbs.port(of: try await client.service(id)) else {
+            throw CommandFailure("service \(name) has no published port")
+        }
+        return port
+    }
+
+    private func advise(_ plan: TunnelPlan, port: UInt32) {
+        let console: Console = invocation.console
+        console.complain("The machine must reach UDP port \(port) of \(plan.endpoints.joined(separator: ", ")).")
+        if invocation.flag("public-key") != nil {
+            console.complain("Put its private key into the file, in place of \(TunnelPlan.missingKey).")
+        }
+        if plan.setsDNS, plan.networks.allSatisfy({ $0.isInternal == true }) {
+            console.complain(
+                "Warning: on internal networks the machine resolves only the swarm's names while the tunnel is up. "
+                    + "To keep its own DNS, delete the file's DNS line.")
+        }
+    }
+}
