@@ -170,7 +170,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
     .client: [
         Module("Compose", .pure, ["BuildPlanning", "YAML"]),
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
-        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "LibCrypto"], nio + [nioHTTP]),
+        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP, nioSSL]),
         Module("CTemplates", .c),
         Module("swarmctl", .executable, ["SwarmCLI", "CTemplates"]),
     ],

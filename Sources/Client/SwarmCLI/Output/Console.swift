@@ -21,6 +21,8 @@ package final class Console: Sendable {
     private let errors: CInt
     private let buffer = Mutex<[UInt8]>([])
     private let escapesOutput = Atomic<Bool>(true)
+    private let exitsOnLoss = Atomic<Bool>(true)
+    private let isLost = Atomic<Bool>(false)
 
     package init(output: CInt, errors: CInt) {
         (self.output, self.errors) = (output, errors)
@@ -67,15 +69,19 @@ package final class Console: Sendable {
         buffer.withLock { buffer in
             buffer += bytes
             if isTerminal || buffer.count >= Self.bufferBytesMax {
-                Self.send(buffer, to: output)
+                send(buffer, to: output)
                 buffer = []
             }
         }
     }
 
+    /// For a command that has to clean up: a failed write then sets ``hasLostOutput``, and does not end the process.
+    func surviveLostOutput() { exitsOnLoss.store(false, ordering: .relaxed) }
+    var hasLostOutput: Bool { isLost.load(ordering: .relaxed) }
+
     package func flush() {
         buffer.withLock { buffer in
-            Self.send(buffer, to: output)
+            send(buffer, to: output)
             buffer = []
         }
     }
@@ -83,21 +89,22 @@ package final class Console: Sendable {
     /// Writes a line to standard error, after everything printed so far.
     package func complain(_ line: String) {
         flush()
-        Self.send(Self.escaped(line) + [0x0a], to: errors)
+        send(Self.escaped(line) + [0x0a], to: errors)
     }
 
     package func writeError(bytes: [UInt8]) {
         flush()
-        Self.send(bytes, to: errors)
+        send(bytes, to: errors)
     }
 
-    private static func send(_ bytes: [UInt8], to descriptor: CInt) {
+    private func send(_ bytes: [UInt8], to descriptor: CInt) {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = unsafe rest.withUnsafeBytes {
                 unsafe Glibc.write(descriptor, $0.baseAddress, $0.count)
             }
             if count < 0 && errno == EINTR { continue }
+            if count <= 0, !exitsOnLoss.load(ordering: .relaxed) { return isLost.store(true, ordering: .relaxed) }
             // Nobody reads any more, or the disk is full: there is nobody left to tell.
             if count <= 0 { exit(errno == EPIPE ? 0 : 1) }
             rest = rest.dropFirst(count)

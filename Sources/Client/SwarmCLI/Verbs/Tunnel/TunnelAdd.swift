@@ -1,6 +1,6 @@
 import BuildPlanning
+import CNIOBoringSSL
 import FoundationEssentials
-import LibCrypto
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -40,8 +40,8 @@ struct TunnelAdd {
         let givenKey: String? = try invocation.flag("public-key").map(TunnelPlan.publicKey)
         try await TunnelVerbs.requireAdmin(client)
         let plan: TunnelPlan = try await makePlan()
-        let machine: KeyPair = try X25519.generate()
-        let swarm: KeyPair = try X25519.generate()
+        let machine: KeyPair = Self.makeKeyPair()
+        let swarm: KeyPair = Self.makeKeyPair()
         let machineKey: String = givenKey ?? Base64.string(machine.publicKey)
         // A bad flag is refused before the build.
         _ = try plan.spec(image: Self.imageName, machineKey: machineKey, secretID: "")
@@ -72,6 +72,13 @@ struct TunnelAdd {
         }
     }
 
+    /// With the library inside NIOSSL, because users mount `swarmctl` into images that have no libcrypto.
+    private static func makeKeyPair() -> KeyPair {
+        var pair: KeyPair = ([UInt8](repeating: 0, count: 32), [UInt8](repeating: 0, count: 32))
+        unsafe X25519_keypair(&pair.publicKey, &pair.privateKey)
+        return pair
+    }
+
     private func undo(service: String?, secret: String) async -> String {
         do {
             if let service { try await client.removeService(service) }
@@ -96,7 +103,9 @@ struct TunnelAdd {
         }
         for service in services {
             let shared = service.spec.attachments.filter { networks.map(\.id).contains($0.target ?? "") }
-            guard shared.flatMap({ $0.aliases ?? [] }).contains(where: { $0.lowercased() == name.lowercased() }) else { continue }
+            guard shared.flatMap({ $0.aliases ?? [] }).contains(where: { $0.lowercased() == name.lowercased() }) else {
+                continue
+            }
             throw CommandFailure("service \(service.spec.name) answers to \(name) on that network: choose another name")
         }
         var taken: [IPv4Subnet] = try await client.networks().flatMap { TunnelPlan.subnets(of: $0) }
