@@ -61,16 +61,6 @@ extension Workspace {
         promote(service, to: .complete)
     }
 
-    /// Removes the job of a one-off command whose client has gone.
-    mutating func removeIfExpired(_ service: Service) {
-        let tasks: [SwarmTask] = store.tasks(ofService: service.id)
-        guard tasks.allSatisfy({ $0.isStopped || $0.status.state < .assigned }), service.quarantine == nil,
-            let expiry = tasks.map({ $0.status.timestamp + OneOffCommand.retention }).max()
-        else { return }
-        guard expiry <= now, draft.accepts(.service, service.id) else { return revisit(at: max(expiry, now)) }
-        draft.remove(.service, service.id)
-    }
-
     /// Whether a replicated job's task is given up with its node. One that must not run twice waits for the node.
     private func runsAgainElsewhere(_ task: SwarmTask, of service: Service) -> Bool {
         !service.spec.isGlobal && task.spec.restartCondition != "none" && RunProgress.isLost(task, nodes: store.nodes)

@@ -49,8 +49,10 @@ extension Workspace {
         let before = draft.changes
         var service = stored
         PolicySet(store).imposeRules(on: &service)
-        if service.imposedRules != stored.imposedRules { draft.put(.service(service)) }
+        if service.spec.isOneOff { followParent(&service) }
+        if service.spec.isOneOff || service.imposedRules != stored.imposedRules { draft.put(.service(service)) }
         begin(service)
+        awaitsOtherService = service.spec.isOneOff
         let revisit = collectingRevisit { work in
             work.assignRoles(of: service)
             guard work.reconcileVolumes(of: service), work.refreshOptions(of: service),

@@ -190,7 +190,8 @@ struct Checker {
     private func checkSlots(_ store: ObjectStore) throws(Violation) {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
             // `SlotCheck` judges the slots of these.
-            guard !DrawnService.isDrawn(service.spec.name), !VolumeWorkload.owns(service), !SharingWorkload.owns(service)
+            guard !DrawnService.isDrawn(service.spec.name), !VolumeWorkload.owns(service),
+                !SharingWorkload.owns(service)
             else { continue }
             // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty

@@ -24,7 +24,12 @@ extension ContainerdRuntimeService {
             try RequestCheck.check(request, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
             let host = request.host
             try ControlGroupSupport.checkPlaces(processors: host.processors, memoryNodes: host.memoryNodes)
-            try await make(request)
+            var whole = request
+            // As process 1, most commands would ignore Ctrl-C and the stop signal.
+            if request.labels[OneOffCommand.containerLabel] != nil, InitProgram.path != nil {
+                whole.spec.initProcess = true
+            }
+            try await make(whole)
         } catch {
             // Docker would create a task's container, and its start would fail.
             let isDeferred = error.reason == .startFailure && request.standalone == nil

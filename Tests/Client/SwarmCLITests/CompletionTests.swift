@@ -17,7 +17,9 @@ import Testing
 
     @Test func `verbs and their verbs are found by their beginning`() {
         #expect(candidates("ser") == ["service"])
-        #expect(candidates("service", "r") == ["reassign", "rebalance", "restart", "retry", "rm", "rollback", "run", "runs"])
+        #expect(
+            candidates("service", "r")
+                == ["reassign", "rebalance", "restart", "retry", "rm", "rollback", "run", "runs"])
         #expect(candidates("").contains("stack"))
         #expect(completion("service", "").words.first { $0.text == "ls" }?.summary == "List services")
     }

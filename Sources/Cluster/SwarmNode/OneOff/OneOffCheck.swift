@@ -17,6 +17,11 @@ struct OneOffCheck {
                 "cannot start service \(spec.name) while the one-off command \(run) writes to its storage: wait for "
                     + "its end, or stop it with `swarmctl service rm \(run)`")
         }
+        guard old?.isOneOff != true else {
+            throw SwarmError(
+                .invalidArgument,
+                "a one-off command cannot be updated: remove it, and use `swarmctl service run \(name)`")
+        }
         guard old == nil, spec.mode.replicatedJob != nil, !spec.isScheduledJob,
             let parent = store.services.named(name), parent.spec.name == name, !parent.spec.isOneOff,
             parent.spec.labels?[StackLabel.namespace] == spec.labels?[StackLabel.namespace]

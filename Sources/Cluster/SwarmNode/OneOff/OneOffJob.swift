@@ -6,7 +6,7 @@ package import SwarmModel
 /// The job that runs a one-off command. It is an ordinary service, so admission, quotas and logs apply to it.
 package struct OneOffJob {
     /// All other labels could attract traffic, or start backups and schedules.
-    private static let keptOptions: [String] = ["container.", "allow.", "api.", "placement.priority"]
+    private static let keptOptions: [String] = ["container.", "allow.", "api."]
 
     package private(set) var spec: ServiceSpec
     package private(set) var warnings: [String] = []
@@ -23,6 +23,8 @@ package struct OneOffJob {
             key == StackLabel.namespace || Self.keptOptions.contains { key.hasPrefix(ServiceOptionTable.prefix + $0) }
         }
         labels[ServiceSpec.runOfLabel] = name
+        // It has no clients to wait for, and a cancelled migration must stop at once.
+        for key in ["drain.min", "drain.timeout"] { labels[ServiceOptionTable.prefix + key] = "0s" }
         spec = ServiceSpec(
             name: "\(name.prefix(52))-run-\(id.prefix(6))", labels: labels, taskTemplate: service.spec.taskTemplate,
             mode: ServiceMode(replicatedJob: ReplicatedJobMode()), endpointSpec: EndpointSpec(mode: "dnsrr"))
@@ -89,8 +91,12 @@ package struct OneOffJob {
         }
         if let node = records.compactMap(\.node).first ?? model.nodeID, store.nodes.contains(node) {
             spec.taskTemplate.placement = Placement(constraints: ["node.id==\(node)"])
-        } else if mounts.contains(where: \.isLocalVolume), store.nodes.count > 1 {
-            warnings.append("no node is known to have the service's volumes, so its tasks may not see what is written")
+        } else if mounts.contains(where: { $0.isLocalVolume || WritableStorage($0)?.isLocal == true }),
+            store.nodes.count(where: { $0.satisfies(service.spec.taskTemplate.placement) }) > 1
+        {
+            warnings.append(
+                "no node is known to have the service's data, so the command may run on another one than its tasks: "
+                    + "constrain the service to its node")
         }
         for (index, mount) in mounts.enumerated() {
             guard let storage = WritableStorage(mount),

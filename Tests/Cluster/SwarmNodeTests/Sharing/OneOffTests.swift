@@ -29,7 +29,17 @@ struct OneOffTests {
         let container = try #require(task.spec.containerSpec)
         #expect(task.nodeID == swarm.nodes("a_db")[0] && container.env == ["NAME=a_db"])
         #expect(container.mounts?[0].source == "data1" && task.writableStorage.isEmpty)
-        #expect(task.serviceLabels?.keys.sorted() == [StackLabel.namespace, EgressRule.label, ServiceSpec.runOfLabel])
+        #expect(task.serviceLabels?["traefik.enable"] == nil && !task.options.hasReadinessProbe)
+    }
+
+    @Test mutating func `it follows its service's egress list and quarantine`() throws {
+        let (task, parent) = (try run("x"), try swarm.service("a_db").id)
+        try swarm.update("a_db") { $0.set("allow.to", "internet") }
+        #expect(task.egressList == "none" && swarm.store.tasks[task.id]?.egressList == "internet")
+        try swarm.submit(LeaderCommand.quarantine(parent, QuarantineRequest(reason: nil)).request())
+        #expect(swarm.store.tasks[task.id]?.quarantine != nil)
+        try swarm.submit(LeaderCommand.release(parent).request())
+        #expect(swarm.store.tasks[task.id]?.quarantine == nil)
     }
 
     @Test mutating func `while it writes, neither the service nor another command does`() throws {

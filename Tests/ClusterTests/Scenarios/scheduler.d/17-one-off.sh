@@ -5,7 +5,7 @@ label=(--label com.docker.stack.namespace=app)
 printf 'tiger\n"$x" {{é\n' | ctl secret create "${label[@]}" app_key - >/dev/null
 ctl network create -d overlay "${label[@]}" app_net >/dev/null
 refused 'KEY names no secret file' create app_db --container-secret-env KEY=key busybox:latest
-create app_db "${label[@]}" --network name=app_net,alias=db --constraint node.hostname==node4 --init --allow-from db:80 \
+create app_db "${label[@]}" --network name=app_net,alias=db --constraint node.hostname==node4 --allow-from db:80 \
   --secret source=app_key,target=key --container-secret-env KEY=key --mount src=app_data,dst=/data \
   --health-cmd 'test -n "$KEY"' --health-interval 300ms --update-monitor 1ms busybox:latest httpd -f -h /etc
 eventually 20 "the service runs" runs app_db 1
@@ -27,6 +27,8 @@ is "the output and the status" "lion {{. $(ctl service exec app_db hostname) 1 7
 grep -q 'Read-only file system' "$CLUSTER_DIR/notes" || fail "a second writer: $(<"$CLUSTER_DIR/notes")"
 head -c 3M /dev/urandom >"$CLUSTER_DIR/bytes"
 is "the bytes through a command" "$(cksum <"$CLUSTER_DIR/bytes")" "$(run -i app_db cat <"$CLUSTER_DIR/bytes" | cksum)"
+run app_db yes | head -1 >/dev/null || status=$?
+is "the status after a closed pipe" 125 $status
 is "a terminal" $'/dev/pts/0\r' "$(run -t app_db tty)"
 
 ctl service scale app_db=0 >/dev/null
@@ -39,6 +41,7 @@ refused 'writes to its storage' ctl service scale app_db=1
 kill $!
 wait $! || status=$?
 is "the status after a signal, and the services" "130 app_db" "$status $(ctl service ls --format '{{.Name}}')"
+is "a signal's effect, which process 1 would not feel" 143 "$(run app_db sh -c 'kill $$; true'; echo $?)"
 is "what it wrote" new "$(run app_db cat /data/file)"
 ctl stack rm --detach=false app >/dev/null
 ctl token rm one-off >/dev/null

@@ -17,7 +17,10 @@ struct ServiceRun: Sendable {
             + ContainerVerbs.exec.flags.filter { !["detach", "detach-keys", "privileged"].contains($0.name) }
     ) { invocation in
         let body: OneOffCommand = try body(invocation)
-        Interrupt.watch([SIGINT, SIGTERM, SIGHUP])
+        // A dropped SSH connection ends a console, but not a migration.
+        Interrupt.watch(
+            [SIGINT, SIGTERM] + (body.takesInput == true && invocation.console.isInputTerminal ? [SIGHUP] : []))
+        invocation.console.surviveLostOutput()
         let answer: JSONValue = try await CommandFailure.ifUnsupported("service run") { () throws(SwarmError) in
             let path: String = "/swarmd/services/\(invocation.arguments[0])/run"
             return try JSONValue(parsing: try await invocation.client.post(path, body: body))
@@ -87,7 +90,7 @@ struct ServiceRun: Sendable {
         let (client, console): (EngineClient, Console) = (invocation.client, invocation.console)
         let (hasTerminal, sendsInput): (Bool, Bool) = (invocation.isOn("tty"), invocation.isOn("interactive"))
         let stopper: Task<Void, any Error> = Task {
-            while !Interrupt.happened { try await Task.sleep(for: Self.pollInterval) }
+            while !Interrupt.happened, !console.hasLostOutput { try await Task.sleep(for: Self.pollInterval) }
             Interrupt.ignore()
             await remove()
         }
@@ -109,6 +112,12 @@ struct ServiceRun: Sendable {
             try await stopper.value
             throw CommandFailure("", status: Self.interruptedStatus)
         }
+        guard !console.hasLostOutput else {
+            try await stopper.value
+            throw CommandFailure(
+                "cannot write the command's output, so it was stopped unless it had ended",
+                status: CommandFailure.usageStatus)
+        }
         stopper.cancel()
         Interrupt.ignore()
         guard !isWhole else { return }
@@ -117,6 +126,9 @@ struct ServiceRun: Sendable {
         if let refusal = failure as? SwarmError, refusal.code == .permissionDenied {
             await remove()
             throw refusal
+        }
+        if failure == nil {
+            do { _ = try await client.service(id) } catch { if error.code == .notFound { throw removed } }
         }
         throw unknownOutcome("the connection to the command was lost" + (failure.map { " (\($0))" } ?? ""))
     }
@@ -131,11 +143,16 @@ struct ServiceRun: Sendable {
     }
 
     private func newestTask() async throws -> SwarmTask? {
-        try await Outage.outlast(invocation.console) {
-            try await invocation.client.tasks(filters: [(key: "service", value: id)]).max {
-                $0.createdAt < $1.createdAt
-            }
-        }
+        do {
+            return try await Outage.outlast(invocation.console) {
+                try await invocation.client.tasks(filters: [(key: "service", value: id)])
+            }.max { $0.createdAt < $1.createdAt }
+        } catch let error as SwarmError where error.code == .notFound { throw removed }
+    }
+
+    private var removed: CommandFailure {
+        CommandFailure(
+            "the command was stopped, because its job \(name) was removed", status: CommandFailure.usageStatus)
     }
 
     /// A migration that may still run is not stopped.
