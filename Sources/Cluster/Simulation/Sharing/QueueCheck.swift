@@ -34,8 +34,11 @@ struct QueueCheck {
             }
             throw Violation(text: "\(other.containerName) has no right to preempt \(task.containerName)")
         }
-        let holders: [String: [SwarmTask]] = Dictionary(
-            grouping: tasks.filter { $0.isWanted && $0.nodeID != nil }, by: \.stackName)
+        // A task that this plan preempts has counted for its stack's share.
+        let holding: [SwarmTask] = tasks.filter {
+            $0.nodeID != nil && ($0.isWanted || $0.preemptor != before.tasks[$0.id]?.preemptor)
+        }
+        let holders: [String: [SwarmTask]] = Dictionary(grouping: holding, by: \.stackName)
         let waiting: [SwarmTask] = tasks.filter { $0.isWanted && $0.status.state == .pending }
         for task in tasks where task.jobIteration != nil && task.nodeID != nil && before.tasks[task.id]?.nodeID == nil {
             // It had room already, while the other stack has none.
