@@ -193,10 +193,6 @@ def compare(routes: list[Route], kind: str, seconds: int) -> list[float]:
             client.process.kill()
 
 
-def requests_per_second(route: Route, kind: str, seconds: int) -> float:
-    return compare([route], kind, seconds)[0]
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(prog="Scripts/bench balancer", description=__doc__)
     parser.add_argument("--rounds", type=int, default=5)

@@ -1,7 +1,7 @@
 """Measures new connections through a virtual IP with 1,000 allow rules against none: `Scripts/bench policy`.
 
 Two equal networks each have a client and nginx, on one node and on two. On one the server has the rules, and the
-clients' rules come last. Every round measures all paths, in an order that alternates. A ratio is the median of the
+clients' rules come last. In every round, the two networks of a path take short turns. A ratio is the median of the
 rounds' ratios.
 
 A third path leads to nginx outside the swarm, from a client with as many egress rules, of 17 prefix lengths.
@@ -18,7 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from balancer import CLUSTER, SETTINGS, Bed, Route, ctl, requests_per_second, run
+from balancer import CLUSTER, SETTINGS, Bed, Route, compare, ctl, run
 
 GOAL: float = 0.95
 EGRESS_GOAL: float = 0.9
@@ -46,15 +46,16 @@ def answers(route: Route, port: int) -> bool:
 def start_egress(bed: Bed, rule_count: int) -> dict[tuple[str, int], Route]:
     for place in (["client"], ["run", "1"]):
         run(CLUSTER, *place, "sh", "-c", SETTINGS)
-    bed.nginx("outside", [CLUSTER, "client"], [8100, 8103])
+    bed.nginx("outside", [CLUSTER, "client"], [8100, 8103, 8104])
     subnets = [ipaddress.IPv4Network(((10 << 24) + (n << 16), 16 + n % 17)) for n in range(rule_count - 1)]
     # The longest prefix is looked up last.
     rules = ",".join(f"{subnet}:8103" for subnet in [*subnets, "198.18.0.200"])
     routes: dict[tuple[str, int], Route] = {}
-    for kind, options in (("open", []), ("guarded", ["--allow-to", rules])):
+    # Behind the node's NAT, two clients of one port would run into each other's closed connections.
+    for kind, port, options in (("open", 8104, []), ("guarded", 8103, ["--allow-to", rules])):
         ctl("network", "create", "--driver", "overlay", f"{kind}-egress")
-        route = Route(create(f"{kind}-caller", f"{kind}-egress", 1, *options), "198.18.0.200", 8103)
-        if not answers(route, 8103) or answers(route, 8100) != (kind == "open"):
+        route = Route(create(f"{kind}-caller", f"{kind}-egress", 1, *options), "198.18.0.200", port)
+        if not answers(route, port) or answers(route, 8100) != (kind == "open"):
             sys.exit(f"bench: the {kind} client's egress is not filtered as it should be")
         routes[kind, OUTSIDE] = route
     return routes
@@ -102,10 +103,12 @@ def main() -> None:
     samples: dict[str, list[float]] = {}
     try:
         routes = start(bed, arguments.rules)
-        for number in range(arguments.rounds):
-            for network, node in sorted(routes, key=lambda key: key[::-1], reverse=number % 2 == 1):
-                rate = requests_per_second(routes[network, node], "new", arguments.seconds)
-                samples.setdefault(f"{network} {node}", []).append(rate)
+        for _ in range(arguments.rounds):
+            for node in (*PATHS, OUTSIDE):
+                networks = ("open", "guarded")
+                rates = compare([routes[network, node] for network in networks], "new", arguments.seconds)
+                for network, rate in zip(networks, rates, strict=True):
+                    samples.setdefault(f"{network} {node}", []).append(rate)
     finally:
         bed.stop()
     if arguments.raw:

@@ -12,15 +12,15 @@ enum EgressChain {
                 internet.append(rule.ports)
                 continue
             }
-            let (field, address): (String, String) = masked(subnet)
+            let (field, addresses): (String, [String]) = masked(subnet)
             guard let ports = rule.ports else {
-                sets[field, default: []].insert(address)
+                sets[field, default: []].formUnion(addresses)
                 continue
             }
             if ports.range.count > 1 {
-                ranges.append("\(field) == \(address) \(match(ports))")
+                ranges.append("\(field) \(set(Set(addresses))) \(match(ports))")
             } else {
-                sets["\(field) . \(port)", default: []].insert("\(address) . \(key(ports))")
+                sets["\(field) . \(port)", default: []].formUnion(addresses.map { "\($0) . \(key(ports))" })
             }
         }
         let matches: [String] = sets.sorted { $0.key < $1.key }.map { "\($0.key) \(set($0.value))" } + ranges
@@ -38,12 +38,22 @@ enum EgressChain {
             + ports.filter { $0.range.count > 1 }.map { match($0) + " return" }
     }
 
-    private static func masked(_ subnet: IPSubnet) -> (field: String, address: String) {
+    /// Divides the subnet into up to eight whose length is a multiple of four, which leaves few lengths to look up.
+    private static func masked(_ subnet: IPSubnet) -> (field: String, addresses: [String]) {
         switch subnet {
-        case .v4(let subnet): return ("ip daddr & \(IPv4Address(subnet.mask))", "\(subnet.address)")
+        case .v4(let subnet):
+            let length: Int = (subnet.prefixLength + 3) & ~3
+            let parts: Range<Int> = 0..<1 << (length - subnet.prefixLength)
+            let mask: IPv4Address = IPv4Address(IPv4Subnet(subnet.address, prefixLength: length).mask)
+            return ("ip daddr & \(mask)", parts.map { "\(subnet.address.advanced(by: $0 << (32 - length)))" })
         case .v6(let subnet):
-            let mask: IPv6Subnet = IPv6Subnet(IPv6Address(high: .max, low: .max), prefixLength: subnet.prefixLength)
-            return ("ip6 daddr & \(mask.network)", "\(subnet.address)")
+            let (length, first): (Int, IPv6Address) = ((subnet.prefixLength + 3) & ~3, subnet.address)
+            let parts: Range<UInt64> = 0..<1 << (length - subnet.prefixLength)
+            let mask: IPv6Subnet = IPv6Subnet(IPv6Address(high: .max, low: .max), prefixLength: length)
+            let addresses: [IPv6Address] = parts.map { (part: UInt64) in
+                IPv6Address(high: first.high | part << (64 - length), low: first.low | part << (128 - length))
+            }
+            return ("ip6 daddr & \(mask.network)", addresses.map(\.description))
         }
     }
 
