@@ -5,7 +5,7 @@ import { confirmAction, inform, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { count, image } from "./format.js";
 import { isCurrent, isJob, isUpdating, nodeName } from "./model.js";
-import { whyNot } from "./session.js";
+import { can } from "./session.js";
 import { updateSpec } from "./spec-update.js";
 import { store } from "./store.js";
 
@@ -15,20 +15,19 @@ import { store } from "./store.js";
 const replicasMax = 100000;
 
 /**
- * A button that explains itself when the action is not possible.
+ * A button that explains itself when the action is not possible. A role without the right gets no button.
  * @param {string} label
  * @param {import("./session.js").Right} right
  * @param {{obstacle?: string | false, run?: () => void} & Record<string, any>} options `obstacle` is why the object's
  *   state forbids the action. The other options are those of `button`.
- * @returns {HTMLElement}
+ * @returns {HTMLElement | undefined}
  */
 export function actionButton(label, right, { obstacle, run, ...options }) {
-  const refusal = whyNot(right);
-  const reason = refusal || obstacle;
-  if (!reason) return button(label, { ...options, onclick: run });
-  const onclick = () => inform(`${label} is not available`, h("p", reason));
-  const disabled = { href: null, kind: undefined, "aria-disabled": true, title: reason, onclick };
-  return button(label, { ...options, ...disabled, icon: refusal ? "lock" : options.icon });
+  if (!can(right)) return undefined;
+  if (!obstacle) return button(label, { ...options, onclick: run });
+  const onclick = () => inform(`${label} is not available`, h("p", obstacle));
+  const disabled = { href: null, kind: undefined, "aria-disabled": true, title: obstacle, onclick };
+  return button(label, { ...options, ...disabled });
 }
 
 /** @param {string} text @param {{Warnings?: string[]} | null} answer */

@@ -86,6 +86,11 @@ export async function post(path, body, options = {}) {
   return JSON.parse((await requestText("POST", path, { ...options, body: body ?? undefined })) || "null");
 }
 
+/** @param {string} path @param {RequestOptions} [options] @returns {Promise<any>} */
+export async function remove(path, options = {}) {
+  return JSON.parse((await requestText("DELETE", path, options)) || "null");
+}
+
 /**
  * Reads a stream with one JSON value a line, and yields the values that arrived together.
  * @param {Response} response

@@ -1,4 +1,5 @@
 // Modal dialogs and toasts. They live outside the view, so live updates never close them.
+import { equivalentCommand } from "./command.js";
 import { button, notice } from "./components.js";
 import { h, patch } from "./dom.js";
 import { icon } from "./icons.js";
@@ -36,13 +37,22 @@ export function inform(title, ...children) {
   return dialog;
 }
 
+/** A field that keeps its form from being sent until it holds the name. @param {string} name */
+function nameField(name) {
+  const oninput = (/** @type {any} */ { target }) =>
+    target.setCustomValidity(target.value.trim() === name ? "" : `Type ${name} to confirm.`);
+  return h("label.field", h("span", "Type ", h("code", name), " to confirm"), h("input",
+    { name: "typed-name", required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false", oninput }));
+}
+
 /**
  * Asks before a change. If `run` throws, the dialog stays open and shows the error.
  * @param {{title: string, body: Child, label: string, cancelLabel?: string, danger?: boolean, staysOpen?: boolean,
- *   run: (form: FormData) => Promise<void>}} action With `staysOpen`, the caller closes the dialog.
+ *   command?: string | ((form: FormData) => string), typeName?: string, run: (form: FormData) => Promise<void>}} action
+ *   With `staysOpen`, the caller closes the dialog. The user must type `typeName` to confirm.
  * @returns {HTMLDialogElement}
  */
-export function confirmAction({ title, body, label, cancelLabel = "Cancel", danger, staysOpen, run }) {
+export function confirmAction({ title, body, label, cancelLabel = "Cancel", danger, staysOpen, command, typeName, run }) {
   const failure = h("div.dialog-error");
   const kind = danger ? "danger" : "primary";
   const submit = button(label, { type: "submit", kind, "data-action": "confirm" });
@@ -68,10 +78,18 @@ export function confirmAction({ title, body, label, cancelLabel = "Cancel", dang
       submit.removeAttribute("aria-busy");
     }
   };
-  const dialog = h("dialog.dialog", { "aria-label": title },
-    h("form", { onsubmit }, h("h2", title), h("div.dialog-body", body, failure), h("footer.actions", cancel, submit)));
+  const equivalent = h("div.dialog-command");
+  const showCommand = () => {
+    const text = typeof command === "function" ? command(new FormData(form)) : command;
+    patch(equivalent, text && equivalentCommand(text));
+  };
+  const form = h("form", { onsubmit, oninput: showCommand, onchange: showCommand }, h("h2", title),
+    h("div.dialog-body", body, typeName && nameField(typeName), equivalent, failure),
+    h("footer.actions", cancel, submit));
+  const dialog = h("dialog.dialog", { "aria-label": title }, form);
+  showCommand();
   show(dialog);
-  dialog.querySelector("input[type=number]")?.select();
+  dialog.querySelector("input[type=number]:focus")?.select();
   return dialog;
 }
 

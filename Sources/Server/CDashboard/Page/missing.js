@@ -3,7 +3,7 @@ import { button, card, emptyState, pageHeader } from "./components.js";
 import { capitalize } from "./format.js";
 import { store } from "./store.js";
 
-/** @param {string} kind @param {string} name @param {"services" | "nodes"} section @returns {HTMLElement[]} */
+/** @param {string} kind @param {string} name @param {string} section @returns {HTMLElement[]} */
 export function missingPage(kind, name, section) {
   const text = "It was removed, it never existed, or your token cannot see it.";
   const action = button(`Show all ${section}`, { href: `#/${section}` });

@@ -20,7 +20,8 @@ function queryOf(values) {
 /** @type {Record<string, (id: string, other?: string) => string>} */
 export const links = {
   service: (id) => `#/services/${encodeURIComponent(id)}`,
-  stack: (stack) => `#/services${queryOf({ stack })}`,
+  stack: (stack) => `#/stacks/${encodeURIComponent(stack)}`,
+  volume: (name) => `#/volumes/${encodeURIComponent(name)}`,
   secrets: (q) => `#/secrets${queryOf({ q })}`,
   node: (id) => `#/nodes/${encodeURIComponent(id)}`,
   task: (id) => `#/tasks/${encodeURIComponent(id)}`,
@@ -87,7 +88,7 @@ export function portTexts(service) {
 
 /** The pages above a service's page. @param {Service} service @returns {[string, string][]} */
 export function crumbsOf({ Stack }) {
-  return Stack ? [["Services", "#/services"], [Stack, links.stack(Stack)]] : [["Services", "#/services"]];
+  return Stack ? [["Stacks", "#/stacks"], [Stack, links.stack(Stack)]] : [["Services", "#/services"]];
 }
 
 /** @returns {ClusterNode[]} Managers first. */

@@ -12,6 +12,9 @@
 /** @type {Route[]} */
 export const routes = [
   { path: "/", name: "overview", title: "Overview" },
+  { path: "/stacks", name: "stacks", title: "Stacks" },
+  { path: "/stacks/:name", name: "stack", title: "Stack", section: "stacks" },
+  { path: "/deploy", name: "deploy", title: "Deploy", section: "stacks", right: "deploy" },
   { path: "/services", name: "services", title: "Services" },
   { path: "/services/:id", name: "service", title: "Service", section: "services" },
   { path: "/tasks/:id", name: "task", title: "Task", section: "services" },
