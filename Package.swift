@@ -81,6 +81,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("GoTemplate", .pure, ["SwarmCore"]),
         Module("YAML", .pure, ["SwarmCore"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
+        Module("Compose", .pure, ["BuildPlanning", "YAML"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
     ],
     .system: [
@@ -156,7 +157,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module(
             "DockerAPI", .adapter, ["Diagnostics", "EngineHTTP", "LogDrivers", "Telemetry"],
             nio + [nioHTTP, metrics]),
-        Module("Dashboard", .adapter, ["DockerAPI"], nio + [nioHTTP]),
+        Module("Dashboard", .adapter, ["DockerAPI", "Compose"], nio + [nioHTTP]),
         Module("CDashboard", .c),
         Module(
             "SwarmDaemon", .adapter,
@@ -168,7 +169,6 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CDashboard"], [logging]),
     ],
     .client: [
-        Module("Compose", .pure, ["BuildPlanning", "YAML"]),
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
         Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP, nioSSL]),
         Module("CTemplates", .c),
