@@ -1,5 +1,6 @@
 // The changes that a user can make. Each asks for a confirmation first.
 import { post } from "./api.js";
+import { swarmctl } from "./command.js";
 import { button, notice } from "./components.js";
 import { confirmAction, inform, toast } from "./dialogs.js";
 import { h } from "./dom.js";
@@ -53,6 +54,7 @@ function scale(service) {
   const field = { name: "replicas", type: "number", min: 0, max: replicasMax, required: true, value: service.Desired };
   confirmAction({
     title: `Scale ${service.Name}`,
+    command: (form) => swarmctl("service", "scale", `${service.Name}=${Number(form.get("replicas"))}`),
     label: "Scale",
     body: [
       h("p", `The service has ${count(service.Desired, "replica")} now.`),
@@ -74,6 +76,7 @@ function restart(service) {
     : "All tasks are replaced, in the order and at the pace of the service's update settings.";
   confirmAction({
     title: `Restart ${service.Name}?`,
+    command: swarmctl("service", "restart", service.Name),
     label: "Restart",
     body: [
       h("p", effect),
@@ -101,6 +104,7 @@ function rollBack(service) {
     : "The service returns to the specification before its last change. Scaling counts as a change.";
   confirmAction({
     title: `Roll back ${service.Name}?`,
+    command: swarmctl("service", "rollback", service.Name),
     label: "Roll back",
     danger: true,
     body: [h("p", effect), imageChange(service.Image, service.PreviousImage)],
@@ -116,6 +120,7 @@ function rollBack(service) {
 export function rollBackTo(service, { Revision: to, Spec }) {
   confirmAction({
     title: `Roll back ${service.Name} to revision ${to}?`,
+    command: swarmctl("service", "rollback", "--to", to, service.Name),
     label: "Roll back",
     danger: true,
     body: [
@@ -137,6 +142,7 @@ function promote(service) {
     : "This is the last step. The new version replaces all remaining tasks.";
   confirmAction({
     title: `Promote ${service.Name}?`,
+    command: (form) => swarmctl("service", "promote", form.has("all") && "--all", service.Name),
     label: "Promote",
     body: [
       h("p", effect),
@@ -188,11 +194,12 @@ function drain(node) {
     .some((other) => other.ID !== node.ID && other.State === "ready" && other.Availability === "active");
   confirmAction({
     title: `Drain ${nodeName(node)}?`,
+    command: swarmctl("node", "update", "--availability", "drain", nodeName(node)),
     label: "Drain",
     danger: true,
     body: [
       h("p", `The node runs ${count(tasks, "task")}. A drain stops them, starts replicated tasks on other nodes, `,
-        "and places no new tasks here. Data in local volumes does not move."),
+        "and places no new tasks here. Tracked volumes move with their tasks, and other local data stays."),
       !hasOther && notice("warn", "No other node is ready and active, so the tasks will not start again."),
     ],
     run: async () => report(`Draining ${nodeName(node)}`, await setAvailability(node, "drain")),
@@ -203,6 +210,7 @@ function drain(node) {
 function activate(node) {
   confirmAction({
     title: `Activate ${nodeName(node)}?`,
+    command: swarmctl("node", "update", "--availability", "active", nodeName(node)),
     label: "Activate",
     body: h("p", "The node takes new tasks again. Only services with the rebalance option move tasks back to it."),
     run: async () => report(`${nodeName(node)} is active`, await setAvailability(node, "active")),

@@ -52,7 +52,8 @@ function nameField(name) {
  *   With `staysOpen`, the caller closes the dialog. The user must type `typeName` to confirm.
  * @returns {HTMLDialogElement}
  */
-export function confirmAction({ title, body, label, cancelLabel = "Cancel", danger, staysOpen, command, typeName, run }) {
+export function confirmAction(action) {
+  const { title, body, label, cancelLabel = "Cancel", danger, staysOpen, command, typeName, run } = action;
   const failure = h("div.dialog-error");
   const kind = danger ? "danger" : "primary";
   const submit = button(label, { type: "submit", kind, "data-action": "confirm" });

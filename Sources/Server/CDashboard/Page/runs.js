@@ -1,6 +1,7 @@
 // The runs of a scheduled job, and the actions that start or cancel one.
 import { actionButton } from "./actions.js";
 import { post } from "./api.js";
+import { swarmctl } from "./command.js";
 import { card, emptyState, facts, fullError, notice, status, table } from "./components.js";
 import { confirmAction, toast } from "./dialogs.js";
 import { h } from "./dom.js";
@@ -52,6 +53,7 @@ export function nextRun({ Suspended, NextRun }) {
 export function runNowButton(job, reload) {
   const run = () => confirmAction({
     title: `Run ${job.Name} now?`,
+    command: swarmctl("service", "trigger", job.Name),
     label: "Run now",
     body: h("p", "The schedule does not change. Jobs that run after this one follow when it succeeds."),
     async run() {
@@ -73,6 +75,7 @@ export function retryButton(job, failed, reload) {
   const isLast = job.Runs.find(({ ScheduledAt }) => ScheduledAt === failed.ScheduledAt) === failed;
   const run = () => confirmAction({
     title: `Retry run ${failed.Number} of ${job.Name}?`,
+    command: swarmctl("service", "retry", "--run", failed.Number, job.Name),
     label: "Retry",
     body: h("p", "The job runs again. The jobs that were skipped because of it follow when it succeeds."),
     async run() {
@@ -89,6 +92,7 @@ export function retryButton(job, failed, reload) {
 function cancelButton(job, active, reload) {
   const run = () => confirmAction({
     title: `Cancel run ${active.Number} of ${job.Name}?`,
+    command: swarmctl("service", "cancel", "--run", active.Number, job.Name),
     label: "Cancel the run",
     cancelLabel: "Keep it",
     danger: true,

@@ -6,7 +6,7 @@ import { confirmAction, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { capitalize } from "./format.js";
 import { isJob, isUpdating } from "./model.js";
-import { draftOf, EditError, editedSpec, limits, parseEdit, requireSameSpec } from "./spec-edit.js";
+import { draftOf, editCommand, EditError, editedSpec, limits, parseEdit, requireSameSpec } from "./spec-edit.js";
 import { specChanges } from "./spec-fields.js";
 import { updateSpec } from "./spec-update.js";
 import { store } from "./store.js";
@@ -110,6 +110,7 @@ async function review(service, spec, edit, editor) {
     title: `Apply these changes to ${service.Name}?`,
     label: "Apply",
     cancelLabel: "Back",
+    command: editCommand(spec, edit),
     body: [
       changeList(changes), warnings.map((text) => notice("warn", text)),
       consequences(store.services.get(service.ID) ?? service, spec, edit),

@@ -1,4 +1,5 @@
 // Turns the editor's form into a change of a service's specification. What the user left alone is not rewritten.
+import { swarmctl } from "./command.js";
 import { image as withoutDigest } from "./format.js";
 import { exactSize, redacted, specChanges, splitVariable } from "./spec-fields.js";
 
@@ -17,16 +18,17 @@ export class EditError extends Error {
 /** The limits of a task, by their names in the API. `parse` gets the groups of `pattern`. */
 export const limits = {
   NanoCPUs: {
-    label: "CPUs", example: "0.5", pattern: /^(\d*\.?\d+)$/,
+    label: "CPUs", flag: "--limit-cpu", example: "0.5", pattern: /^(\d*\.?\d+)$/,
     format: (/** @type {number} */ value) => String(value / 1e9),
     parse: (/** @type {string[]} */ [amount]) => Number(amount) * 1e9,
   },
   MemoryBytes: {
-    label: "Memory", example: "512 MiB", pattern: /^(\d*\.?\d+) *(?:([kmgt])i?)?b?$/, format: exactSize,
+    label: "Memory", flag: "--limit-memory", example: "512 MiB",
+    pattern: /^(\d*\.?\d+) *(?:([kmgt])i?)?b?$/, format: exactSize,
     parse: (/** @type {string[]} */ [amount, unit = "b"]) => Number(amount) * 1024 ** "bkmgt".indexOf(unit),
   },
   Pids: {
-    label: "Processes", example: "100", pattern: /^(\d+)$/, format: String,
+    label: "Processes", flag: "--limit-pids", example: "100", pattern: /^(\d+)$/, format: String,
     parse: (/** @type {string[]} */ [amount]) => Number(amount),
   },
 };
@@ -66,7 +68,7 @@ function parseVariables(variables) {
 }
 
 /** @param {string} key @param {string} text @returns {number | undefined} Nothing for no limit. */
-function parseLimit(key, text) {
+export function parseLimit(key, text) {
   const { label, example, pattern, parse } = limits[key];
   if (text === "" || text === "0") return undefined;
   const match = pattern.exec(text.toLowerCase());
@@ -109,6 +111,19 @@ export function editedSpec(spec, { image, platforms, env, limits: values }) {
   // `docker stack deploy` compares its file with this label to find a changed image.
   if (spec.Labels?.[stackImageLabel]) result.Labels = { ...spec.Labels, [stackImageLabel]: withoutDigest(image) };
   return result;
+}
+
+/** Variables appear without their values, which may be secret. @param {any} spec @param {Edit} edit */
+export function editCommand(spec, { image, env, limits: values }) {
+  /** @type {string[]} */
+  const before = spec.TaskTemplate.ContainerSpec.Env ?? [];
+  const names = (/** @type {string[]} */ entries) => entries.map((entry) => splitVariable(entry)[0]);
+  return swarmctl("service", "update", image && ["--image", image],
+    names(env.filter((entry) => !before.includes(entry))).map((name) => ["--env-add", `${name}=VALUE`]),
+    names(before).map((name) => !names(env).includes(name) && ["--env-rm", name]),
+    Object.entries(values).map(([key, value]) =>
+      [limits[key].flag, value ? limits[key].format(value).replace(" ", "") : "0"]),
+    spec.Name);
 }
 
 /** Throws if more than the number of replicas has changed. @param {any} reviewed @param {any} current */

@@ -1,4 +1,5 @@
 // A terminal in a task.
+import { swarmctl } from "./command.js";
 import { badge, button, card, emptyState, notice, pageHeader } from "./components.js";
 import { toast } from "./dialogs.js";
 import { h, keep, patch } from "./dom.js";
@@ -105,6 +106,7 @@ class TerminalPage {
     return [
       pageHeader({
         title: "Terminal", crumbs: crumbsOf(task), status: badge(...BADGES[state]),
+        subtitle: h("code", { title: "Equivalent command" }, swarmctl("service", "exec", "-it", task.Name, "sh")),
         actions: [
           button("Logs", { icon: "logs", href: links.logs(task.ServiceID, task.ID) }),
           !hasEnded && button("Close", { icon: "close", "data-action": "close", onclick: () => session?.close() }),
