@@ -94,7 +94,8 @@ export function errorState(title, error, retry) {
  * A table. On a phone, each row becomes a block in which the cells carry their column's label.
  * @template Row
  * @param {{label: string, cell: (row: Row) => Child, class?: string}[]} columns Useful classes: `number` aligns
- *   right, `wide` takes the spare width, and `optional` is hidden on narrow screens.
+ *   right, `wide` takes the spare width, `optional` is hidden on narrow screens, `labelled` keeps its label there,
+ *   and `buttons` needs no label.
  * @param {Row[]} rows
  * @param {(row: Row) => string} key Also becomes the row's `data-id`.
  * @param {(row: Row) => Record<string, any>} [props] More properties of a row.
@@ -104,7 +105,8 @@ export function table(columns, rows, key, props) {
   const cells = (/** @type {Row} */ row) =>
     columns.map((column) => h("td", { class: column.class, "data-label": column.label }, column.cell(row)));
   return h("div.table-scroll", h("table.table",
-    h("thead", h("tr", columns.map((column) => h("th", { class: column.class, scope: "col" }, column.label)))),
+    h("thead", h("tr", columns.map((column) => h("th", { class: column.class, scope: "col" },
+      column.label || h("span.visually-hidden", "Actions"))))),
     h("tbody", rows.map((row) => h("tr", { key: key(row), "data-id": key(row), ...props?.(row) }, cells(row))))));
 }
 

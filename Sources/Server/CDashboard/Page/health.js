@@ -81,11 +81,10 @@ function serviceFindings(service) {
 /** @param {import("./store.js").Volume} volume @returns {Finding} */
 function volumeFinding(volume) {
   const { tone, label } = volumeState(volume);
-  const service = volume.Services?.find((id) => store.services.has(id));
   return {
     id: `volume:${volume.ID}`, tone, title: `Volume ${volume.ID}: ${label.toLowerCase()}`,
     detail: volume.Lost ? "Wait for the node, restore a backup, or start empty" : "",
-    href: service ? model.links.service(service) : "#/volumes",
+    href: model.links.volume(volume.ID),
   };
 }
 

@@ -1,5 +1,5 @@
-// Shows a long list in parts, so that its length does not slow the page down.
-import { button } from "./components.js";
+// Shows a long list in parts, or filtered, so that its length does not slow the page down.
+import { button, searchField } from "./components.js";
 import { h } from "./dom.js";
 
 export class Pager {
@@ -27,4 +27,20 @@ export class Pager {
     return items.length > this.#limit && h("div.pager",
       `Showing ${this.#limit} of ${items.length}`, button("Show more", { small: true, onclick }));
   }
+}
+
+/**
+ * A search field whose text is the address's parameter `q`.
+ * @param {import("./router.js").ViewContext} view @param {string} label @param {() => void} onChange
+ * @returns {{matches: (...texts: string[]) => boolean, toolbar: () => HTMLElement}}
+ */
+export function queryFilter(view, label, onChange) {
+  const value = () => view.query.get("q") ?? "";
+  return {
+    matches: (...texts) => texts.some((text) => text.toLowerCase().includes(value().toLowerCase())),
+    toolbar: () => h("div.toolbar", searchField(label, value(), (q) => {
+      view.setQuery({ q });
+      onChange();
+    })),
+  };
 }

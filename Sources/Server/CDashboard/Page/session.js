@@ -1,7 +1,10 @@
-// Who is signed in, and what their role allows. The server checks every request; this only explains its refusals.
+// Who is signed in, and what their role allows. The server checks every request; this decides what is shown.
 
 /** @typedef {{Name: string, Role: string, Stacks?: string[]}} Caller */
-/** @typedef {"view" | "logs" | "environment" | "deploy" | "exec" | "operate" | "administer"} Right */
+/**
+ * @typedef {"view" | "disks" | "logs" | "environment" | "deploy" | "exec" | "maintain" | "operate"
+ *   | "administer"} Right
+ */
 
 const storageKey = "swarmd.token";
 const providerKey = "swarmd.from-provider";
@@ -9,10 +12,12 @@ const roles = ["viewer", "deployer", "operator", "admin"];
 /** @type {Record<Right, {role: string, activity: string, needsAllStacks?: boolean}>} */
 const rights = {
   view: { role: "viewer", activity: "Viewing the cluster" },
+  disks: { role: "viewer", activity: "Viewing disk use", needsAllStacks: true },
   logs: { role: "deployer", activity: "Reading logs" },
   environment: { role: "deployer", activity: "Reading private values" },
-  deploy: { role: "deployer", activity: "Changing a service" },
+  deploy: { role: "deployer", activity: "Deploying" },
   exec: { role: "operator", activity: "Opening a terminal" },
+  maintain: { role: "operator", activity: "Moving or deleting data" },
   operate: { role: "operator", activity: "Changing a node", needsAllStacks: true },
   administer: { role: "admin", activity: "Reading the audit log", needsAllStacks: true },
 };

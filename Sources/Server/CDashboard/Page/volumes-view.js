@@ -1,32 +1,27 @@
 // All volumes that the swarm tracks, and the verdicts of all mounts.
-import { card, emptyState, notice, pageHeader, searchField } from "./components.js";
-import { h } from "./dom.js";
+import { card, emptyState, notice, pageHeader } from "./components.js";
 import { count } from "./format.js";
 import { mountsCard } from "./mounts.js";
-import { Pager } from "./paging.js";
+import { Pager, queryFilter } from "./paging.js";
 import { needsAttention, sortedVolumes, volumeTable } from "./volumes.js";
 
 /** @param {HTMLElement} _root @param {import("./router.js").ViewContext} view */
 export function mount(_root, view) {
   const pager = new Pager(100, () => refresh());
   const mounts = mountsCard(view, () => refresh());
-  const search = (/** @type {string} */ q) => {
-    view.setQuery({ q });
-    refresh();
-  };
+  const filter = queryFilter(view, "Filter by name", () => refresh());
   const content = () => {
     const all = sortedVolumes();
     if (!all.length) {
       const text = "A named local volume with one writing slot appears here once a task has used it.";
       return card({}, emptyState({ icon: "volumes", title: "No tracked volumes", text }));
     }
-    const filter = view.query.get("q") ?? "";
-    const volumes = all.filter((volume) => volume.ID.toLowerCase().includes(filter.toLowerCase()))
+    const volumes = all.filter((volume) => filter.matches(volume.ID))
       .sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
     return [
       all.some((volume) => volume.Awaited) && notice("warn", "Tasks wait for lost data. You can wait for the node, ",
-        "restore a backup or start empty: the page of each service has the commands."),
-      h("div.toolbar", searchField("Filter by name", filter, search)),
+        "restore a backup or start empty: the page of each volume has these choices."),
+      filter.toolbar(),
       card({ title: "Tracked volumes", note: count(volumes.length, "volume"), name: "volumes", flush: true },
         volumes.length ? [volumeTable(pager.shown(volumes)), pager.footer(volumes)]
           : emptyState({ icon: "search", title: "No volume matches" })),

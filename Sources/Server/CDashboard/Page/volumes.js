@@ -1,17 +1,18 @@
 // The state of tracked volumes, and the table that shows them.
-import { button, status, table, timeAgo } from "./components.js";
+import { status, table, timeAgo } from "./components.js";
 import { h } from "./dom.js";
 import { compareNames, now } from "./format.js";
 import { links, nodeName } from "./model.js";
 import { store } from "./store.js";
-import { showBackups } from "./volume-backups.js";
 
 /** @typedef {import("./store.js").Volume} Volume */
 
 /** As in the alert VolumeBackupOverdue. */
 const backupGraceMilliseconds = 3600000;
 const losses = { down: "Node down", removed: "Node removed", missing: "Data missing" };
-const phases = { preparing: "copying", stopping: "stopping tasks", finishing: "final pass", uploading: "uploading" };
+export const phases = {
+  preparing: "copying", stopping: "stopping tasks", finishing: "final pass", uploading: "uploading",
+};
 
 /** @param {Volume} volume @returns {import("./model.js").State} */
 export function volumeState(volume) {
@@ -62,15 +63,12 @@ function lastBackup({ LastBackup, BackupFailed, VerifiedAt }) {
 export function volumeTable(volumes) {
   const node = (/** @type {Volume} */ { NodeID = "", Hostname }) =>
     (store.nodes.has(NodeID) ? h("a", { href: links.node(NodeID) }, nodeName(NodeID)) : Hostname);
-  const backups = (/** @type {Volume} */ volume) => (volume.LastBackup || volume.BackupFailed || volume.BackupDue)
-    && button("Backups", { small: true, "data-action": "backups", onclick: () => showBackups(volume) });
   return table([
-    { label: "Volume", class: "lead", cell: (volume) => h("span.name", volume.ID) },
+    { label: "Volume", class: "lead", cell: (volume) => h("a.name", { href: links.volume(volume.ID) }, volume.ID) },
     { label: "Node", cell: node },
     { label: "State", cell: (volume) => status(volumeState(volume).tone, volumeState(volume).label) },
     { label: "Used by", class: "wide", cell: users },
     { label: "Operation", cell: operation },
     { label: "Last backup", cell: lastBackup },
-    { label: "History", cell: backups },
   ], volumes, (volume) => volume.ID);
 }
