@@ -7,14 +7,14 @@ import { findings, worstTone } from "./health.js";
 import { icon } from "./icons.js";
 import { startRouter, ViewContext } from "./router.js";
 import { routes } from "./routes.js";
-import { session } from "./session.js";
+import { can, session } from "./session.js";
 import { signOut } from "./single-sign-on.js";
 import { store } from "./store.js";
 import { themeSwitch } from "./theme.js";
 
 const connectionStates = { loading: ["idle", "Connecting"], live: ["ok", "Live"], lost: ["bad", "Offline"] };
 /** A phone's menu has room for these. The other pages are under "More". */
-const primaryPages = new Set(["overview", "services", "nodes", "logs"]);
+const primaryPages = new Set(["overview", "stacks", "services", "nodes"]);
 
 /** @returns {HTMLElement} */
 function account() {
@@ -32,7 +32,7 @@ function account() {
 function menu(section) {
   const open = store.connection === "live" ? findings() : [];
   const tone = worstTone(open);
-  const pages = routes.filter((route) => !route.section);
+  const pages = routes.filter((route) => !route.section && can(route.right ?? "view"));
   const others = pages.filter(({ name }) => !primaryPages.has(name));
   const link = (/** @type {import("./routes.js").Route} */ { path, name, title }) => h(
     primaryPages.has(name) ? "a" : "a.secondary",
@@ -43,7 +43,8 @@ function menu(section) {
     type: "button", "aria-haspopup": "dialog", "aria-current": others.some(({ name }) => name === section) || null,
     onclick: () => inform("More pages", h("nav.more-pages", { onclick: closeDialogs }, others.map(link))),
   };
-  return h("nav.menu", { "aria-label": "Main" }, pages.map(link), h("button.menu-more", more, icon("more"), "More"));
+  return h("nav.menu", { "aria-label": "Main" }, pages.map((page) => [page.startsGroup && h("hr"), link(page)]),
+    h("button.menu-more", more, icon("more"), "More"));
 }
 
 /** @returns {import("./dom.js").Child} */

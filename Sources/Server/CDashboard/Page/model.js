@@ -23,6 +23,7 @@ export const links = {
   stack: (stack) => `#/stacks/${encodeURIComponent(stack)}`,
   volume: (name) => `#/volumes/${encodeURIComponent(name)}`,
   secrets: (q) => `#/secrets${queryOf({ q })}`,
+  disks: (q) => `#/disks${queryOf({ q })}`,
   node: (id) => `#/nodes/${encodeURIComponent(id)}`,
   task: (id) => `#/tasks/${encodeURIComponent(id)}`,
   terminal: (id) => `#/tasks/${encodeURIComponent(id)}/terminal`,

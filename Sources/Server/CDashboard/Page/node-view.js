@@ -1,5 +1,5 @@
 // One node: its state, its usage and its tasks.
-import { nodeButtons } from "./actions.js";
+import { actionButton, nodeButtons } from "./actions.js";
 import { badge, card, facts, pageHeader, tag } from "./components.js";
 import { h, keep } from "./dom.js";
 import { followExplanation } from "./explanation.js";
@@ -45,7 +45,11 @@ function show(view, first) {
     return [
       pageHeader({
         title: model.nodeName(node), crumbs: [["Nodes", "#/nodes"]], status: badge(tone, label),
-        subtitle: summary.filter(Boolean).join(" · "), actions: nodeButtons(node),
+        subtitle: summary.filter(Boolean).join(" · "),
+        actions: [
+          actionButton("Disk use", "disks", { icon: "volumes", href: model.links.disks(model.nodeName(node)) }),
+          nodeButtons(node),
+        ],
       }),
       explanation(tone !== "ok" && label),
       keep(charts),

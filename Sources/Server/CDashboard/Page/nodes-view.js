@@ -1,4 +1,5 @@
 // All nodes as a grid, each with its usage and its tasks.
+import { actionButton } from "./actions.js";
 import { badge, card, emptyState, pageHeader, searchField } from "./components.js";
 import { h } from "./dom.js";
 import { capitalize, count } from "./format.js";
@@ -52,6 +53,7 @@ export function mount(root, view) {
     return [
       pageHeader({
         title: "Nodes", subtitle: `${count(managers, "manager")}, ${count(nodes.length - managers, "worker")}`,
+        actions: actionButton("Disk use", "disks", { icon: "volumes", href: model.links.disks("") }),
       }),
       h("div.toolbar", searchField("Filter by node or service", filter, setFilter)),
       shown.length ? h("div.node-grid", pager.shown(shown).map(({ node, tasks }) => nodeCard(node, tasks, usage)))

@@ -3,6 +3,7 @@ import { button, card, facts, notice, status, table, timeAgo } from "./component
 import { h } from "./dom.js";
 import { bytes, capitalize, dateTime, duration, now, number } from "./format.js";
 import { links, portTexts } from "./model.js";
+import { hostLink } from "./name-links.js";
 import { followReport } from "./report.js";
 import { can } from "./session.js";
 import { isPrivate, specFields, splitVariable } from "./spec-fields.js";
@@ -73,16 +74,13 @@ function certificate({ Certificate, Issuer, ExpiresAt }) {
 /** @param {Service} service @param {{Enabled: boolean, Hosts: any[]}} edge @returns {Child} */
 export function hostCard(service, { Enabled, Hosts }) {
   const hosts = Hosts.filter((host) => host.Services.includes(service.Name));
-  const port = store.findService("edge")?.Ports?.find((one) => one.TargetPort === 443)?.PublishedPort || 443;
-  const name = (/** @type {any} */ { Host }) => (/^[a-z0-9.-]+$/i.test(Host)
-    ? h("a", { href: `https://${Host}:${port}/`, target: "_blank", rel: "noreferrer" }, Host) : Host || "None");
   const state = [
     { label: "Certificate", cell: certificate }, { label: "Problem", class: "wide", cell: (host) => host.Error },
   ];
   return hosts.length > 0 && card({ title: "Host names", name: "hosts", flush: true },
     !Enabled && h("div.card-intro", notice("info", "The edge is not enabled. Unless your own proxy serves these ",
       "names, run ", h("code", "swarmctl edge enable"), ".")),
-    table([{ label: "Host", class: "lead", cell: name }, ...(Enabled ? state : [])], hosts, (host) => host.Host));
+    table([{ label: "Host", class: "lead", cell: hostLink }, ...(Enabled ? state : [])], hosts, (host) => host.Host));
 }
 
 /**
