@@ -49,8 +49,10 @@ package enum LeaderCommand: Sendable {
     func refusal(of caller: Principal) -> String? {
         switch self {
         case .job(let command) where command.action == .alert && caller.role == .alerter: nil
-        case .job, .place, .rotateSecret: caller.role >= .deployer ? nil : "that needs a deployer"
-        case .quarantine, .release, .volume(.move), .volume(.backup), .volume(.restore), .volume(.restoreAll),
+        case .job, .place, .rotateSecret, .volume(.backup(_, _, _, nil, _)), .volume(.verify(_, _, nil, _)),
+            .volume(.restore), .volume(.restoreAll):
+            caller.role >= .deployer ? nil : "that needs a deployer"
+        case .quarantine, .release, .volume(.move), .volume(.backup),
             .volume(.verify), .volume(.confirmRetention), .volume(.startEmpty), .volume(.adopt), .volume(.track),
             .volume(.cancel):
             caller.role >= .operator ? nil : "that needs an operator"

@@ -175,15 +175,24 @@ import Testing
         .verify(
             .init(volume: "data", target: "vault", snapshot: "1"), node: nil, command: nil, timeoutNanoseconds: nil),
         .track(volume: "more", node: "n2", stack: "shop"),
+        .verify(
+            .init(volume: "data", target: "vault", snapshot: "1"), node: nil, command: "true", timeoutNanoseconds: nil),
     ])
-    mutating func `a command needs an operator of the volume's stack`(command: VolumeCommand) throws {
+    mutating func `a command needs its role in the volume's stack`(command: VolumeCommand) throws {
         let target = BackupTarget(address: "rest:https://backups.example/swarm", password: "secret")
         try swarm.submit(.resource(.create(try CustomResourceSpec(name: "vault", target))))
         try swarm.update("db") { $0.scale(to: 0) }
-        for (role, stack) in [(Role.deployer, "shop"), (.operator, "blog"), (.operator, "shop")] {
+        let needed: Role =
+            switch command {
+            case .backup(_, _, _, nil, _), .verify(_, _, nil, _), .restore, .restoreAll: .deployer
+            default: .operator
+            }
+        for (role, stack) in [
+            (needed == .operator ? Role.deployer : .viewer, "shop"), (.operator, "blog"), (needed, "shop"),
+        ] {
             swarm.principal = Principal(.tcp(address: "client"), role: role, stacks: [stack])
             let isAccepted: Bool = swarm.refusal { try $0.submit(command) } == "accepted"
-            #expect(isAccepted == (role == .operator && stack == "shop"))
+            #expect(isAccepted == (role == needed && stack == "shop"))
         }
     }
 

@@ -22,20 +22,23 @@ enum VolumeAPIRoutes {
         router.on(.GET, "/swarmd/volumes", access: .viewer, stacks: .filtered) { request in
             try .report(await list(request, api))
         }
-        func on(_ verb: String, fields: [String], _ action: @escaping Action) {
-            router.on(.POST, "/swarmd/volumes/{name}/\(verb)", access: .operator, stacks: .filtered) { request in
+        func on(_ verb: String, _ access: AccessLevel = .operator, fields: [String], _ action: @escaping Action) {
+            router.on(.POST, "/swarmd/volumes/{name}/\(verb)", access: access, stacks: .filtered) { request in
                 guard !isDryRun(request) else { throw SwarmError(.invalidArgument, "\(verb) has no dry run") }
                 let body: VolumeRequest = try await body(of: request, fields: fields)
+                try checkRights(of: request, body)
                 return try .report(await action(actions(request, api), body))
             }
         }
         on("move", fields: ["Node"]) { try await $0.move($1) }
-        on("backup", fields: ["Target", "Mode", "Command", "Staging"]) { try await $0.backup($1) }
-        on("restore", fields: ["Target", "Snapshot", "Copy", "Node", "As", "Swarm"]) { try await $0.restore($1) }
-        on("verify", fields: ["Target", "Snapshot", "Swarm", "Node", "Command", "Timeout"]) {
+        on("backup", .deployer, fields: ["Target", "Mode", "Command", "Staging"]) { try await $0.backup($1) }
+        on("restore", .deployer, fields: ["Target", "Snapshot", "Copy", "Node", "As", "Swarm"]) {
+            try await $0.restore($1)
+        }
+        on("verify", .deployer, fields: ["Target", "Snapshot", "Swarm", "Node", "Command", "Timeout"]) {
             try await SnapshotActions($0).verify($1)
         }
-        on("pin", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).pin($1) }
+        on("pin", .deployer, fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).pin($1) }
         on("unpin", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).unpin($1) }
         on("forget", fields: ["Target", "Snapshot"]) { try await SnapshotActions($0).forget($1) }
         router.on(.POST, "/swarmd/volumes/{name}/confirm-retention", access: .operator, stacks: .filtered) { request in
@@ -43,8 +46,9 @@ enum VolumeAPIRoutes {
             return try .report(
                 await SnapshotActions(actions(request, api)).confirmRetention(isDryRun: isDryRun(request)))
         }
-        router.on(.POST, "/swarmd/volume-stacks/{name}/restore", access: .operator, stacks: .filtered) { request in
+        router.on(.POST, "/swarmd/volume-stacks/{name}/restore", access: .deployer, stacks: .filtered) { request in
             let body: VolumeRequest = try await body(of: request, fields: ["Target", "Swarm", "Node", "At"])
+            try checkRights(of: request, body)
             let restore = StackRestore(
                 api: api, scope: VolumeScope(request.principal, try await api.read()), stack: request.capture("name"))
             return try .report(await restore.run(body, isDryRun: isDryRun(request)))
@@ -73,6 +77,16 @@ enum VolumeAPIRoutes {
             }
             try await api.perform(.volume(.setLossPolicy(policy)), as: request.principal)
             return try .report(VolumeSettingsBody(onLoss: policy))
+        }
+    }
+
+    /// A deployer looks after the data of its services. It runs no command in a task, and places no data.
+    private static func checkRights(of request: Request, _ body: VolumeRequest) throws(APIError) {
+        let choices: KeyValuePairs<String, String?> = [
+            "command": body.command, "node": body.node, "new name": body.newName, "swarm": body.swarm,
+        ]
+        for (choice, value) in choices where value != nil {
+            try request.require(.operator, to: "choose a \(choice) for a volume's data")
         }
     }
 
