@@ -31,6 +31,7 @@ struct PolicyRoutes: Sendable {
             guard let stored = Self.resource(name, in: try await node.read()) else {
                 throw SwarmError(.notFound, "policy \(name) not found")
             }
+            try Self.require(stored.version.index, request)
             _ = try await node.submit(.resource(.remove(kind: StackPolicy.kind, id: stored.id)), as: request.principal)
             return try await violations(after: name)
         }
@@ -45,12 +46,16 @@ struct PolicyRoutes: Sendable {
             name: name, try await request.decode(PolicyBody.self, ownFields: ["NanoCPUs"]).policy)
         let stored = Self.resource(name, in: try await node.read())
         let version = stored?.version.index ?? 0
-        if request.value("version") != nil, try request.requiredVersion("policy") != version {
-            throw SwarmError(.conflict, "policy \(name) was changed by somebody else: check it and try again")
-        }
+        try Self.require(version, request)
         let change: ResourceRequest = stored.map { .update(id: $0.id, version: version, spec) } ?? .create(spec)
         _ = try await node.submit(.resource(change), as: request.principal)
         return try await violations(after: name)
+    }
+
+    private static func require(_ version: UInt64, _ request: Request) throws {
+        guard request.value("version") != nil, try request.requiredVersion("policy") != version else { return }
+        let name: String = request.capture("name")
+        throw SwarmError(.conflict, "policy \(name) was changed by somebody else: check it and try again")
     }
 
     /// The violations of the services that a changed policy applies to.
