@@ -33,4 +33,5 @@ volumes:
   data:
 
 secrets:
-  postgres_password: {external: true}
+  # With a token that is limited to one stack, the name must begin with that stack's name and _.
+  postgres_password: {external: true, name: "${PASSWORD_SECRET:-postgres_password}"}

@@ -12,9 +12,11 @@ package struct Project: Sendable {
     package var notices: [String] = []
     /// The secrets that builds name, also in services whose profile is not active.
     var buildSecretKeys: Set<String> = []
+    /// The variables that the files read, by name.
+    package var askedVariables: [String: VariableUse] = [:]
 
     /// What the specification calls the stack's name among a file's variables.
-    static let nameVariable = "COMPOSE_PROJECT_NAME"
+    package static let nameVariable = "COMPOSE_PROJECT_NAME"
 
     /// The stack's name as far as files and environment tell.
     package var name: String? { dialect == .docker ? nil : variables[Self.nameVariable] }

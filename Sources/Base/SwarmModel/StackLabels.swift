@@ -10,6 +10,8 @@ package enum StackLabel {
     package static let author = "com.swarmd.stack.author"
     /// On a revision: what it came from, such as `deploy` or `rollback to 3`.
     package static let origin = "com.swarmd.stack.origin"
+    /// On a secret, marks the files and variables of a deployment. On a revision, names that secret.
+    package static let source: String = "com.swarmd.stack.source"
     /// On a later version of a secret or config: the name that the stack file knows it by.
     package static let versionOf = "com.swarmd.stack.version-of"
 }

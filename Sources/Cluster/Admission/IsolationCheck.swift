@@ -17,8 +17,9 @@ struct IsolationCheck {
         var found = labels(of: container) + spec.allAttachments.flatMap { violations(of: $0, in: spec) }
         // The ID decides what a task gets. The name beside it is only the client's claim.
         for reference in container.secrets ?? [] {
-            guard let secret = store.secrets[reference.secretID]?.spec, !mayUse(.secret, secret.name, secret.labels)
-            else { continue }
+            guard let secret = store.secrets[reference.secretID]?.spec else { continue }
+            // A stored source has all the variables of its stack, so no pattern in a policy shares it.
+            if secret.labels?[StackLabel.source] == nil, mayUse(.secret, secret.name, secret.labels) { continue }
             found.append(rule.refusal(.secret, reference.secretName))
         }
         for reference in container.configs ?? [] {

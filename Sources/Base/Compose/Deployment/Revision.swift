@@ -1,3 +1,4 @@
+package import SwarmCore
 package import SwarmModel
 
 /// One deployment of a stack as it is kept: everything that brings the stack back to it.
@@ -109,6 +110,27 @@ package enum RevisionConfig {
             StackLabel.namespace: stack, StackLabel.revision: String(number), StackLabel.author: author,
             StackLabel.origin: origin,
         ]
+    }
+
+    /// Identifies a stack's last deployment, to find out later whether another has followed. Empty for no stack.
+    package static func base(of stack: String, in state: StackState) -> String {
+        guard let newest = all(of: stack, in: state).last else { return state.services.isEmpty ? "" : "unrecorded" }
+        return "\(newest.id)/\(newest.spec.labels?[StackLabel.source] ?? "")"
+    }
+
+    /// Throws a conflict unless the last deployment is the expected one.
+    package static func require(base expected: String?, of stack: String, in state: StackState) throws(SwarmError) {
+        let actual: String = base(of: stack, in: state)
+        guard let expected, expected != actual else { return }
+        let event: String =
+            expected.isEmpty ? "exists already" : actual.isEmpty ? "has been removed" : "has been deployed meanwhile"
+        throw SwarmError(.conflict, "stack \(stack) \(event): compare it with your version first. Nothing was changed")
+    }
+
+    /// The oldest first.
+    package static func all(of stack: String, in state: StackState) -> [Config] {
+        state.configs.filter { $0.spec.labels?[StackLabel.namespace] == stack && number($0) != nil }
+            .sorted { number($0) ?? 0 < number($1) ?? 0 }
     }
 
     /// Nil for other configs.

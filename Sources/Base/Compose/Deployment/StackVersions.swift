@@ -68,7 +68,7 @@ package enum StackVersions {
     ) -> Bool {
         if labels?[StackLabel.revision] != nil { return false }
         return object == name
-            || labels?[StackLabel.versionOf] == name && labels?[StackLabel.namespace] == namespace
+            || labels?[StackLabel.versionOf] == name && labels?[StackLabel.namespace] ?? "" == namespace
     }
 
     /// 1 for the object with the very name.
@@ -139,6 +139,10 @@ package struct StackNeeds: Sendable {
         for revision in revisions {
             secretNames.formUnion(revision.secrets.map(\.name))
             configNames.formUnion(revision.configs.map(\.name))
+            for container in revision.services.compactMap(\.spec.taskTemplate.containerSpec) {
+                secretNames.formUnion((container.secrets ?? []).map(\.secretName))
+                configNames.formUnion((container.configs ?? []).map(\.configName))
+            }
         }
     }
 

@@ -273,6 +273,12 @@ extension Checker {
         }
         var mount = mount
         if !MountNotation.isAbsoluteOnWindows(text) {
+            if isUploaded, !text.hasPrefix("/") {
+                refuse(
+                    source, path,
+                    "\(text) needs a local folder, which an uploaded stack lacks: use a volume, a config, or an "
+                        + "absolute path on the nodes")
+            }
             mount["source"] = make(FilePath.resolve(text, from: directory, home: home), source)
         }
         return mount

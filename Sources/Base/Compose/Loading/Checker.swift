@@ -12,6 +12,7 @@ struct Checker {
     let home: String
     let interpolates: Bool
     let builds: Bool
+    let isUploaded: Bool
     var interpolation: Interpolation
     /// Docker's rules, to warn where they give another value.
     private var dockerInterpolation: Interpolation
@@ -34,6 +35,7 @@ struct Checker {
         home = options.home
         interpolates = options.interpolates
         builds = options.builds
+        isUploaded = options.isUploaded
         interpolation = Interpolation(options.dialect, variables)
         dockerInterpolation = Interpolation(.docker, variables)
     }

@@ -8,6 +8,8 @@ struct Interpolation {
     private(set) var unset: [String] = []
     /// Variables whose value decided the text at hand.
     private(set) var used: [String] = []
+    /// The variables of all texts so far, whether or not they have a value.
+    private(set) var asked: [String: VariableUse] = [:]
     /// Whether a lone `$` was kept in the text at hand.
     private(set) var hasLoneDollar = false
     /// A name without braces in the text at hand that Docker's client would read a default after.
@@ -116,6 +118,7 @@ struct Interpolation {
     }
 
     private mutating func value(_ name: String) -> String {
+        if asked[name] == nil { asked[name] = VariableUse() }
         guard let value = variables[name] else {
             unset.append(name)
             return ""
@@ -136,6 +139,10 @@ struct Interpolation {
         let isStrict = rest.first == UInt8(ascii: ":")
         if isStrict { rest = rest.dropFirst() }
         let word = rest.dropFirst()
+        let use = VariableUse(
+            defaultValue: rest.first == UInt8(ascii: "-") ? Self.text(word) : nil,
+            requirement: rest.first == UInt8(ascii: "?") ? Self.text(word) : nil)
+        asked.merge([name: use], uniquingKeysWith: VariableUse.merged)
         let found = variables[name]
         let isPresent = found != nil && !(isStrict && found == "")
         if isPresent { used.append(name) }

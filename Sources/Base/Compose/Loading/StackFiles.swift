@@ -49,6 +49,8 @@ package struct StackOptions: Sendable {
     package var allowsOutsideFiles: Bool
     /// Whether images will be built. Then Docker's dialect too keeps every key under `build`.
     package var builds = false
+    /// Whether the files have no place on a disk, so that a bind mount cannot be relative to them.
+    package var isUploaded = false
 
     package init(
         dialect: Dialect = .specification, workingDirectory: String, home: String = "/root",

@@ -166,6 +166,11 @@ extension StackLoader {
         return variableFileBytes[path]
     }
 
+    mutating func noteAsked(_ name: String, isRequired: Bool = false) {
+        let use = VariableUse(requirement: isRequired ? "" : nil)
+        askedVariables.merge([name: use], uniquingKeysWith: VariableUse.merged)
+    }
+
     /// Records which of these variables came from a `.env` file.
     mutating func noteUse(of names: some Sequence<String>, _ context: FileContext) {
         guard !context.origins.isEmpty else { return }
@@ -231,6 +236,7 @@ extension StackLoader {
         guard service["environment"] != nil || !merged.isEmpty else { return }
         for var entry in service["environment"]?.entries ?? [] {
             let isOpen = entry.value.isNull || (isDocker && entry.value.string == "")
+            if isOpen { noteAsked(entry.key) }
             if isOpen, entry.value.directive == nil, let value = context.variables[entry.key] {
                 entry.value.content = .string(value)
                 noteUse(of: [entry.key], context)

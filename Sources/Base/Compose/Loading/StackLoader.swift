@@ -22,6 +22,7 @@ package struct StackLoader {
     var fileVariables = (count: 0, bytes: 0)
     /// The variables that were used, by the path of the `.env` file that they came from.
     var usedFromFiles: [String: Set<String>] = [:]
+    var askedVariables: [String: VariableUse] = [:]
     /// What the files name, section by section, usable or not; nil once a file could not be read, whose names nobody
     /// knows.
     var names: [String: Set<String>]? = [:]
@@ -92,7 +93,7 @@ package struct StackLoader {
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
             warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
-            buildSecretKeys: buildSecretKeys)
+            buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables)
     }
 
     private var notices: [String] {
@@ -194,6 +195,7 @@ package struct StackLoader {
         let tree = checker.check(raw, .object(TopShape.object), Path())
         findings.add(checker.findings.diagnostics)
         noteUse(of: checker.usedVariables, context)
+        askedVariables.merge(checker.interpolation.asked, uniquingKeysWith: VariableUse.merged)
         ignoredOptions.formUnion(checker.ignoredOptions)
         deprecatedOptions.merge(checker.deprecatedOptions) { first, _ in first }
         guard var tree else { return nil }
@@ -249,11 +251,15 @@ package struct StackLoader {
     private mutating func finished(_ document: Value, _ context: FileContext) -> Value {
         var document = document.withoutDirectives
         finishObjects(&document)
+        if document["services"]?.entries?.contains(where: { $0.value["profiles"] != nil }) == true {
+            noteAsked("COMPOSE_PROFILES")
+        }
         let dropped = selectProfiles(&document, context.variables)
         findings.add(OptionExtension.expand(&document, checksValues: options.interpolates))
         if options.profiles == nil { noteUse(of: ["COMPOSE_PROFILES"], context) }
         let contents = ["secrets", "configs"].flatMap { document[$0]?.entries ?? [] }
         noteUse(of: contents.compactMap { $0.value["environment"]?.string }, context)
+        for name in contents.compactMap({ $0.value["environment"]?.string }) { noteAsked(name, isRequired: true) }
         resolveEnvironment(&document, context)
         References.check(document, dropped, named: findings.hasErrors ? names : [:], &findings)
         return document

@@ -88,18 +88,22 @@ extension StackPlan {
         let services = state.services.map(\.spec).filter { ours($0.labels) }
         leave(.service, services.map(\.name), Set(specs.services.map(\.spec.name)), prune != .nothing, [])
         let all = prune == .everything
+        // An external object can have the stack's label: a caller that is limited to the stack must set it.
+        let used = Set(specs.services.flatMap(\.spec.fileNames))
         let secretBases = Set(specs.secrets.map { StackVersions.base($0.name, $0.labels) })
         let secrets = state.secrets.map(\.spec).filter {
             ours($0.labels) && !secretBases.contains(StackVersions.base($0.name, $0.labels))
+                && $0.labels?[StackLabel.source] == nil && !used.contains("secret \($0.name)")
         }
         leave(.secret, secrets.map(\.name), [], all, needs.secretNames)
         let configBases = Set(specs.configs.map { StackVersions.base($0.name, $0.labels) })
         let others = configs.map(\.spec).filter {
             ours($0.labels) && !configBases.contains(StackVersions.base($0.name, $0.labels))
+                && !used.contains("config \($0.name)")
         }
         leave(.config, others.map(\.name), [], all, needs.configNames)
         let networks = state.networks.map(\.spec).filter { ours($0.labels) }
-        leave(.network, networks.map(\.name), Set(specs.networks.map(\.name)), all, [])
+        leave(.network, networks.map(\.name), Set(specs.networks.map(\.name) + specs.externalNetworks), all, [])
     }
 
     private mutating func compareServices(_ specs: StackSpecs, _ state: StackState) {

@@ -1,4 +1,5 @@
 import BuildPlanning
+import Compose
 import FoundationEssentials
 import NIOCore
 import SwarmClient
@@ -15,6 +16,8 @@ struct BuildClient {
     /// The files that secrets were read from, by ID.
     var secretFiles: [String: String] = [:]
     var warnings: [String] = []
+    /// Takes the place of the disk.
+    var uploaded: UploadedFiles?
 
     /// Returns the image's ID and the digest of its manifest. `show` gets the progress.
     func run(_ client: EngineClient, show: (String) -> Void) async throws -> (id: String, digest: String) {
@@ -51,6 +54,7 @@ struct BuildClient {
             }
             return try await Self.sendWithSecrets(body, options, logins, client)
         }
+        if let uploaded { return try await send(UploadedContext(context, options, in: uploaded), client) }
         guard LocalFile.isFolder(context) == true else {
             throw CommandFailure("unable to prepare context: path \(context.debugDescription) is not a folder")
         }
@@ -64,9 +68,7 @@ struct BuildClient {
             }
         }
         if let text {
-            // The Dockerfile may be ignored, a link, or outside the context. Its own ignore file has been applied.
-            source.leadingBytes = TarEncoder.file(BuildOptions.addedDockerfile, content: Array(text.utf8))
-            source.leadingBytes += TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
+            source.leadingBytes = Self.entries(ofDockerfile: text)
             options.dockerfile = BuildOptions.addedDockerfile
         }
         let logins = await Self.logins(options, text, client)
@@ -76,6 +78,27 @@ struct BuildClient {
         }
         source.leadingBytes = SecretPreamble.encode(options.secrets) + source.leadingBytes
         return try await Self.sendWithSecrets(source, options, logins, client)
+    }
+
+    /// The Dockerfile may be ignored, a link, or outside the context. Its own ignore file has been applied.
+    private static func entries(ofDockerfile text: String) -> [UInt8] {
+        TarEncoder.file(BuildOptions.addedDockerfile, content: Array(text.utf8))
+            + TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
+    }
+
+    private func send(_ context: UploadedContext, _ client: EngineClient) async throws -> EngineStream {
+        var (options, bytes): (BuildOptions, [UInt8]) = (options, SecretPreamble.encode(options.secrets))
+        let text: String? = try dockerfileText ?? context.dockerfile()
+        if let text {
+            bytes += Self.entries(ofDockerfile: text)
+            options.dockerfile = BuildOptions.addedDockerfile
+        }
+        bytes += try context.archive()
+        let body = AsyncThrowingStream<ByteBuffer, any Error> {
+            $0.yield(ByteBuffer(bytes: bytes))
+            $0.finish()
+        }
+        return try await Self.sendWithSecrets(body, options, await Self.logins(options, text, client), client)
     }
 
     private static func sendWithSecrets(
@@ -95,10 +118,14 @@ struct BuildClient {
     /// A warning for each secret whose file is sent with the context, as it is in Docker.
     func exposedSecrets() throws -> [String] {
         guard !secretFiles.isEmpty, !GitSource.isRemote(context) else { return [] }
-        let (rules, disk) = (try ignoreRules(), StackDisk())
-        let root = disk.resolved(context).split(separator: "/")
+        let rules: IgnoreRules =
+            try uploaded.map { try UploadedContext(context, options, in: $0).rules } ?? ignoreRules()
+        func resolved(_ path: String) -> [Substring] {
+            (uploaded == nil ? StackDisk().resolved(path) : UploadedFiles.name(of: path)).split(separator: "/")
+        }
+        let root = resolved(context)
         return secretFiles.sorted { $0.key < $1.key }.compactMap { id, file in
-            let parts = disk.resolved(file).split(separator: "/")
+            let parts = resolved(file)
             let name = parts.dropFirst(root.count).joined(separator: "/")
             guard parts.starts(with: root), !rules.excludes(name) else { return nil }
             return "the file of build secret \(id) is part of the build context, so COPY can put it into the image: "

@@ -20,9 +20,9 @@ enum StackBuilds {
             let name = specs.services[index].spec.name
             var client = BuildClient(
                 context: context(of: build, invocation), options: build.options, dockerfileText: build.inlineDockerfile)
-            client.secretFiles = build.secretFiles
+            (client.secretFiles, client.uploaded) = (build.secretFiles, invocation.hosted?.files)
             client.options.sharedMemoryBytes = try build.sharedMemory.map(ByteCount.flag.parse)
-            if !isQuiet { console.complain("Building \(name)") }
+            if !isQuiet { console.writeError(bytes: Array("Building \(name.printable)\n".utf8)) }
             let digest: String
             do {
                 digest = try await client.run(invocation.client, isQuiet: isQuiet, console) {

@@ -123,6 +123,8 @@ package struct Invocation: Sendable {
     package var globals = ParsedFlags()
     /// The texts that the executable embeds for `stack init`, by their path under `Compose/`.
     package var templateFiles: @Sendable () -> [String: String] = { [:] }
+    /// Set if a manager runs the verb for a caller.
+    var hosted: HostedInput?
 
     package func flag(_ name: String) -> String? { flags.text(name) }
     package func isOn(_ name: String) -> Bool { flags.isOn(name) }

@@ -22,6 +22,7 @@ package final class Console: Sendable {
     private let buffer = Mutex<[UInt8]>([])
     private let escapesOutput = Atomic<Bool>(true)
     private let exitsOnLoss = Atomic<Bool>(true)
+    private let recorded = Mutex<[String]>([])
     private let isLost = Atomic<Bool>(false)
 
     package init(output: CInt, errors: CInt) {
@@ -86,8 +87,13 @@ package final class Console: Sendable {
         }
     }
 
+    /// The first 200 warnings, for a caller that shows them apart from the output.
+    var warnings: [String] { recorded.withLock { $0 } }
+    func record(warning: String) { recorded.withLock { if $0.count < 200 { $0.append(warning) } } }
+
     /// Writes a line to standard error, after everything printed so far.
     package func complain(_ line: String) {
+        record(warning: line)
         flush()
         send(Self.escaped(line) + [0x0a], to: errors)
     }

@@ -11,7 +11,7 @@ import SwarmModel
 /// Keeps deployments as configs of the swarm.
 enum RevisionKeeping {
     /// Keeps a revision; warns where it cannot be kept, which is no reason not to deploy.
-    static func keep(_ revision: Revision, origin: String, _ invocation: Invocation) async throws {
+    static func keep(_ revision: Revision, origin: String, source: String?, _ invocation: Invocation) async throws {
         let encoded = Data(try JSONValue(encoding: revision).compact.utf8)
         guard let name = RevisionConfig.name(stack: revision.stack, number: revision.number),
             encoded.count <= Revision.bytesMax
@@ -25,9 +25,10 @@ enum RevisionKeeping {
             )
             return
         }
-        let labels = RevisionConfig.labels(
-            stack: revision.stack, number: revision.number, author: author(invocation.environment),
-            origin: origin)
+        var labels = RevisionConfig.labels(
+            stack: revision.stack, number: revision.number,
+            author: invocation.hosted == nil ? author(invocation.environment) : "dashboard", origin: origin)
+        labels[StackLabel.source] = source
         let body = ConfigSpec(name: name, labels: labels, data: encoded.base64EncodedString())
         do throws(SwarmError) {
             _ = try await invocation.client.create("/configs/create", body: body)
@@ -48,6 +49,9 @@ enum RevisionKeeping {
             let record = now.revisions.last, record.revision.number == number
         else { return }
         try await client.remove("config", record.config.id)
+        for secret in SourceKeeping.unused(of: stack, in: now.state, without: [record]) {
+            try await client.remove("secret", secret.id)
+        }
     }
 
     /// `user@host`, as this machine knows them.
@@ -67,6 +71,9 @@ enum StackCleanup {
         let snapshot = try await StackSnapshot.read(stack, client)
         let old = snapshot.revisions.dropLast(Revision.keptMax)
         for record in old { try await remove("config", record.config.id, client) }
+        for secret in SourceKeeping.unused(of: stack, in: snapshot.state, without: Array(old)) {
+            try await remove("secret", secret.id, client)
+        }
         let empty = StackNeeds(services: [], tasks: [], revisions: [])
         // The common case has no other version than the newest, and asks nothing more.
         let candidates =

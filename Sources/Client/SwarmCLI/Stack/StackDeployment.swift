@@ -125,9 +125,13 @@ struct StackDeployment {
         let last = intent.snapshot.revisions.last
         let revision = Revision((last?.revision.number ?? 0) + 1, of: intent.specs)
         // Compared with the last one kept and not with what is there: an engine may have taken a deployment back.
-        if let last, last.revision.isSame(as: revision) { return }
+        if let last, last.revision.isSame(as: revision) {
+            return try await SourceKeeping.replace(in: last, with: intent.source, client)
+        }
         account.current = "revision \(revision.number)"
-        try await RevisionKeeping.keep(revision, origin: intent.origin, invocation)
+        try await SourceKeeping.store(intent.source, client) { [intent, invocation] in
+            try await RevisionKeeping.keep(revision, origin: intent.origin, source: intent.source?.name, invocation)
+        }
         account.revision = revision.number
         account.current = nil
     }
@@ -195,7 +199,11 @@ struct StackDeployment {
             }
             try await pacer.pause()
         }
-        for (key, message) in rollout.held { say("The update of \(stack)_\(key) is not finished: \(message)") }
+        for (key, message) in rollout.held {
+            let line = "The update of \(stack)_\(key) is not finished: \(message)"
+            say(line)
+            invocation.console.record(warning: line)
+        }
         let failures = rollout.failures.map { "service \(stack)_\($0.key): \($0.reason)" }
         guard !failures.isEmpty else { return }
         let waiting = rollout.waiting.map {

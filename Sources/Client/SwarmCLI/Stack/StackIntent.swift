@@ -14,6 +14,8 @@ struct StackIntent {
     var origin: String
     /// A rollback does not wait for the steps of a canary.
     var skipsCanaries = false
+    /// The secret with the files that it came from. It has no data if it exists already.
+    var source: SecretSpec?
 
     static let flags: [Flag] = [
         Flag(
@@ -39,7 +41,7 @@ struct StackIntent {
         let stack = try StackSource.name(project, invocation)
         let images =
             builds
-            ? project.takeBuilds(stack: stack, from: StackDisk(), variableBytes: SecretFlag.bytes)
+            ? project.takeBuilds(stack: stack, from: invocation.stackFiles, variableBytes: SecretFlag.bytes)
             : (builds: [], warnings: [])
         for warning in images.warnings { invocation.console.complain(warning.description) }
         var specs = try StackSource.specs(project, stack: stack, invocation)
@@ -54,8 +56,10 @@ struct StackIntent {
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         try await StackImages.pin(&resolved, over: snapshot.state, invocation)
-        let intent = try make(
+        var intent = try make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
+        try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
+        intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
         try await StackPreflight.run(intent, invocation)
         return intent
     }
@@ -78,27 +82,35 @@ struct StackIntent {
 
     /// Everything that must be there already and is not, at once.
     private static func checkExternals(_ specs: StackSpecs, _ state: StackState) throws {
-        let networks = Set(state.networks.map(\.spec.name))
-        let predefined: Set = ["host", "bridge", "none", "default"]
-        var complaints = specs.externalNetworks.filter { !networks.contains($0) && !predefined.contains($0) }
-            .map {
-                "network \"\($0)\" is declared as external, but could not be found. "
-                    + "You need to create a swarm-scoped network before the stack is deployed"
-            }
-        let secrets = Set(state.secrets.map(\.spec.name))
-        complaints += specs.externalSecrets.filter { !secrets.contains($0) }.map { "secret not found: \($0)" }
-        let configs = Set(state.configs.map(\.spec.name))
-        complaints += specs.externalConfigs.filter { !configs.contains($0) }.map { "config not found: \($0)" }
+        let complaints: [String] = missingExternals(specs, state).map { kind, name in
+            guard kind == .network else { return "\(kind.rawValue) not found: \(name)" }
+            return "network \"\(name)\" is declared as external, but could not be found. "
+                + "You need to create a swarm-scoped network before the stack is deployed"
+        }
         guard complaints.isEmpty else { throw CommandFailure(complaints.joined(separator: "\n")) }
+    }
+
+    static func missingExternals(_ specs: StackSpecs, _ state: StackState) -> [(kind: StackPlan.Kind, name: String)] {
+        let predefined = ["host", "bridge", "none", "default"]
+        let kinds: [(StackPlan.Kind, [String], Set<String>)] = [
+            (.network, specs.externalNetworks, Set(state.networks.map(\.spec.name) + predefined)),
+            (.secret, specs.externalSecrets, Set(state.secrets.map(\.spec.name))),
+            (.config, specs.externalConfigs, Set(state.configs.map(\.spec.name))),
+        ]
+        return kinds.flatMap { kind, wanted, known in wanted.filter { !known.contains($0) }.map { (kind, $0) } }
+    }
+
+    func json(with report: MountReport) throws -> JSONValue {
+        var json = try JSONValue(encoding: plan)
+        if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
+        return json
     }
 
     /// Prints the plan. Fails with status 2, and no words, when it has anything to do.
     func show(_ invocation: Invocation) async throws {
         let report: MountReport = await StackMounts.review(plan, invocation.client)
         if invocation.flag("format") == "json" {
-            var json = try JSONValue(encoding: plan)
-            if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
-            invocation.console.print(json.compact)
+            invocation.console.print(try json(with: report).compact)
         } else {
             invocation.console.write(plan.lines.printableLines)
             if plan.isEmpty { invocation.console.print("Nothing to change in stack \(plan.stack).") }

@@ -12,6 +12,7 @@ package struct RevisionRecord: Sendable {
 
     var author: String { config.spec.labels?[StackLabel.author] ?? "" }
     var origin: String { config.spec.labels?[StackLabel.origin] ?? "" }
+    var source: String? { config.spec.labels?[StackLabel.source] }
 
     /// Nil for configs that are no revision, or none that this program can read.
     package init?(_ config: Config) {

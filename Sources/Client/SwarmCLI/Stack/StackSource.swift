@@ -30,10 +30,11 @@ enum StackSource {
         if let home = invocation.environment["HOME"], !home.isEmpty { options.home = home }
         let profiles = words(invocation.list("profile"))
         if !profiles.isEmpty { options.profiles = Set(profiles) }
+        if let hosted = invocation.hosted { options = hosted.options }
         options.builds = builds
         options.stack = invocation.arguments.first
         do throws(StackFileErrors) {
-            let project = try StackLoader.read(names, options, from: StackDisk())
+            let project = try StackLoader.read(names, options, from: invocation.stackFiles)
             // Warnings come first: an unset variable often explains an error. Docker's `stack config` prints none.
             if isTranslated || options.dialect != .docker {
                 var warnings = project.warnings.filter { !(builds && $0.isAboutUnusedBuild) }
@@ -51,7 +52,7 @@ enum StackSource {
     static func specs(_ project: Project, stack: String, _ invocation: Invocation) throws -> StackSpecs {
         let specs: StackSpecs
         do throws(StackFileErrors) {
-            specs = try project.specs(stack: stack, from: StackDisk())
+            specs = try project.specs(stack: stack, from: invocation.stackFiles)
         } catch {
             throw failure(error, project.dialect)
         }

@@ -3,6 +3,8 @@ struct StackTemplate {
     let name: String
     let folder: String
     let summary: String
+    /// The name that its commands give the stack, if not that of its folder.
+    var stack: String?
     let nextCommands: [String]
 
     static let all: [StackTemplate] = [
@@ -22,6 +24,7 @@ struct StackTemplate {
             ]),
         StackTemplate(
             name: "postgres-ha", folder: "postgres-ha", summary: "PostgreSQL on three nodes, with automatic fail-over",
+            stack: "postgres",
             nextCommands: [
                 "swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET  # once for the swarm",
                 "head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create postgres_password -",

@@ -6,7 +6,7 @@ package import SwarmModel
 /// `swarmctl secret …` and `swarmctl config …`, which differ in little but their data.
 package enum FileVerbs {
     static let secrets = Command("secret", "Manage Swarm secrets", children: verbs("secret") + [SecretRotate.command])
-    static let configs = Command("config", "Manage Swarm configs", children: verbs("config"))
+    static let configs = Command("config", "Manage Swarm configs", children: verbs("config") + [ConfigRotate.command])
 
     private static func verbs(_ kind: String) -> [Command] {
         [create(kind), inspect(kind), list(kind), remove(kind)]

@@ -1,3 +1,4 @@
+import APITypes
 import HostSystem
 import SwarmCore
 import Synchronization
@@ -9,9 +10,19 @@ package enum RegistryLogin {
     /// Headers by server, so that a stack of many services runs a helper once.
     private static let headers = Mutex<[String: String?]>([:])
 
+    /// Nil while the user's own logins apply.
+    private static let given = Mutex<[StackUpload.Registry]?>(nil)
+
+    /// From now on, no login is read from this machine.
+    static func useOnly(_ login: StackUpload.Registry?) { given.withLock { $0 = login.map { [$0] } ?? [] } }
+
     /// The `X-Registry-Auth` header for an image's registry, or nil without a login.
     static func header(for image: String) -> String? {
         guard let server = ImageReferenceParts(image)?.server else { return nil }
+        if let logins = given.withLock({ $0 }) {
+            return logins.first { Login.host(of: $0.server) == Login.host(of: server) }
+                .flatMap { Login(username: $0.username, password: $0.password).header(server: server) }
+        }
         return headers.withLock { headers in
             if let known = headers[server] { return known }
             let header = header(server: server, environment: ProcessEnvironment.current) {

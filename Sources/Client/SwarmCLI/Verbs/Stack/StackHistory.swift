@@ -1,3 +1,4 @@
+import APITypes
 import Compose
 import SwarmClient
 import SwarmCore
@@ -68,8 +69,16 @@ extension StackVerbs {
             StackIntent.formatFlag, RollbackImages.flag,
         ] + StackDeployment.flags
     ) { invocation in
+        let intent = try await rollingBack(invocation)
+        guard !invocation.isOn("dry-run") else { return try await intent.show(invocation) }
+        var deployment = try StackDeployment(intent, invocation)
+        try await deployment.run()
+    }
+
+    static func rollingBack(_ invocation: Invocation) async throws -> StackIntent {
         let stack = invocation.arguments[0]
         let snapshot = try await StackSnapshot.read(stack, invocation.client)
+        try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
         let records = snapshot.revisions
         guard !records.isEmpty else { throw nothing(stack) }
         let asked = try invocation.flag("to").map { try number($0) }
@@ -87,12 +96,11 @@ extension StackVerbs {
         let specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
         var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         intent.skipsCanaries = true
+        intent.source = record.source.map { SecretSpec(name: $0) }
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         try await StackPreflight.run(intent, invocation)
         try await RollbackImages.check(intent, revision: wanted, invocation)
-        guard !invocation.isOn("dry-run") else { return try await intent.show(invocation) }
-        var deployment = try StackDeployment(intent, invocation)
-        try await deployment.run()
+        return intent
     }
 
     private static func withStandingPolicy(

@@ -62,7 +62,8 @@ private struct StackRemoval {
             for line in unstopped where !complaints.contains(line) { complaints.append(line) }
         }
         for secret in secrets.sorted(by: { $0.spec.name < $1.spec.name }) {
-            complaints += await remove("secret", secret.id, secret.spec.name)
+            let isSource = secret.spec.labels?[StackLabel.source] != nil
+            complaints += await remove("secret", secret.id, secret.spec.name, quietly: isSource)
         }
         for config in configs.sorted(by: { $0.spec.name < $1.spec.name }) {
             let isRevision = config.spec.labels?[StackLabel.revision] != nil

@@ -1,10 +1,12 @@
+import APITypes
 import SwarmClient
 package import SwarmCore
 
 /// `swarmctl system …`.
 extension SystemVerbs {
     static let command = Command(
-        "system", "Manage Docker", children: [diskUsage, events, info, prune, DialStdio.command])
+        "system", "Manage Docker",
+        children: [diskUsage, events, info, prune, DialStdio.command, HostedOperation.command])
 
     static let diskUsage = Command(
         "df", "Show docker disk usage",
@@ -118,39 +120,16 @@ package enum DiskUsage {
                 Column("Type", "TYPE"), Column("TotalCount", "TOTAL"), Column("Active", "ACTIVE"),
                 Column("Size", "SIZE"), Column("Reclaimable", "RECLAIMABLE"),
             ], shown: ["Type", "TotalCount", "Active", "Size", "Reclaimable"])
-        func size(_ value: JSONValue, _ key: String = "Size") -> Int64 { max(value[key]?.integer ?? 0, 0) }
-        let images = usage["Images"]?.elements ?? []
-        let usedImages = images.filter { ($0["Containers"]?.integer ?? 0) > 0 }
-        // Layers that images share count once.
-        let layers = usage["LayersSize"]?.integer ?? 0
-        let used = usedImages.reduce(0) { $0 + size($1) - size($1, "SharedSize") }
-        let containers = usage["Containers"]?.elements ?? []
-        let live = containers.filter { ["running", "paused", "restarting"].contains($0["State"]?.text ?? "") }
-        let volumes = usage["Volumes"]?.elements ?? []
-        let usedVolumes = volumes.filter { ($0["UsageData"]?["RefCount"]?.integer ?? 0) > 0 }
-        func volumeBytes(_ volumes: [JSONValue]) -> Int64 {
-            volumes.reduce(0) { $0 + size($1["UsageData"] ?? .null) }
+        listing.rows = DiskUsageTotal.all(in: usage).map {
+            row(
+                $0.type, $0.count, $0.active, $0.bytes, free: $0.reclaimableBytes,
+                showsShare: $0.type != DiskUsageTotal.buildCache)
         }
-        func written(_ containers: [JSONValue]) -> Int64 { containers.reduce(0) { $0 + size($1, "SizeRw") } }
-        let caches = usage["BuildCache"]?.elements ?? []
-        let idleCaches = caches.filter { $0["InUse"]?.isTrue != true }
-        listing.rows = [
-            row("Images", images.count, usedImages.count, layers, free: layers - used),
-            row(
-                "Containers", containers.count, live.count, written(containers),
-                free: written(containers) - written(live)),
-            row(
-                "Local Volumes", volumes.count, usedVolumes.count, volumeBytes(volumes),
-                free: volumeBytes(volumes) - volumeBytes(usedVolumes)),
-            row(
-                "Build Cache", caches.count, caches.count - idleCaches.count, caches.reduce(0) { $0 + size($1) },
-                free: idleCaches.reduce(0) { $0 + size($1) }, showsShare: false),
-        ]
         return listing
     }
 
     private static func row(
-        _ type: String, _ total: Int, _ active: Int, _ bytes: Int64, free: Int64, showsShare: Bool = true
+        _ type: String, _ total: Int, _ active: Int, _ bytes: Int64, free: Int64, showsShare: Bool
     ) -> [String: JSONValue] {
         let share = bytes > 0 && showsShare ? " (\(free * 100 / bytes)%)" : ""
         return [

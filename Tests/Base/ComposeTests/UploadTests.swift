@@ -1,0 +1,58 @@
+import Compose
+import SwarmCore
+import SwarmModel
+import Testing
+
+@Suite struct UploadTests {
+    private static let web = "services:\n  web:\n    image: busybox\n"
+
+    private func read(_ text: String, _ others: [String: String] = [:]) throws -> (Project, UploadedFiles) {
+        let files = UploadedFiles(others.merging(["stack.yml": text]) { $1 }.mapValues { Array($0.utf8) })
+        return (
+            try StackLoader.read(["stack.yml"], UploadedFiles.options(stack: "shop", variables: [:]), from: files),
+            files
+        )
+    }
+
+    @Test(arguments: [
+        ("    env_file: stack.env", "file stack.env"), ("    env_file: /etc/hostname", "file /etc/hostname"),
+        ("    label_file: ~/labels", "file ~/labels"), ("    extends: {file: ../a.yml, service: a}", "file /a.yml"),
+        ("include: [other.yml]", "file other.yml"), ("secrets: {key: {file: ./key}}", "file key"),
+        ("configs: {key: {file: conf/key}}", "file conf/key"), ("    volumes: [./data:/data]", "folder"),
+        ("    volumes: [~/data:/data]", "folder"),
+    ])
+    func `a key that needs a local file says so at its line`(line: String, need: String) throws {
+        let (project, files) = try read(Self.web + line)
+        let errors = #expect(throws: StackFileErrors.self) { try project.specs(stack: "shop", from: files) }
+        let first = try #require(errors?.diagnostics.first)
+        #expect(first.position?.line == 4 && first.message.contains("local " + need), "\(first)")
+    }
+
+    @Test func `variables are listed although a required one is missing`() throws {
+        let text = "    environment: [A=$A, 'B=${B:-two}', 'C=${C:?why}', D, E=$$E]\nsecrets: {key: {environment: F}}"
+        let asked = try read(Self.web + text).0.askedVariables
+        #expect(asked.keys.sorted() == ["A", "B", "C", "D", "F"])
+        #expect(asked.compactMapValues(\.defaultValue) == ["B": "two"])
+        #expect(asked.compactMapValues(\.requirement) == ["C": "why", "F": ""])
+    }
+
+    @Test func `secrets and variables in files are told from configs`() throws {
+        let text = "secrets: {a: {file: ./keys/../keys/a}}\nconfigs: {b: {file: b}}"
+        let (project, files) = try read(Self.web + text, ["keys/a": "1", "b": "2", ".env": "A=1"])
+        #expect(files.secretFiles(of: project) == [".env", "keys/a"])
+    }
+
+    @Test func `pruning spares stored sources, and external objects that have the stack's label`() throws {
+        let text = "    secrets: [shop_key]\n    networks: [shop_net]\nsecrets: {shop_key: {external: true}}\n"
+        let (project, files) = try read(Self.web + text + "networks: {shop_net: {external: true}}")
+        let labels = [StackLabel.namespace: "shop"]
+        var secrets = ["shop_key", "shop_old", "shop_source-1"].map {
+            Secret(id: $0, spec: SecretSpec(name: $0, labels: labels))
+        }
+        secrets[2].spec.labels?[StackLabel.source] = "true"
+        let state = StackState(
+            networks: [Network(id: "n", spec: NetworkSpec(name: "shop_net", labels: labels))], secrets: secrets)
+        let plan = StackPlan(try project.specs(stack: "shop", from: files), over: state, prune: .everything)
+        #expect(plan.changes.filter { $0.kind != .service }.map(\.name) == ["shop_old"])
+    }
+}
