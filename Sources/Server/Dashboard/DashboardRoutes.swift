@@ -37,6 +37,11 @@ package struct DashboardRoutes: Sendable {
         }
     }
 
+    package static func addStacks(to router: inout Router, _ source: any DashboardSource, _ runner: OperationRunner) {
+        StackRoutes(source: source, runner: runner).add(to: &router)
+        OperationRoutes(source: source, runner: runner).add(to: &router)
+    }
+
     private func watch(_ request: Request) async throws -> Response {
         // The first snapshot then has every change that was acknowledged before the request.
         _ = try await source.read()

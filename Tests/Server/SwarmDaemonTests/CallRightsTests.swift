@@ -32,7 +32,7 @@ struct CallRightsTests {
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
-                "image-pulls",
+                "image-pulls", "disk-usage",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",
@@ -40,7 +40,8 @@ struct CallRightsTests {
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
-        "volumes.report", "edge.table", "nodes.edge.problems", "task.logs.search", "nodes.logs.list",
+        "volumes.report", "edge.table", "nodes.edge.problems", "nodes.disk-usage", "task.logs.search",
+        "nodes.logs.list",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

@@ -1,5 +1,5 @@
 import LibCrypto
-import Store
+package import Store
 import SwarmCore
 import SwarmModel
 
@@ -7,14 +7,14 @@ import SwarmModel
 ///
 /// The tool's mark and a hash of the stack are a label of the stack's newest revision. So the baseline goes away with
 /// the stack, and another client's deployment ends it.
-struct StackBaseline {
+package struct StackBaseline {
     static let label: String = "com.swarmd.stack.baseline"
     static let maximumMarkLength: Int = 64
 
     private let stack: String
     private let store: ObjectStore
 
-    init(of stack: String, in store: ObjectStore) { (self.stack, self.store) = (stack, store) }
+    package init(of stack: String, in store: ObjectStore) { (self.stack, self.store) = (stack, store) }
 
     /// Nil if there is no baseline, or the stack has changed since.
     func mark() throws -> String? {
@@ -47,16 +47,17 @@ struct StackBaseline {
     private func contains(_ labels: [String: String]?) -> Bool { labels?[StackLabel.namespace] == stack }
 
     /// Networks, secrets and configs count by their IDs, because their content cannot change.
-    private func hash() throws -> String {
+    package func hash() throws -> String {
         let hash: SHA256 = SHA256()
-        for service in store.services.sorted where contains(service.spec.labels) {
+        for service in store.services.sorted where contains(service.spec.labels) && !service.spec.isOneOff {
             var spec: ServiceSpec = service.spec
             // A deployment keeps the autoscaler's count, so that count is no drift.
             if spec.options.autoscaleMax != nil { spec.mode.replicated?.replicas = nil }
             hash.update(try OrderedJSON.encode(spec))
         }
         var ids: [ObjectID] = store.networks.sorted.filter { contains($0.spec.labels) }.map(\.id)
-        ids += store.secrets.sorted.filter { contains($0.spec.labels) }.map(\.id)
+        ids += store.secrets.sorted.filter { contains($0.spec.labels) && $0.spec.labels?[StackLabel.source] == nil }
+            .map(\.id)
         ids += store.configs.sorted.filter { contains($0.spec.labels) && !$0.isStackRevision }.map(\.id)
         hash.update(try OrderedJSON.encode(ids))
         return Hexadecimal.encode(hash.finish())

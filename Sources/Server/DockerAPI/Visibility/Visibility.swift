@@ -1,5 +1,5 @@
 import Admission
-import EngineHTTP
+package import EngineHTTP
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -43,7 +43,7 @@ package struct Visibility: Sendable {
         try Lookup.find(argument, "secret", in: store.secrets, where: secretFilter, name: { $0.spec.name })
     }
 
-    func config(_ argument: String) throws(SwarmError) -> Config {
+    package func config(_ argument: String) throws(SwarmError) -> Config {
         try Lookup.find(argument, "config", in: store.configs, where: configFilter, name: { $0.spec.name })
     }
 
@@ -80,7 +80,7 @@ extension Principal {
 
 extension Request {
     /// Throws status 403 for an object that is only shared with the caller's stacks.
-    func requireOwnership(of labels: [String: String]?, to action: @autoclosure () -> String) throws(APIError) {
+    package func requireOwnership(of labels: [String: String]?, to action: @autoclosure () -> String) throws(APIError) {
         if !principal.owns(labels) { try requireAllStacks(to: action()) }
     }
 }

@@ -25,11 +25,14 @@ enum DaemonFeatures {
         VolumeBackupFeature.self,
         DeviceFeature.self,
         PressureFeature.self,
+        // It uses `system df` with the build caches.
+        DiskUsageRoute.self,
         LogSearchFeature.self,
         SignInFeature.self,
         DoctorFeature.self,
         ExplainRoute.self,
         // Its map shows what the network policies refuse.
         DashboardServer.self,
+        StackFeature.self,
     ]
 }

@@ -42,7 +42,8 @@ package final class ChildProcess: Sendable {
     deinit { if pipe >= 0 { close(pipe) } }
 
     /// Any thread may call it at any time.
-    package func kill() { isReaped.withLock { if !$0 { Glibc.kill(id, SIGKILL) } } }
+    package func kill() { send(SIGKILL) }
+    package func send(_ signal: Int32) { isReaped.withLock { if !$0 { Glibc.kill(id, signal) } } }
 
     /// The next captured bytes. Empty once every process has closed the pipe.
     package func read() -> [UInt8] {

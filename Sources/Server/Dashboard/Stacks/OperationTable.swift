@@ -1,0 +1,94 @@
+import APITypes
+import SwarmCore
+import SwarmModel
+
+/// One run of `swarmctl` for a caller.
+struct StackOperation: Sendable {
+    enum State: String { case running, succeeded, failed, stopped }
+
+    static let maximumOutputBytes: Int = 64 << 10
+
+    let id: String
+    let action: OperationOrder.Action
+    let stack: String?
+    let caller: Principal
+    let startedAt: Timestamp
+    /// Of the stack, when a plan began.
+    var fingerprint: String?
+    var output: [UInt8] = []
+    var wasAskedToStop: Bool = false
+    /// Nil while it runs.
+    var report: JSONValue?
+
+    /// An interrupted wait ends without an error, although it has seen no result.
+    var state: State {
+        report == nil ? .running : wasAskedToStop ? .stopped : report?["Error"] == nil ? .succeeded : .failed
+    }
+
+    var summary: JSONValue {
+        var summary: JSONValue = [
+            "ID": .string(id), "Action": .string(action.rawValue), "Author": .string(caller.author ?? "swarmd"),
+            "State": .string(state.rawValue), "StartedAt": .string(startedAt.description),
+        ]
+        if let stack { summary["Stack"] = .string(stack) }
+        return summary
+    }
+
+    var details: JSONValue {
+        var details: JSONValue = summary
+        details["Output"] = .string(String(decoding: output, as: UTF8.self))
+        details["Warnings"] = []
+        if let fingerprint { details["Fingerprint"] = .string(fingerprint) }
+        for member in report?.members ?? [] { details[member.key] = member.value }
+        return details
+    }
+}
+
+/// The operations that run on one manager, and the last ones that have ended.
+struct OperationTable: Sendable {
+    static let maximumRunning: Int = 8
+    static let maximumRunningForCaller: Int = 4
+    static let keptChanges: Int = 100
+    /// Plans can be large, and are read at once.
+    static let keptPlans: Int = 16
+
+    /// Those that have ended are in the order of their ends.
+    private(set) var all: [StackOperation] = []
+
+    subscript(id: String) -> StackOperation? { all.first { $0.id == id } }
+
+    func lastChange(of stack: String) -> StackOperation? { all.last { $0.stack == stack && $0.action.changesSwarm } }
+
+    mutating func add(_ new: StackOperation) throws(SwarmError) {
+        if new.action.changesSwarm, let stack = new.stack, let other = lastChange(of: stack), other.state == .running {
+            throw SwarmError(
+                .conflict,
+                "\(other.caller) is changing stack \(stack): wait for that operation, or stop it. Nothing was changed")
+        }
+        let running: [StackOperation] = all.filter { $0.state == .running }
+        guard running.count < Self.maximumRunning,
+            running.count(where: { $0.caller.author == new.caller.author }) < Self.maximumRunningForCaller
+        else {
+            throw SwarmError(
+                .unavailable,
+                "a manager runs at most \(Self.maximumRunning) operations at a time, and "
+                    + "\(Self.maximumRunningForCaller) for one caller: try again when one has ended")
+        }
+        all.append(new)
+    }
+
+    mutating func change(_ id: String, _ body: (inout StackOperation) -> Void) {
+        if let index = all.firstIndex(where: { $0.id == id && $0.state == .running }) { body(&all[index]) }
+    }
+
+    mutating func finish(_ id: String, _ report: JSONValue) {
+        guard let index = all.firstIndex(where: { $0.id == id }) else { return }
+        var ended: StackOperation = all.remove(at: index)
+        let isChange: Bool = ended.action.changesSwarm
+        guard isChange || ended.action == .plan else { return }
+        ended.report = report
+        all.append(ended)
+        let alike: [Int] = all.indices.filter { all[$0].state != .running && all[$0].action.changesSwarm == isChange }
+        if alike.count > (isChange ? Self.keptChanges : Self.keptPlans) { all.remove(at: alike[0]) }
+    }
+}

@@ -1,0 +1,4 @@
+# The routes that deploy stacks, as a limited deployer uses them, against the command line. Sourced by observe.sh.
+mkdir "$CLUSTER_DIR/upload"
+python3 -B "$parts/stack_routes.py" "$SWARM_BIN/swarmctl" "$CLUSTER_DIR/n$(follower)/swarmd.sock" "$CLUSTER_DIR/upload" ||
+  fail "the routes of stacks"
