@@ -29,7 +29,8 @@ function result({ Action, Node, Snapshots, Check }, name) {
 
 /** @param {any} operation @returns {Child} */
 function progress({ Action, Phase, Node, Progress }) {
-  const step = Action === "verify" ? "restoring and checking a scratch copy" : phases[Phase] ?? Phase;
+  const first = { verify: "restoring and checking a scratch copy", backup: "backing up", restore: "restoring" }[Action];
+  const step = (Phase === "preparing" && first) || (phases[Phase] ?? Phase);
   const { Activity = "", Bytes, TotalBytes } = Progress ?? {};
   return [
     h("p", `${capitalize(step)} on ${Node}…`),
