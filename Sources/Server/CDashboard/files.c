@@ -11,6 +11,12 @@ static const struct {
     const char *name;
     const unsigned char *text;
 } files[] = {
+BEGIN("access-tokens.js")
+#embed "Page/access-tokens.js"
+END
+BEGIN("access-view.js")
+#embed "Page/access-view.js"
+END
 BEGIN("actions.js")
 #embed "Page/actions.js"
 END
@@ -26,17 +32,44 @@ END
 BEGIN("cluster.css")
 #embed "Page/cluster.css"
 END
+BEGIN("code-editor.js")
+#embed "Page/code-editor.js"
+END
+BEGIN("command.js")
+#embed "Page/command.js"
+END
 BEGIN("components.css")
 #embed "Page/components.css"
 END
 BEGIN("components.js")
 #embed "Page/components.js"
 END
+BEGIN("content.js")
+#embed "Page/content.js"
+END
+BEGIN("deploy-check.js")
+#embed "Page/deploy-check.js"
+END
+BEGIN("deploy-files.js")
+#embed "Page/deploy-files.js"
+END
+BEGIN("deploy-review.js")
+#embed "Page/deploy-review.js"
+END
+BEGIN("deploy-settings.js")
+#embed "Page/deploy-settings.js"
+END
+BEGIN("deploy-view.js")
+#embed "Page/deploy-view.js"
+END
 BEGIN("deployment.js")
 #embed "Page/deployment.js"
 END
 BEGIN("dialogs.js")
 #embed "Page/dialogs.js"
+END
+BEGIN("disks-view.js")
+#embed "Page/disks-view.js"
 END
 BEGIN("dom.js")
 #embed "Page/dom.js"
@@ -53,6 +86,9 @@ END
 BEGIN("follower.js")
 #embed "Page/follower.js"
 END
+BEGIN("form-fields.js")
+#embed "Page/form-fields.js"
+END
 BEGIN("format.js")
 #embed "Page/format.js"
 END
@@ -61,6 +97,9 @@ BEGIN("frame.js")
 END
 BEGIN("health.js")
 #embed "Page/health.js"
+END
+BEGIN("hosts-view.js")
+#embed "Page/hosts-view.js"
 END
 BEGIN("icon.svg")
 #embed "Page/icon.svg"
@@ -119,11 +158,20 @@ END
 BEGIN("mounts.js")
 #embed "Page/mounts.js"
 END
+BEGIN("name-links.js")
+#embed "Page/name-links.js"
+END
+BEGIN("networks-view.js")
+#embed "Page/networks-view.js"
+END
 BEGIN("node-view.js")
 #embed "Page/node-view.js"
 END
 BEGIN("nodes-view.js")
 #embed "Page/nodes-view.js"
+END
+BEGIN("operation.js")
+#embed "Page/operation.js"
 END
 BEGIN("overview-view.js")
 #embed "Page/overview-view.js"
@@ -133,6 +181,9 @@ BEGIN("pacing.js")
 END
 BEGIN("paging.js")
 #embed "Page/paging.js"
+END
+BEGIN("policy-editor.js")
+#embed "Page/policy-editor.js"
 END
 BEGIN("record-cells.js")
 #embed "Page/record-cells.js"
@@ -157,6 +208,12 @@ BEGIN("scaling-view.js")
 END
 BEGIN("scaling.js")
 #embed "Page/scaling.js"
+END
+BEGIN("secret-actions.js")
+#embed "Page/secret-actions.js"
+END
+BEGIN("secret-rotation.js")
+#embed "Page/secret-rotation.js"
 END
 BEGIN("secrets-view.js")
 #embed "Page/secrets-view.js"
@@ -197,6 +254,30 @@ END
 BEGIN("spec-update.js")
 #embed "Page/spec-update.js"
 END
+BEGIN("stack-addresses.js")
+#embed "Page/stack-addresses.js"
+END
+BEGIN("stack-draft.js")
+#embed "Page/stack-draft.js"
+END
+BEGIN("stack-history.js")
+#embed "Page/stack-history.js"
+END
+BEGIN("stack-plan.js")
+#embed "Page/stack-plan.js"
+END
+BEGIN("stack-state.js")
+#embed "Page/stack-state.js"
+END
+BEGIN("stack-view.js")
+#embed "Page/stack-view.js"
+END
+BEGIN("stacks-view.js")
+#embed "Page/stacks-view.js"
+END
+BEGIN("stacks.css")
+#embed "Page/stacks.css"
+END
 BEGIN("store.js")
 #embed "Page/store.js"
 END
@@ -233,20 +314,38 @@ END
 BEGIN("terminal-widget.js")
 #embed "Page/terminal-widget.js"
 END
+BEGIN("text-diff.js")
+#embed "Page/text-diff.js"
+END
 BEGIN("theme.js")
 #embed "Page/theme.js"
 END
 BEGIN("tokens.css")
 #embed "Page/tokens.css"
 END
+BEGIN("upload.js")
+#embed "Page/upload.js"
+END
 BEGIN("usage.js")
 #embed "Page/usage.js"
+END
+BEGIN("value-field.js")
+#embed "Page/value-field.js"
 END
 BEGIN("views.css")
 #embed "Page/views.css"
 END
+BEGIN("volume-actions.js")
+#embed "Page/volume-actions.js"
+END
 BEGIN("volume-backups.js")
 #embed "Page/volume-backups.js"
+END
+BEGIN("volume-operation.js")
+#embed "Page/volume-operation.js"
+END
+BEGIN("volume-view.js")
+#embed "Page/volume-view.js"
 END
 BEGIN("volumes-view.js")
 #embed "Page/volumes-view.js"
