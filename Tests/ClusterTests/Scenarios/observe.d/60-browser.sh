@@ -10,4 +10,5 @@ PYTHONPATH=$root/Scripts/bench.d cluster client python3 -B -u "$parts/browser/da
 cluster start 4 >/dev/null
 ctl service ls --quiet | xargs -r "$root/Scripts/cluster" ctl 1 service rm >/dev/null
 eventually 60 "the network is removed" ctl network rm browser
+eventually 60 "the volume is removed" ctl volume rm --force notes
 restart 1

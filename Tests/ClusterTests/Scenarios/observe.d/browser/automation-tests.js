@@ -4,6 +4,7 @@ import { graphCard } from "/page/job-diagram.js";
 import { graphs, instants, layout, runAt } from "/page/job-graph.js";
 import { runTable } from "/page/runs.js";
 import { decisionText, scalingCard } from "/page/scaling.js";
+import { session } from "/page/session.js";
 import { volumeState, volumeTable } from "/page/volumes.js";
 
 const markup = '<b class="injected">x</b>';
@@ -32,6 +33,7 @@ export default {
     equal(layout([job("a", ["b"]), job("b", ["a"])]).places.length, 2);
   },
   "a graph shows the chosen run, and the last attempt of each job"() {
+    session.caller = { Name: "token test", Role: "deployer" };
     const first = job("a", [], [run(3, monday, "succeeded"), run(2, tuesday, "failed"), run(1, monday, "failed")]);
     const graph = [first, job("b", ["a"], [run(1, monday, "running")])];
     equal(instants(graph), [tuesday, monday]);

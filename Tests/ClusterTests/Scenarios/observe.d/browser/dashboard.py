@@ -9,6 +9,7 @@ import threading
 import time
 from pathlib import Path
 
+import cluster_pages
 from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
 from harness import HERE, MARKUP, ROOT, SITE, browser, check_page, cluster, ctl, go, running_task, sign_in, token
 from settings import check_settings
@@ -291,8 +292,10 @@ def test_phone_menu():
 def test_viewer_is_refused():
     sign_in("viewer")
     go("#/services/shop_web", "service")
-    browser.click("[data-action=scale][aria-disabled=true]")
-    browser.see("dialog[open]", "needs the role deployer")
+    assert not browser.texts("[data-action=scale], .menu [href='#/logs'], .menu [href='#/audit']")
+    go("#/access", "access")
+    browser.see("[data-card=policies] [data-id=shop]")
+    assert not browser.texts("[data-card=tokens], main [data-action]")
     pages = {"logs": "#/logs?service=shop_web", "terminal": f"#/tasks/{running_task('shop_web', 1)}/terminal"}
     for view, address in {**pages, "audit": "#/audit"}.items():
         go(address, view)
@@ -356,8 +359,8 @@ def test_jobs():
     run_now = "tr[data-job=night_dump] [data-action=run-now]"
     sign_in("viewer")
     go("#/jobs", "jobs")
-    browser.click(f"{run_now}[aria-disabled=true]")
-    browser.see("dialog[open]", "needs the role deployer")
+    browser.see("tr[data-job=night_dump]")
+    assert not browser.texts(run_now)
     sign_in("admin")
     go("#/jobs", "jobs")
     browser.see("[data-edge='night_load night_report']")
@@ -408,7 +411,17 @@ def test_autoscaling():
     ctl("service", "rm", "busy")
 
 
+def test_access():
+    cluster_pages.check_tokens()
+    cluster_pages.check_policy()
+
+
+def test_hosts_networks_and_disks():
+    cluster_pages.check_lists()
+
+
 def test_node_loss():
+    cluster_pages.move_volume_to("node4")
     go("#/nodes", "nodes")
     browser.see("[data-node=node4][data-state=ready] [data-task]")
     cluster("kill", "4")
@@ -420,6 +433,7 @@ def test_node_loss():
     browser.see("[data-card=events] tr", "node4Went down")
     go("#/logs?service=shop_web&q=hello", "logs")
     browser.see("main .notice", "no answer from node4")
+    cluster_pages.recover_volume_from("node4")
 
 
 tests = {name.removeprefix("test_"): test for name, test in list(globals().items()) if name.startswith("test_")}

@@ -51,6 +51,13 @@ def go(address, view):
     browser.see(f"body[data-view={view}] main > :not([data-left])")
 
 
+def confirm(command):
+    """Confirms the dialog, which must show these arguments of swarmctl."""
+    browser.see("dialog[open] .equivalent", f"swarmctl {command}")
+    browser.click("dialog[open]:last-of-type [data-action=confirm]")
+    browser.see_none("dialog [data-action=confirm]")
+
+
 def check_page():
     """No user's text became markup, and the console has no script error or policy violation."""
     assert not browser.texts(".injected"), "a user's text became markup"

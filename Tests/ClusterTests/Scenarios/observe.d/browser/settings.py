@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 
 from chromium import ENTER, ESCAPE, wait
-from harness import MARKUP, browser, check_page, ctl, go, running_task, sign_in
+from harness import MARKUP, browser, check_page, confirm, ctl, go, running_task, sign_in
 
 DIRECTORY = Path(os.environ["CLUSTER_DIR"], "blog")
 # No registry listens there, so the lookup of the image fails at once.
@@ -62,12 +62,15 @@ def check_secrets():
 def check_backups():
     running_task("blog_web", 1)
     ctl("volume", "target", "add", "--password-file", DIRECTORY / "content", "shelf", DIRECTORY / "repository")
-    ctl("volume", "backup", "--target=shelf", "blog_data")
     go("#/volumes", "volumes")
-    browser.click("[data-id=blog_data] [data-action=backups]")
-    browser.see("dialog[open] tbody tr", "Saved")
+    browser.click("[data-id=blog_data] a.name")
+    browser.click("[data-action=backup]")
+    confirm("volume backup --target shelf blog_data")
+    browser.see("[data-card=backups] tbody tr", "Saved")
     (snapshot,) = (DIRECTORY / "repository/snapshots").iterdir()
-    assert browser.texts("dialog[open] tbody .mono") == [snapshot.name[:8]]
+    assert browser.texts("[data-card=backups] .mono") == [snapshot.name[:8]]
+    browser.see("[data-card=operation]", f"Backed up blog_data as snapshot {snapshot.name[:8]}")
+    assert browser.texts("main [data-action]") == ["Back up", "Restore", "Verify", "Pin"]
 
 
 def check_conflict():
@@ -105,8 +108,8 @@ def check_edit():
     reviewed = browser.texts(".changes")
     # An autoscaler's change is no conflict, and is kept.
     ctl("service", "scale", "--detach", "blog_web=0")
-    browser.click(CONFIRM)
-    browser.see_none("dialog")
+    variables = "--env-add PASSWORD=VALUE --env-add NEW=VALUE --env-rm OLD"
+    confirm(f"service update --image {NEW_IMAGE} {variables} --limit-memory 64MiB blog_web")
     container = expected["TaskTemplate"]["ContainerSpec"]
     container["Env"] = [f"NOTE={SERVICE['environment']['NOTE']}", "PASSWORD=second-password", f"NEW={MARKUP}"]
     container["Image"] = expected["Labels"]["com.docker.stack.image"] = NEW_IMAGE
@@ -126,8 +129,7 @@ def check_viewer():
     browser.see("dialog[open]", "Hidden values may have changed in Env")
     assert "-password" not in browser.texts("body")[0] and not browser.texts("[data-action=values]")
     browser.type(ESCAPE)
-    browser.click("[data-action=edit][aria-disabled=true]")
-    browser.see("dialog[open]", "needs the role deployer")
+    assert not browser.texts("[data-action=edit]")
 
 
 def check_settings():
