@@ -6,5 +6,5 @@
 source "$(dirname "$0")/lib/parts.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/lib/volumes.sh
 source "$(dirname "$0")/lib/volumes.sh"
-export DAEMON_ARGS="--metrics-addr 0.0.0.0:9323"
+export DAEMON_ARGS="--metrics-addr 0.0.0.0:9323 --dashboard-addr 0.0.0.0:9000"
 run_parts database.d 3
