@@ -32,7 +32,7 @@ export function createObject(kind, onDone, { name, stack } = {}) {
       // An external object should outlive its stack, but a limited caller can create only what a stack owns.
       h("label.field", limit ? "Stack" : "Stack (optional)",
         h("input", { ...verbatim, name: "stack", required: Boolean(limit), value: limit && (stack ?? limit[0]) })),
-      h("p.muted", `A stack's ${kind} is removed with the stack. If the stack does not use it, a rollback or `,
+      h("p.muted", `A stack's ${kind} is removed with the stack. If the stack does not use it, `,
         "pruning removes it too.",
         limit && " Its name must begin with the stack's name and an underscore."),
     ],

@@ -95,6 +95,8 @@ extension StackVerbs {
         }
         let specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
         var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
+        // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.
+        intent.plan.changes.removeAll { $0.action == .remove && ($0.kind == .secret || $0.kind == .config) }
         intent.skipsCanaries = true
         intent.source = record.source.map { SecretSpec(name: $0) }
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)

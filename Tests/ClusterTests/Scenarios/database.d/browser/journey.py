@@ -163,10 +163,10 @@ def step_rollback() -> None:
     browser.type(ESCAPE)
     press("Roll back to revision 1")
     browser.see("dialog .plan del", MARKUP)
-    browser.see("dialog .plan li", "Removeconfig ledger_motd")
     press("Roll back")
     see_result("Rollback succeeded")
     assert "NOTE" not in inside("env")
+    ctl("config", "inspect", "ledger_motd.2")
     check_rows(["2", "3", "4"])
 
 
