@@ -98,8 +98,9 @@ package struct StackLoader {
 
     private var notices: [String] {
         usedFromFiles.sorted { $0.key < $1.key }.map { path, names in
-            "using \(names.sorted().joined(separator: ", ")) from \(path) (docker stack deploy and --strict do not "
-                + "read this file)"
+            let file = options.isUploaded ? UploadedFiles.name(of: path) : path
+            return "using \(names.sorted().joined(separator: ", ")) from \(file) (docker stack deploy and --strict do "
+                + "not read this file)"
         }
     }
 

@@ -52,7 +52,7 @@ package struct UploadedFiles: StackFiles, Sendable {
     private static func missing(_ kind: String, _ path: String) -> SwarmError {
         SwarmError(
             .notFound,
-            "needs the local \(kind) \(name(of: path)), and nothing is read from the manager's disk: upload it with the "
-                + "stack file under a relative path, or deploy with swarmctl")
+            "needs the local \(kind) \(name(of: path)), and nothing is read from the manager's disk: upload it "
+                + "with the stack file under a relative path, or deploy with swarmctl")
     }
 }

@@ -31,7 +31,7 @@ struct UploadedContext {
         for (name, content) in files.sorted(by: { $0.key < $1.key }) where !rules.excludes(name) {
             guard content.count <= StackLimits.fileBytesMax else {
                 throw CommandFailure(
-                    "the file \(name) is too large: at most \(StackLimits.fileBytesMax) bytes are uploaded. Use swarmctl"
+                    "the file \(name) is too large: at most \(StackLimits.fileBytesMax) bytes are sent. Use swarmctl"
                 )
             }
             for slash in name.indices where name[slash] == "/" && folders.insert(String(name[..<slash])).inserted {

@@ -130,7 +130,10 @@ assert [field["Path"] for change in difference["Changes"] for field in change["F
 stale = edit()
 run("deploy", edit(UNUSED="1"))
 call("POST", f"{STACK}/deploy", stale, 409)
-assert len(ctl("secret", "ls", "-q", "--filter", "name=site_source").split()) == 2
+stored, _ = ctl("secret", "ls", "-q", "--filter", "name=site_source").split()
+own = ["--detach", "--name", "site_reader", "--label", "com.docker.stack.namespace=site"]
+name = call("GET", f"/secrets/{stored}")["Spec"]["Name"]
+assert name in ctl("service", "create", *own, "--secret", name, "busybox", status=1, SWARMCTL_TOKEN=TOKEN)
 
 print("a change after the plan is a conflict, and shows as drift")
 seen = run("plan", {"Revision": 1})["Fingerprint"]

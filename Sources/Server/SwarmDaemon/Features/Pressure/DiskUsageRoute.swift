@@ -27,6 +27,7 @@ final class DiskUsageRoute: DaemonFeature {
     private static let lifetime: Duration = .seconds(30)
 
     private let context: NodeContext
+    private var directories: [String] = []
     private var local: Router?
     private var measurement: Task<Usage?, Never>?
     private var finishedAt: Instant?
@@ -35,8 +36,12 @@ final class DiskUsageRoute: DaemonFeature {
 
     func start(on host: DaemonHost) async {
         let (data, images): (String, String) = (context.configuration.dataDirectory, host.runtime.imageDirectory)
-        host.calls.on(Self.call) { [self] _, _ throws(SwarmError) in
-            guard let usage = await current([data, images, data + "/volumes"]) else {
+        directories = [data, images, data + "/volumes"]
+    }
+
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { [self] _, _ throws(SwarmError) in
+            guard let usage = await current() else {
                 throw SwarmError(.unavailable, "the measurement failed: run `swarmctl system df` on the node")
             }
             return usage
@@ -57,7 +62,7 @@ final class DiskUsageRoute: DaemonFeature {
         }
     }
 
-    private func current(_ directories: [String]) async -> Usage? {
+    private func current() async -> Usage? {
         guard let local else { return nil }
         if let finishedAt, context.clock.now() - finishedAt > Self.lifetime {
             (measurement, self.finishedAt) = (nil, nil)
