@@ -1,4 +1,4 @@
-# monitoring.md: the monitoring stack with this machine's Prometheus, a dashboard link and a signed webhook.
+# monitoring.md and dashboard.md: the monitoring stack with this machine's Prometheus, a signed webhook and a link.
 # shellcheck shell=bash disable=SC2154
 observe=$parts/../observe.d hooks=$(mktemp -d "$CLUSTER_DIR/webhooks-XXXXXX")
 export PROMETHEUS_CONFIG=$hooks/prometheus.yml LOADER_DIRECTORY=/lib64
@@ -24,6 +24,7 @@ await_event() {
     any(.status == 204 and (del(.id, .from, .status) | shape) == ($shown[0] | shape))' "$hooks/requests.json"
 }
 run_examples monitoring.md
+run_examples dashboard.md
 stop_servers
 cluster down >/dev/null
 start_managers
