@@ -82,7 +82,8 @@ export class Check {
     const prefix = session.caller?.Stacks ? `${this.#draft.name}_` : "";
     const missing = (/** @type {any} */ { Kind, Name }) =>
       notice("warn", h("p", `The ${Kind} `, h("strong", Name), " does not exist, or you cannot see it.",
-        !Name.startsWith(prefix) && ` Your own must begin with ${prefix}, so rename it in a variable or the file.`),
+        Kind === "network" && Name === "edge" ? [" An admin creates it with ", h("code", "swarmctl edge enable"), "."]
+        : !Name.startsWith(prefix) && ` Your own must begin with ${prefix}, so rename it in a variable or the file.`),
         Kind !== "network" && Name.startsWith(prefix) && button(`Create ${Kind}`, {
           small: true, "aria-label": `Create ${Kind} ${Name}`,
           onclick: () => createObject(Kind, () => this.request(0), { name: Name, stack: this.#draft.name }),

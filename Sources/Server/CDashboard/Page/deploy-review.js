@@ -63,8 +63,10 @@ export async function review(draft, onEdit) {
   const onRefusal = (/** @type {Error} */ error) => showConflict(error, draft, onEdit);
   const plan = await makePlan(name, source).catch(onRefusal).catch((error) => refuse(error.message));
   if (!plan) return;
+  const deletes = plan.Plan.Changes.some(({ Kind, Action }) => Action === "remove" && /^(secret|config)$/.test(Kind));
   confirmAction({
     title: `Deploy ${name}?`, label: "Deploy", cancelLabel: "Back",
+    danger: deletes, typeName: deletes ? name : undefined,
     body: planDetails(plan),
     command: deployCommand(draft),
     run: () => post(`${stackPath(name)}/deploy`, { ...source, Fingerprint: plan.Fingerprint }).then(({ ID }) => {

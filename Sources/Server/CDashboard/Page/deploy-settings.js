@@ -69,5 +69,5 @@ export function optionsCard({ options, registry }, hasBuilds, onEdit) {
     option("Prune", "Remove what is no longer in the file"),
     h("details.disclosure", h("summary", "Login for a private registry"), h("div.dialog-body",
       login("Server", { placeholder: "docker.io" }), login("Username"), login("Password", { type: "password" }),
-      h("p.muted", "The services keep it to pull their images. It is not stored with the file."))));
+      h("p.muted", "The services keep it to pull their images. Enter it for each deployment, to look up tags."))));
 }

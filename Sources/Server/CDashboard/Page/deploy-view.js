@@ -19,7 +19,7 @@ function originNotice({ stored }) {
     return notice("info", "No file is stored for this stack, as after a deployment from the command line. ",
       "Paste or upload its file: the plan shows what would change.");
   }
-  return stored.IsOutdated && notice("warn", "Another client has deployed this stack since this file was stored. ",
+  return stored.IsOutdated && notice("warn", "This file is older than the stack's last deployment. ",
     "Deploying it may undo those changes: the plan shows them.");
 }
 

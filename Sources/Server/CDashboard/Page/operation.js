@@ -11,7 +11,7 @@ import { can } from "./session.js";
  * @typedef {object} Operation
  * @property {string} ID
  * @property {"plan" | "deploy" | "rollback" | "remove" | "rotate"} Action
- * @property {"running" | "succeeded" | "failed" | "stopped" | "unknown"} State Only the page says "unknown".
+ * @property {"running" | "succeeded" | "failed" | "stopped" | "held" | "unknown"} State Only the page says "unknown".
  * @property {string} Author
  * @property {string} StartedAt
  * @property {string} [Output]
@@ -25,11 +25,12 @@ import { can } from "./session.js";
 
 const pauseMilliseconds = { first: 100, longest: 700 };
 const nouns = { plan: "Plan", deploy: "Deployment", rollback: "Rollback", remove: "Removal", rotate: "Config update" };
-const tones = { running: "busy", succeeded: "ok", failed: "bad", stopped: "warn", unknown: "warn" };
+const tones = { running: "busy", succeeded: "ok", failed: "bad", stopped: "warn", held: "info", unknown: "warn" };
+const endings = { unknown: ": result unknown", held: " reached a canary step" };
 
 /** @param {Operation} operation @returns {[import("./components.js").Tone, string]} */
 export const operationState = ({ Action, State }) =>
-  [tones[State], `${nouns[Action]}${State === "unknown" ? ": result" : ""} ${State}`];
+  [tones[State], nouns[Action] + (endings[State] ?? ` ${State}`)];
 /** @param {Operation} operation */
 export const stopOperation = ({ ID }) => post(`/swarmd/operations/${ID}/stop`);
 
@@ -66,6 +67,7 @@ export function operationDetails({ State, Output, Error: failure = "", Warnings 
   const summary = Warnings.length ? `Output and ${count(Warnings.length, "warning")}` : output && "Output";
   return [
     problem && notice("warn", problem),
+    State === "held" && notice("info", "The page of each service shows its canary, to promote or roll back."),
     failure && notice("bad", h("p", cause),
       rest.length > 0 && h("pre.failure-details", { tabindex: 0 }, rest.join("\n").trim())),
     State === "running" ? details

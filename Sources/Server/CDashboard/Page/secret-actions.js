@@ -107,4 +107,8 @@ export function editConfig({ ID, Spec: { Name, Data = "", Labels } }, users, onS
   };
   const editor = confirmAction(
     { title: `Edit the config ${Name}`, label: "Review changes", staysOpen: true, body: value.element, run: review });
+  // Only the Cancel button discards changes.
+  editor.addEventListener("keydown", (event) => {
+    if (event.key === "Escape" && value.data() !== Data) event.preventDefault();
+  });
 }

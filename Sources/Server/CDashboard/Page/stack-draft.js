@@ -1,6 +1,7 @@
 // What the user has entered on the deploy page. It can hold passwords, so it is kept in memory only.
 import { get } from "./api.js";
 import { fromBlob, sizeOf } from "./content.js";
+import { toast } from "./dialogs.js";
 import { session } from "./session.js";
 import { stackPath } from "./stack-plan.js";
 
@@ -98,10 +99,14 @@ export class Draft {
     }
     const paths = files.map(([path]) => path);
     const yaml = paths.filter((path) => /^[^/]*\.ya?ml$/.test(path));
+    const isEmpty = !this.files.get(mainFile);
+    // A compose.yml that is added to a stack file may be one that it includes.
+    const usual = isEmpty || chosen[0]?.webkitRelativePath ? mainNames : [mainFile];
     const main = isMain ? paths[0]
-      : mainNames.find((name) => paths.includes(name)) ?? (!this.files.get(mainFile) && yaml.length === 1 && yaml[0]);
+      : usual.find((name) => paths.includes(name)) ?? (isEmpty && yaml.length === 1 && yaml[0]);
     const contents = await Promise.all(files.map(([, blob]) => fromBlob(blob)));
     paths.forEach((path, index) => this.files.set(path === main ? mainFile : path, contents[index]));
+    if (main && !isEmpty) toast("info", `The uploaded ${main} has replaced the stack file in the editor`);
   }
 
   /** @returns {string | undefined} The path of a file of which only the beginning was read. */

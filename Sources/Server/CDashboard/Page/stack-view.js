@@ -118,7 +118,7 @@ export function mount(_root, view) {
     const isIdle = operation?.State !== "running";
     return [
       pageHeader({
-        title: name, crumbs: [["Stacks", "#/stacks"]], status: badge(...stackState(services)),
+        title: name, crumbs: [["Stacks", "#/stacks"]], status: badge(...stackState(services, stack?.Drift)),
         subtitle: stack?.Revision && `Revision ${stack.Revision.Number} · ${count(services.length, "service")}`,
         actions: [
           can("deploy") && button("Edit", { key: "edit", icon: "edit", kind: "primary", href: `#/deploy?${query}` }),

@@ -16,7 +16,7 @@ function stackTable(stacks) {
     Revision && h("span.muted", timeAgo(Revision.CreatedAt), Revision.Author && ` by ${Revision.Author}`);
   return table([
     { label: "Stack", class: "lead", cell: ({ Name }) => h("a.name", { href: links.stack(Name) }, Name) },
-    { label: "State", cell: ({ Name }) => status(...stackState(services.get(Name) ?? [])) },
+    { label: "State", cell: ({ Name, Drift }) => status(...stackState(services.get(Name) ?? [], Drift)) },
     { label: "Services", class: "number", cell: (stack) => stack.Services },
     { label: "Revision", class: "number", cell: (stack) => stack.Revision?.Number },
     { label: "Deployed", class: "wide", cell: deployed },

@@ -182,6 +182,9 @@ class Store {
     const silence = new AbortController();
     let timer = setTimeout(() => silence.abort(), silenceMilliseconds);
     let visibleAt = performance.now();
+    // A page that the browser keeps for its Back button would hold one of the six connections.
+    const leave = () => silence.abort("hidden");
+    addEventListener("pagehide", leave);
     try {
       const response = await request("GET", "/swarmd/watch", { signal: AbortSignal.any([signal, silence.signal]) });
       for await (const messages of jsonLines(response)) {
@@ -195,10 +198,12 @@ class Store {
       }
       return "The manager closed the connection.";
     } catch (error) {
+      if (silence.signal.reason === "hidden") return "";
       if (silence.signal.aborted) return "The manager has stopped responding.";
       return error.name === "ApiError" ? error.message : "The connection to the manager was interrupted.";
     } finally {
       clearTimeout(timer);
+      removeEventListener("pagehide", leave);
     }
   }
 

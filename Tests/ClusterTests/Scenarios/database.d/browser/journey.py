@@ -142,6 +142,7 @@ def step_change_and_conflict() -> None:
 def step_config() -> None:
     press("Secrets", "Edit ledger_motd")
     replace("Content", "old", "<b class=injected>")
+    browser.type(ESCAPE)
     press("Review changes")
     browser.see("dialog .text-diff")
     assert browser.texts("dialog :is(del, ins)") == ["old\r", "<b class=injected>\r"]
