@@ -38,8 +38,20 @@ import Testing
 
     @Test func `secrets and variables in files are told from configs`() throws {
         let text = "secrets: {a: {file: ./keys/../keys/a}}\nconfigs: {b: {file: b}}"
-        let (project, files) = try read(Self.web + text, ["keys/a": "1", "b": "2", ".env": "A=1"])
-        #expect(files.secretFiles(of: project) == [".env", "keys/a"])
+        let (project, files) = try read(
+            Self.web + text, ["keys/a": "1", "b": "2", ".env": "A=1", ".env.live": "", "db.env": ""])
+        #expect(files.secretFiles(of: project) == [".env", ".env.live", "db.env", "keys/a"])
+    }
+
+    @Test func `a renamed service clashes with its old port unless that is pruned`() throws {
+        let (project, files) = try read(Self.web + "    ports: ['8101:80']")
+        let specs = try project.specs(stack: "shop", from: files)
+        var old = Service(id: "1", spec: specs.services[0].spec)
+        old.spec.name = "shop_former"
+        let counts = [StackPlan.Prune.nothing, .everything].map {
+            PortCheck.warnings(StackPlan(specs, over: StackState(services: [old]), prune: $0), beside: [old]).count
+        }
+        #expect(counts == [1, 0])
     }
 
     @Test func `pruning spares stored sources, and external objects that have the stack's label`() throws {

@@ -49,7 +49,7 @@ package struct StackUpload: Sendable, Codable {
             for (name, value) in given {
                 guard let value = value ?? known?[name] else {
                     throw SwarmError(
-                        .invalidArgument, "the \(kind) \(name.debugDescription) is not stored: send it again")
+                        .invalidArgument, "the \(kind) \(name.debugDescription) is not stored: add it again")
                 }
                 result[name] = value
             }

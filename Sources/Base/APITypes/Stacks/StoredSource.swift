@@ -2,7 +2,7 @@
 package struct StoredSource: Sendable, Codable, Equatable {
     /// In Base64, by relative path.
     package var files: [String: String] = [:]
-    /// The files that hold secrets, and so are never shown again.
+    /// The files that are not shown again: those with secrets, and those that were too large to be in `files`.
     package var hiddenFiles: [String] = []
     package var variables: [String: String] = [:]
     package var build: Bool = false

@@ -46,7 +46,8 @@ package struct UploadedFiles: StackFiles, Sendable {
     package func secretFiles(of project: Project) -> [String] {
         let named: [String] = (project.document["secrets"]?.entries ?? []).compactMap { $0.value["file"]?.string }
         let secrets: Set<String> = Set(named.map(Self.name))
-        return files.keys.filter { secrets.contains($0) || ("/" + $0).hasSuffix("/.env") }.sorted()
+        return files.keys.filter { secrets.contains($0) || $0.hasSuffix(".env") || ("/" + $0).contains("/.env.") }
+            .sorted()
     }
 
     private static func missing(_ kind: String, _ path: String) -> SwarmError {

@@ -28,6 +28,12 @@ struct HostedInput: Sendable {
     ) async throws -> SecretSpec? {
         guard var source = order.source else { return nil }
         source.hiddenFiles = Set(source.hiddenFiles + files.secretFiles(of: project)).sorted()
+        let omitted: [String] = try Self.shrink(&source)
+        if !omitted.isEmpty {
+            invocation.console.complain(
+                "these files are deployed, but too large to store, so the next edit needs them again: "
+                    + omitted.sorted().joined(separator: ", ").ellipsis(500))
+        }
         let (stack, bytes) = (order.subject, Array(try JSONValue(encoding: source).compact.utf8))
         let isTooLarge: Bool = bytes.count > StackLimits.secretBytesMax
         guard !isTooLarge, RevisionConfig.name(stack: stack, number: 1) != nil else {
@@ -46,6 +52,20 @@ struct HostedInput: Sendable {
         return SecretSpec(
             name: "\(stack)_source-" + String(Int.random(in: 0x100000...0xffffff), radix: 16),
             labels: [StackLabel.namespace: stack, StackLabel.source: "true"], data: data)
+    }
+
+    /// Leaves out the largest files until the source fits into a secret, and returns their names.
+    private static func shrink(_ source: inout StoredSource) throws -> [String] {
+        var excess: Int = try JSONValue(encoding: source).compact.utf8.count - StackLimits.secretBytesMax
+        var omitted: [String] = []
+        let largestFirst = source.files.sorted { ($0.value.utf8.count, $0.key) > ($1.value.utf8.count, $1.key) }
+        for (name, text) in largestFirst where excess > 0 && name != StackUpload.mainFile {
+            source.files[name] = nil
+            excess -= text.utf8.count
+            omitted.append(name)
+        }
+        source.hiddenFiles = Set(source.hiddenFiles + omitted).sorted()
+        return omitted
     }
 }
 

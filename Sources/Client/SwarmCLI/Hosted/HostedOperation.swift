@@ -36,8 +36,11 @@ struct HostedOperation {
         case .templates: return ["Templates": .array(StackTemplate.all.map(describe))]
         case .check: return try await UploadCheck(input).report(outer.client)
         case .plan: return try await plan()
-        case .deploy: try await StackVerbs.deploy.action?(deployment("--wait"))
-        case .rollback: try await StackVerbs.rollback.action?(deployment("--wait"))
+        case .deploy, .rollback:
+            let inner: Invocation = try deployment("--wait")
+            var running: StackDeployment = try StackDeployment(await intent(inner), inner)
+            try await running.run()
+            if running.isHeld { return ["IsHeld": true] }
         case .remove: try await StackVerbs.remove.action?(invocation(of: StackVerbs.remove, ["--wait"]))
         case .rotate: try await ConfigRotate.run(invocation(of: ConfigRotate.command, []), data: order.data ?? "")
         }
@@ -61,12 +64,16 @@ struct HostedOperation {
         return try invocation(of: StackVerbs.deploy, flags + ["-c", StackUpload.mainFile])
     }
 
+    private func intent(_ inner: Invocation) async throws -> StackIntent {
+        try await order.revision == nil ? StackIntent.deploying(inner) : StackVerbs.rollingBack(inner)
+    }
+
     private func plan() async throws -> JSONValue {
         let inner: Invocation = try deployment("--dry-run")
-        let intent: StackIntent =
-            try await order.revision == nil ? StackIntent.deploying(inner) : StackVerbs.rollingBack(inner)
+        let intent: StackIntent = try await intent(inner)
+        let clashes: [String] = PortCheck.warnings(intent.plan, beside: try await inner.client.services())
         let mounts: MountReport = await StackMounts.review(intent.plan, inner.client)
-        for warning in mounts.warnings { inner.console.complain(warning) }
+        for warning in clashes + mounts.warnings { inner.console.complain(warning) }
         let ports: [String] = intent.specs.services.map(\.spec).flatMap { spec in
             (spec.endpointSpec?.ports ?? []).map { port in
                 let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : "port \($0)" } ?? "a free port"

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// What a deployment has done so far, for the words of one that fails.
 package struct StackAccount: Sendable {
     /// What is being asked for.
@@ -7,11 +9,15 @@ package struct StackAccount: Sendable {
     /// The revision that holds what was asked for, once it is kept.
     package var revision: Int?
     private var done: [String] = []
+    private var isUncertain = false
 
     package init() {}
 
     /// Whether the engine refused something, and nothing was done.
     var wasRefusedWhole: Bool { done.isEmpty && !refused.isEmpty }
+
+    /// A request that fails without a refusal may still take effect.
+    mutating func note(_ error: SwarmError) { if Outage.isTemporary(error) { isUncertain = true } }
 
     /// The current thing is done.
     package mutating func finish(_ verb: String) {
@@ -22,7 +28,8 @@ package struct StackAccount: Sendable {
     /// Why a deployment has ended early, what it had done by then, and how to go on.
     package func words(_ stack: String, _ reason: String) -> String {
         let place = current.map { "\($0): " } ?? ""
-        guard !done.isEmpty else { return "stack \(stack): \(place)\(reason)\nNothing was changed." }
+        let nothing = isUncertain ? "No change was confirmed." : "Nothing was changed."
+        guard !done.isEmpty else { return "stack \(stack): \(place)\(reason)\n\(nothing)" }
         var lines = ["stack \(stack) is partly deployed: \(place)\(reason)", "Done:"]
         lines += done.map { "  \($0)" }
         lines.append("Deploy again to continue.")

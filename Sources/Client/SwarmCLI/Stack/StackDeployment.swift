@@ -31,6 +31,8 @@ struct StackDeployment {
     private var configIDs: [String: ObjectID]
     private var display: ProgressDisplay
     private var deadline: Instant?
+    /// Whether the wait has ended at a canary's step.
+    private(set) var isHeld = false
     /// By the services' keys, once their tasks run.
     private var verdicts: [String: ServiceVerdict] = [:]
 
@@ -66,6 +68,7 @@ struct StackDeployment {
             }
             throw CommandFailure(account.words(stack, failure.message), status: failure.status)
         } catch let error as SwarmError {
+            account.note(error)
             throw CommandFailure(account.words(stack, error.description), status: 1)
         }
         try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
@@ -201,6 +204,7 @@ struct StackDeployment {
         }
         for (key, message) in rollout.held {
             let line = "The update of \(stack)_\(key) is not finished: \(message)"
+            isHeld = true
             say(line)
             invocation.console.record(warning: line)
         }
@@ -275,7 +279,7 @@ struct StackDeployment {
     /// Sends the services' requests, the next as soon as one is answered.
     private mutating func apply(_ keys: [String], _ rollout: inout StackRollout) async throws {
         var rest = try keys.map { try request($0) }[...]
-        try await withThrowingTaskGroup(of: (StackRequest, String?).self) { group in
+        try await withThrowingTaskGroup(of: (StackRequest, SwarmError?).self) { group in
             var underWay = 0
             while true {
                 // What stands behind a refusal is not asked for any more.
@@ -294,10 +298,11 @@ struct StackDeployment {
         }
     }
 
-    private mutating func note(_ request: StackRequest, _ reason: String?, _ rollout: inout StackRollout) {
+    private mutating func note(_ request: StackRequest, _ reason: SwarmError?, _ rollout: inout StackRollout) {
         if let reason {
             account.refused.append("service \(request.name)")
-            rollout.receive(.refused(request.key, reason))
+            account.note(reason)
+            rollout.receive(.refused(request.key, reason.description))
         } else {
             account.current = "service \(request.name)"
             account.finish(request.old == nil ? "created" : request.isReplaced ? "replaced" : "updated")
@@ -371,7 +376,7 @@ struct StackRequest: Sendable {
     }
 
     /// Why the engine refused; nil when it did not.
-    func send() async -> String? {
+    func send() async -> SwarmError? {
         do {
             if isReplaced { try await client.removeService(old?.id ?? name) }
             if let old, !isReplaced {
@@ -386,7 +391,7 @@ struct StackRequest: Sendable {
             }
             return nil
         } catch {
-            return error.description
+            return error
         }
     }
 

@@ -181,7 +181,8 @@ enum StackImages {
             specs.services[index].spec.taskTemplate = task
         }
         for image in wanted.sorted() where found[image]?.digest == nil && !invocation.isOn("quiet") {
-            invocation.console.complain(ImagePinning.warning(image))
+            let remedy = "If it is private, enter a valid registry login under Options. Each deployment needs it."
+            invocation.console.complain(ImagePinning.warning(image) + (invocation.hosted == nil ? "" : remedy))
         }
     }
 

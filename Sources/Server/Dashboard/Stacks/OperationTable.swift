@@ -4,7 +4,7 @@ import SwarmModel
 
 /// One run of `swarmctl` for a caller.
 struct StackOperation: Sendable {
-    enum State: String { case running, succeeded, failed, stopped }
+    enum State: String { case running, succeeded, failed, stopped, held }
 
     static let maximumOutputBytes: Int = 64 << 10
 
@@ -20,9 +20,11 @@ struct StackOperation: Sendable {
     /// Nil while it runs.
     var report: JSONValue?
 
-    /// An interrupted wait ends without an error, although it has seen no result.
     var state: State {
-        report == nil ? .running : wasAskedToStop ? .stopped : report?["Error"] == nil ? .succeeded : .failed
+        guard let report else { return .running }
+        // An interrupted wait ends without an error, although it has seen no result.
+        if wasAskedToStop { return .stopped }
+        return report["Error"] != nil ? .failed : report["IsHeld"] != nil ? .held : .succeeded
     }
 
     var summary: JSONValue {

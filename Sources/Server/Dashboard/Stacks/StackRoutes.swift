@@ -12,8 +12,10 @@ struct StackRoutes: Sendable {
 
     func add(to router: inout Router) {
         router.on(.GET, "/swarmd/stacks", access: .viewer, stacks: .filtered) { request in
-            let found: [StoredStack] = stacks(in: try await source.read()) { request.principal.covers(stack: $0) }
-            return try .report(found.map { withOperation($0.summary, $0) })
+            let store: ObjectStore = try await source.read()
+            let networks: [Network] = store.networks.sorted
+            let found: [StoredStack] = stacks(in: store) { request.principal.covers(stack: $0) }
+            return try .report(found.map { withOperation($0.summary(networks: networks), $0) })
         }
         router.on(.GET, "/swarmd/stacks/{name}", access: .viewer, stacks: .filtered) { request in
             let store: ObjectStore = try await source.read()

@@ -36,22 +36,24 @@ struct StoredStack {
     private var revisions: [Config] { RevisionConfig.all(of: name, in: state) }
     private var base: JSONValue { .string(RevisionConfig.base(of: name, in: state)) }
 
-    var summary: JSONValue {
+    private func list(_ names: [String]) -> JSONValue { .array(names.sorted().map(JSONValue.string)) }
+
+    /// `networks` are those of the whole swarm, since services join external ones.
+    func summary(networks: [Network]) -> JSONValue {
+        var live: StackState = state
+        live.networks = networks
+        let changes: [StackPlan.Change] =
+            Self.decode(Revision.self, revisions.last?.spec.data).map { StackPlan($0.specs, over: live).changes } ?? []
         var summary: JSONValue = ["Name": .string(name), "Services": .integer(Int64(state.services.count))]
+        summary["Drift"] = list(changes.filter { $0.kind == .service && $0.action != .keep }.map(\.name))
         if let newest = revisions.last { summary["Revision"] = describe(newest) }
         return summary
     }
 
-    /// `networks` are those of the whole swarm, since services join external ones.
     func details(networks: [Network]) -> JSONValue {
-        func list(_ names: [String]) -> JSONValue { .array(names.sorted().map(JSONValue.string)) }
-        var (details, live): (JSONValue, StackState) = (summary, state)
-        live.networks = networks
-        let changes: [StackPlan.Change] =
-            Self.decode(Revision.self, revisions.last?.spec.data).map { StackPlan($0.specs, over: live).changes } ?? []
+        var details: JSONValue = summary(networks: networks)
         details["Base"] = base
         details["Revisions"] = .array(revisions.reversed().map(describe))
-        details["Drift"] = list(changes.filter { $0.kind == .service && $0.action != .keep }.map(\.name))
         details["Networks"] = list(state.networks.map(\.spec.name))
         details["Secrets"] = list(state.secrets.filter { $0.spec.labels?[StackLabel.source] == nil }.map(\.spec.name))
         details["Configs"] = list(state.configs.filter { RevisionConfig.number($0) == nil }.map(\.spec.name))
@@ -81,8 +83,8 @@ struct StoredStack {
     var editableSource: JSONValue {
         let found: (content: StoredSource, revision: Config)? = source
         let content: StoredSource = found?.content ?? StoredSource()
-        let files: [JSONMember] = content.files.sorted { $0.key < $1.key }.map {
-            JSONMember($0.key, content.hiddenFiles.contains($0.key) ? .null : .string($0.value))
+        let files: [JSONMember] = Set(content.hiddenFiles).union(content.files.keys).sorted().map {
+            JSONMember($0, content.hiddenFiles.contains($0) ? .null : .string(content.files[$0] ?? ""))
         }
         var document: JSONValue = [
             "Base": base, "IsOutdated": .bool(found != nil && found?.revision.id != revisions.last?.id),

@@ -141,9 +141,18 @@ Path(FOLDER, "next").write_text("second")
 assert ctl("config", "rotate", "--detach", "site_page", "next") == "site_page.2"
 call("POST", "/swarmd/configs/site_page/rotate", {"Data": "eA=="}, 409)
 call("POST", f"{STACK}/rollback", {"Revision": 1, "Fingerprint": seen}, 409)
-assert call("GET", STACK)["Drift"] == ["site_web"]
+assert [stack["Drift"] for stack in call("GET", "/swarmd/stacks")] == [["site_web"]]
 ctl("stack", "rollback", "site")
 assert "UNUSED" not in edit()["Variables"]
+
+print("a canary is no success, and a file that is too large to store is asked for again")
+canary = FILES["stack.yml"].replace(b"deploy: {", b"deploy: {labels: {com.swarmd.canary.steps: '50%:manual'}, ")
+until(lambda: call("GET", "/services/site_web").get("UpdateStatus", {}).get("State"), lambda state: state != "updating")
+until(lambda: ctl("stack", "services", "--format", "{{.Replicas}}", "site"), lambda count: count == "1/1")
+body = upload(FILES | {"stack.yml": canary, "logo": bytes(450000)}, Variables={"TEXT": "next", "COUNT": "1"})
+finish(call("POST", f"{STACK}/deploy", body, 202), "held")
+assert edit()["Files"] == body["Files"] | {"key.bin": None, "logo": None}
+assert "logo" in call("POST", f"{STACK}/check", edit(), 400)["message"]
 
 print("a deployer places no data, and a node reports its disk")
 for verb, field in [("backup", "Command"), ("verify", "Command"), ("restore", "As"), ("restore", "Node")]:
