@@ -5,7 +5,8 @@ import re
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources"
 # Routes that a loop declares: what the loop puts into them.
-LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel", "verify", "pin", "unpin", "forget"]}
+LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel", "verify", "pin", "unpin", "forget"],
+         "\\(action.rawValue)": ["check", "plan", "deploy", "rollback"]}
 # These have a listener of their own, and are not part of the API.
 OTHER_LISTENERS = {("GET", "/metrics"), ("GET", "EdgeDocuments.challengePath{token}"), ("GET", "EdgeService.certificatesPath")}
 Route = tuple[str, str]
@@ -116,6 +117,8 @@ def standalone(port):
 FILE = {"Name": "fuzzfile", "Data": "c2VjcmV0", "Labels": {"a": "b"}, "Templating": {"Name": "golang", "Options": {}}}
 EXEC = {"AttachStdin": True, "AttachStdout": True, "AttachStderr": True, "Tty": False, "Cmd": ["cat"], "Env": ["A=b"], "User": "0", "WorkingDir": "/tmp", "Privileged": False,
         "ConsoleSize": [24, 80], "DetachKeys": "ctrl-p"}
+UPLOAD = {"Files": {"stack.yml": base64.b64encode(b"services: {a: {image: busybox, environment: [A], deploy: {replicas: 0}}}").decode()},
+          "Variables": {"A": "b"}, "Build": False, "Prune": False}
 IMAGE_POLICY = {"Allow": ["docker.io/library"], "RequireDigest": False, "Keys": []}
 SCANNER = {"URL": "http://127.0.0.1:1/check", "Token": "token", "Timeout": 1000000000}
 DOCKERFILE = b'ARG A=b\nFROM scratch AS app\nENV A="${A:-c}"\nCOPY --chmod=644 Dockerfile /file\nCMD ["/file"]\n'
@@ -144,6 +147,7 @@ PARAMETERS = {
     "/swarmd/services/{id}/retry": {"run": "1"},
     "/swarmd/services/{id}/rollback": {"to": "1"},
     "/swarmd/stacks/{name}/baseline": {"mark": "0" * 32},
+    "/swarmd/stacks/{name}/diff": {"from": "1", "to": "1"},
     "/swarmd/usage": {"service": "web"},
     "/swarmd/usage/history": {"service": "web"},
 }
@@ -184,7 +188,9 @@ def document(rng, method, pattern):
         "/swarmd/admission/review": lambda: {"Networks": [document(rng, method, "/networks/create")], "Secrets": [FILE], "Configs": [FILE], "Services": [in_stack()]},
         "/swarmd/image-policies": lambda: IMAGE_POLICY, "/swarmd/image-policies/{stack}": lambda: {**IMAGE_POLICY, "Scanner": SCANNER},
         "/swarmd/image-review": in_stack,
-        "/swarmd/secrets/{id}/rotate": lambda: FILE,
+        "/swarmd/secrets/{id}/rotate": lambda: FILE, "/swarmd/configs/{id}/rotate": lambda: {"Data": FILE["Data"]},
+        "/swarmd/stacks/{name}/check": lambda: UPLOAD, "/swarmd/stacks/{name}/plan": lambda: UPLOAD, "/swarmd/stacks/{name}/deploy": lambda: UPLOAD,
+        "/swarmd/stacks/{name}/rollback": lambda: {"Revision": 1},
         "/swarmd/services/{id}/alert": lambda: {"alerts": [{"status": "firing", "labels": {"alertname": "fuzz"}, "startsAt": "2030-01-31T12:00:00Z"}]},
         # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
         "/swarmd/mounts/review": lambda: {"Services": [in_stack()], "Removed": ["absent"]},

@@ -16,24 +16,25 @@ struct OperationRoutes: Sendable {
     let runner: OperationRunner
 
     func add(to router: inout Router) {
-        func on(_ method: HTTPMethod, _ pattern: String, _ handler: @escaping Router.Handler) {
-            router.on(method, pattern, access: .deployer, stacks: .filtered, handler)
-        }
         let uploads: KeyValuePairs<OperationOrder.Action, [String]> = [
             .check: Self.sourceFields, .plan: Self.sourceFields + ["Revision"], .deploy: Self.sourceFields,
             .rollback: ["Revision"],
         ]
         for (action, fields) in uploads {
-            on(.POST, "/swarmd/stacks/{name}/\(action.rawValue)") { try await upload(action, fields, $0) }
+            router.on(.POST, "/swarmd/stacks/{name}/\(action.rawValue)", access: .deployer, stacks: .filtered) {
+                try await upload(action, fields, $0)
+            }
         }
-        on(.DELETE, "/swarmd/stacks/{name}") { request in
+        router.on(.DELETE, "/swarmd/stacks/{name}", access: .deployer, stacks: .filtered) { request in
             let stack: String = try request.ownStack()
             _ = try await source.read()
             return try await start(OperationOrder(.remove, stack), in: stack, request)
         }
-        on(.POST, "/swarmd/configs/{id}/rotate") { try await rotate($0) }
-        on(.GET, "/swarmd/operations/{id}") { try .report(operation($0).details) }
-        on(.POST, "/swarmd/operations/{id}/stop") { request in
+        router.on(.POST, "/swarmd/configs/{id}/rotate", access: .deployer, stacks: .filtered) { try await rotate($0) }
+        router.on(.GET, "/swarmd/operations/{id}", access: .deployer, stacks: .filtered) {
+            try .report(operation($0).details)
+        }
+        router.on(.POST, "/swarmd/operations/{id}/stop", access: .deployer, stacks: .filtered) { request in
             let found: StackOperation = try operation(request)
             RequestNotes.note(
                 "operation", name: found.id, labels: found.stack.map { [StackLabel.namespace: $0] } ?? [:])
