@@ -11,10 +11,14 @@ import Testing
         time: .zero, from: 1, to: 2, metric: "cpu", unit: "%", value: 2, target: 1, desired: 2)
     private static let deployers: Set<Role> = [.deployer, .operator, .admin]
     private static let operators: Set<Role> = [.operator, .admin]
-    private static let forOperators: [VolumeCommand] = [
-        .move(volume: "v", to: "n"), .backup(volume: "v", target: nil, mode: nil, command: nil),
+    private static let forDeployers: [VolumeCommand] = [
+        .backup(volume: "v", target: nil, mode: nil, command: nil),
         .restore(volume: "v", from: source, node: nil, stack: nil), .restoreAll([], stack: "s"),
-        .verify(source, node: nil, command: nil, timeoutNanoseconds: nil), .confirmRetention(volume: "v"),
+        .verify(source, node: nil, command: nil, timeoutNanoseconds: nil),
+    ]
+    private static let forOperators: [VolumeCommand] = [
+        .move(volume: "v", to: "n"), .backup(volume: "v", target: nil, mode: nil, command: "dump"),
+        .verify(source, node: nil, command: "check", timeoutNanoseconds: nil), .confirmRetention(volume: "v"),
         .startEmpty(volume: "v", node: nil), .adopt(volume: "v", node: "n", stack: nil),
         .track(volume: "v", node: "n", stack: nil), .cancel(operation: "o"),
     ]
@@ -38,6 +42,7 @@ import Testing
             (.volume(.noteCandidates(volume: "v", nodes: [], stack: nil)), "volume-command volumes", []),
         ]
         return rows + forOperators.map { (.volume($0), "volume-command volumes", operators) }
+            + forDeployers.map { (.volume($0), "volume-command volumes", deployers) }
     }
 
     private func failure(of request: ControlRequest, as caller: Principal) -> SwarmError.Code? {
