@@ -248,7 +248,7 @@ extension DesiredNetworking {
         try await withNode { node, network in
             _ = await network.apply(.example())
             for server in ["b1", "b2"] { try await node.serve(server, port: 80) }
-            let before = node.inside("c1", "ip -o link show eth0")
+            let before = node.inside("c1", "ip -o link show eth0 2>/dev/null")
             // A second daemon on the same directory, as after `kill -9` of the first.
             await network.shutdown(removeEverything: false)
             // A change that was under way during the shutdown.
@@ -256,7 +256,7 @@ extension DesiredNetworking {
             let heir = node.makeNetwork()
             try await heir.start()
             #expect(await heir.apply(.example()).isClean)
-            #expect(node.inside("c1", "ip -o link show eth0") == before)
+            #expect(node.inside("c1", "ip -o link show eth0 2>/dev/null") == before)
             #expect(node.inside("c1", "\(Self.fetch)10.0.1.5/cgi-bin/who").hasPrefix("b"))
             await heir.shutdown(removeEverything: true)
         }
@@ -290,14 +290,14 @@ extension DesiredNetworking {
     @Test func `nothing is left when everything is removed`() async throws {
         let node = TestNode()
         defer { node.stop() }
-        let links = node.host("ip -o link | wc -l")
+        let links = node.host("ip -o link 2>/dev/null | wc -l")
         let network = node.makeNetwork()
         try await network.start()
         _ = await network.apply(.example())
-        #expect(node.host("ip -o link | wc -l") != links)
+        #expect(node.host("ip -o link 2>/dev/null | wc -l") != links)
         await network.shutdown(removeEverything: true)
-        await waitWhile { node.host("ip -o link | wc -l") != links }
-        #expect(node.host("ip -o link | wc -l") == links)
+        await waitWhile { node.host("ip -o link 2>/dev/null | wc -l") != links }
+        #expect(node.host("ip -o link 2>/dev/null | wc -l") == links)
         #expect(node.host("nft list ruleset") == "")
         #expect(shell("grep -c \(node.directory) /proc/mounts") == "0")
     }
