@@ -66,7 +66,7 @@ export function createToken(reload) {
 function revoke(token, reload) {
   confirmAction({
     title: `Revoke ${token.Name}?`, label: "Revoke", danger: true, command: swarmctl("token", "rm", token.Name),
-    body: [h("p", "Whoever uses it loses access at once. This cannot be undone."),
+    body: [h("p", "Its users lose access at once. This cannot be undone."),
       isOwn(token) && notice("warn", "You are signed in with it, and will be signed out.")],
     async run() {
       await remove(`/swarmd/tokens/${token.ID}`);

@@ -1,4 +1,4 @@
-// The progress and the result of a volume's move, backup, restore or verification, whoever began it.
+// The progress and the result of a volume's move, backup, restore or verification, from any client.
 import { get } from "./api.js";
 import { badge, card, meter, notice, status, timeAgo } from "./components.js";
 import { h } from "./dom.js";
