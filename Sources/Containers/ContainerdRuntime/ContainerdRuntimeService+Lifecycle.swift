@@ -85,6 +85,7 @@ extension ContainerdRuntimeService {
                     )
             } catch { throw RequestCheck.startFailure(error.message, underlying: error) }
             try mounts.writeMarkerFiles()
+            if request.hasIdentity { try identityDirectory(of: request.id).create(uid: user.uid, gid: user.gid) }
             let resolved = try await taskMounts(planned, of: request, lower: mounts.lowerDirectories)
             var specification = try SpecificationBuilder(
                 request: ControlGroupSupport.supported(request), image: image.configuration, user: user,

@@ -42,6 +42,7 @@ extension ContainerdRuntimeService {
                     .invalidArgument, "invalid mount config for type \"\(type)\": not supported here")
             }
         }
+        if request.hasIdentity { mounts.append(identityDirectory(of: request.id).mount) }
         for (index, file) in request.files.enumerated() {
             let source = secretDirectory(of: request.id) + "/\(index)"
             mounts.append(

@@ -12,7 +12,7 @@ extension Request {
     static let bodyMax = 8 << 20
 
     /// `ownFields` are names that keep their spelling, although Docker has another.
-    func decode<Value: Decodable>(_ type: Value.Type, ownFields: [String] = []) async throws -> Value {
+    package func decode<Value: Decodable>(_ type: Value.Type, ownFields: [String] = []) async throws -> Value {
         let content = head.headers.first(name: "content-type") ?? ""
         let buffer = try await body.collect(upTo: Self.bodyMax)
         guard buffer.readableBytes > 0 else { return try decode(Array("{}".utf8)) }
@@ -53,7 +53,7 @@ extension Request {
     }
 
     /// Docker's booleans: absent, empty, 0, no, false and none are false.
-    func flag(_ name: String) -> Bool {
+    package func flag(_ name: String) -> Bool {
         guard let text = value(name)?.lowercased() else { return false }
         return !["", "0", "no", "false", "none"].contains(text)
     }

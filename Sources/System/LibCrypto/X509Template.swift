@@ -20,6 +20,7 @@ package struct X509Template: Sendable {
     package var notAfter: Int64
     package var usage: Usage
     package var dnsNames: [String]
+    package var uris: [String] = []
     /// Nil for the one that is made of the key; that of another certificate over it, when this one takes its place.
     package var subjectKeyIdentifier: [UInt8]?
 
@@ -133,8 +134,9 @@ package struct X509Template: Sendable {
             let identifier = DER.element(DER.tagged(0), authorityKeyIdentifier)
             extensions.append((NID_authority_key_identifier, false, DER.element(DER.sequence, identifier)))
         }
-        if !dnsNames.isEmpty {
-            let names = dnsNames.flatMap { DER.element(DER.tagged(2), Array($0.utf8)) }
+        var names: [UInt8] = uris.flatMap { DER.element(DER.tagged(6), Array($0.utf8)) }
+        names += dnsNames.flatMap { DER.element(DER.tagged(2), Array($0.utf8)) }
+        if !names.isEmpty {
             extensions.append((NID_subject_alt_name, false, DER.element(DER.sequence, names)))
         }
         return extensions

@@ -26,7 +26,7 @@ final class MemoryCluster {
         fileprivate init(_ number: Int, in cluster: MemoryCluster) throws {
             let directory = "\(cluster.directory)/\(number)"
             try StateDirectory.make(directory)
-            (address, runtime) = ("192.0.2.\(number)", MemoryRuntime(cluster.clock))
+            (address, runtime) = ("192.0.2.\(number)", MemoryRuntime(cluster.clock, directory: directory))
             let configuration = try DaemonConfiguration(
                 arguments: ["--data-dir", directory], environment: [:], fileText: nil)
             var facts = NodeFacts()

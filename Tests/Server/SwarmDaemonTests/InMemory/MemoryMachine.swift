@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import Glibc
 import LoadBalancer
 import NameService
 import Overlay
@@ -37,14 +38,20 @@ final class MemoryNetwork: ContainerNetwork {
 
 /// Containers that start at once and run until they are stopped. They outlive the node's restarts.
 @NodeLoop
-final class MemoryRuntime: NodeRuntime {
+final class MemoryRuntime: NodeRuntime, IdentityMounting {
     private(set) var all: [String: ContainerInfo] = [:]
     var isHung = false
     private var lastPID = 100
     private var subscriber: AsyncStream<ContainerEvent>.Continuation?
     private let clock: ManualClock
 
-    init(_ clock: ManualClock) { self.clock = clock }
+    private let directory: String
+
+    init(_ clock: ManualClock, directory: String = "/nonexistent") { (self.clock, self.directory) = (clock, directory) }
+
+    nonisolated func identityDirectory(of id: String) -> IdentityDirectory {
+        IdentityDirectory(path: "\(directory)/\(id)")
+    }
 
     var runningPIDs: [Int] { all.values.compactMap(\.pid).sorted() }
 
@@ -54,6 +61,7 @@ final class MemoryRuntime: NodeRuntime {
             id: request.id, name: request.name, image: request.image, imageID: request.image, labels: request.labels,
             state: .created, createdAt: clock.timestamp())
         all[request.id]?.request = request
+        if request.hasIdentity { try? identityDirectory(of: request.id).create(uid: getuid(), gid: getgid()) }
     }
 
     func start(_ id: String) throws(SwarmError) -> Int {

@@ -3,11 +3,11 @@ import FoundationEssentials
 import SwarmCore
 
 /// The URLs and forms of OAuth.
-enum WebAddress {
+package enum WebAddress {
     private static let bytesMax = 2048
 
     /// Whether the URL uses TLS or stays on this machine, and is safe to print.
-    static func isProtected(_ text: String) -> Bool {
+    package static func isProtected(_ text: String) -> Bool {
         guard text.utf8.count <= bytesMax, text.utf8.allSatisfy({ (0x21...0x7e).contains($0) }),
             let url = URL(string: text), let host = url.host(), !host.isEmpty, url.user() == nil
         else { return false }
