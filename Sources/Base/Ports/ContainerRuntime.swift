@@ -149,6 +149,8 @@ package struct ContainerRequest: Sendable, Equatable {
     package var files: [ContainerFile] = []
     /// `NAME=VALUE` for the container's processes alone: no inspection shows these.
     package var secretVariables: [String] = []
+    /// Mounts an empty ``ServiceIdentity/directory``, which the daemon fills before the start.
+    package var hasIdentity: Bool = false
     /// `json-file` when empty.
     package var logDriver = ""
     package var logOptions: [String: String] = [:]

@@ -227,6 +227,10 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
     package var imposedRules: ImposedRules?
     /// The task that this one has been told to make room for.
     package var preemptor: ObjectID?
+    /// Of a sidecar: the task whose network namespace it joins, and the room that this one holds for it.
+    package var partnerID: ObjectID?
+    package var partnerRoom: Resources?
+    package var sidecars: [SidecarNeed]?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -278,7 +282,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
             secretGeneration = "SecretGeneration",
             volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",
             stopsForVolume = "StopsForVolume", assignedRole = "AssignedRole", isHandingOver = "HandingOver",
-            imposedRules = "ImposedRules", preemptor = "Preemptor"
+            imposedRules = "ImposedRules", preemptor = "Preemptor", partnerID = "PartnerID",
+            partnerRoom = "PartnerRoom", sidecars = "Sidecars"
     }
 
     package var uniqueName: String? { nil }
@@ -301,7 +306,7 @@ extension SwarmTask {
         // Slots of jobs count from 0.
         let service = serviceName ?? serviceID ?? "task"
         if isAttachment { return service }
-        if let slot, slot > 0 || jobIteration != nil { return "\(service).\(slot)" }
+        if let slot, slot > 0 || jobIteration != nil || partnerID != nil { return "\(service).\(slot)" }
         return "\(service).\(nodeID ?? "")"
     }
     /// `web.1.<task id>`.

@@ -34,8 +34,10 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let failover = FeatureLevel(rawValue: 14)
     /// Egress lists, secrets as variables, priorities, weights and one-off commands.
     package static let sharing = FeatureLevel(rawValue: 15)
+    /// Sidecars, identities of services, scraping by label, and a share of connections for a peer.
+    package static let mesh = FeatureLevel(rawValue: 16)
     /// The level of this build.
-    package static let newest = sharing
+    package static let newest = mesh
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 

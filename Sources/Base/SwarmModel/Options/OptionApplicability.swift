@@ -17,6 +17,9 @@ enum OptionApplicability {
         problems += VolumeBackupSettings.problems(of: spec)
         problems += FailoverOptions(spec).problems
         problems += SecretVariable.problems(of: spec)
+        problems += PeerShare.problems(of: spec.options) + ScrapeLabels.problems(ofScraper: spec)
+        problems = SidecarRules.problems(of: spec) + problems
+        problems += ServiceIdentity.problems(of: spec)
         if options.apiRole == nil, !options.apiStacks.isEmpty {
             problems.append("\(ServiceOptionTable.prefix)api.stacks limits a role: set api.role too")
         }

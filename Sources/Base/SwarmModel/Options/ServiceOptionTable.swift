@@ -206,6 +206,14 @@ package struct ServiceOptionTable: Sendable {
         "failover", .peerNames(maximum: 4, allowsAll: false), default: [], since: .automation, scope: .policy,
         help: "Without a ready task, send connections to the service of the same name in these peers, in order")
 
+    package let peerShare = ServiceOption<[PeerShare]>(
+        "peer.share", .list("items such as west:20%", maximum: 4), default: [], since: .mesh, scope: .policy,
+        help: "Send these shares of new connections to the service of the same name in peers, such as west:20%")
+
+    package let apiScrapePort = ServiceOption<UInt64?>(
+        "api.scrape-port", .optional(.number(1...65_535)), default: nil, since: .mesh, scope: .version,
+        replacesTasks: true, help: "Serve other tasks' metrics to a Prometheus on this port of the task's loopback")
+
     package let apiRole = ServiceOption<Role?>(
         "api.role", .optional(.choice()), default: nil, since: .security,
         scope: .protection("its API socket now has the role admin"), replacesTasks: true,
@@ -379,6 +387,23 @@ package struct ServiceOptionTable: Sendable {
         "container.secret-env", .list("items such as DB_PASSWORD=db_password", maximum: 256), default: [],
         since: .sharing, scope: .version, replacesTasks: true,
         help: "Set variables from the service's secret files, such as DB_PASSWORD=db_password")
+
+    package let containerIdentity = ServiceOption(
+        "container.identity", .bool, default: false, since: .mesh, scope: .version, replacesTasks: true,
+        help: "Mount the service's SPIFFE certificate, key and roots at /run/identity, and renew them")
+
+    package let identityAudience = ServiceOption<String?>(
+        "identity.audience", .optional(.line("audience", "a name such as vault", maximumBytes: 255)), default: nil,
+        since: .mesh, scope: .version, replacesTasks: true,
+        help: "Also mount a signed token for this audience, as /run/identity/token")
+
+    package let sidecarOf = ServiceOption<String?>(
+        "sidecar.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil,
+        since: .mesh, scope: .version, help: "Run one task in the network namespace of each task of this service")
+
+    package let sidecarOrder = ServiceOption<SidecarOrder>(
+        "sidecar.order", .choice(), default: .after, since: .mesh, scope: .version, replacesTasks: true,
+        help: "Whether the sidecar starts first and stops last, or starts after its partner and stops before it")
 
     package let containerShmSize = ServiceOption(
         "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,

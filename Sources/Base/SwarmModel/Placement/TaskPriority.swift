@@ -37,7 +37,7 @@ extension SwarmTask {
     package var isPreempted: Bool { preemptor != nil && ![.complete, .failed, .rejected].contains(status.state) }
 
     package var reservesRoom: Bool {
-        let reserved: Resources? = spec.resources?.reservations
+        let reserved: Resources? = bookedResources
         return reserved?.nanoCPUs ?? 0 > 0 || reserved?.memoryBytes ?? 0 > 0 || reservesDevices
     }
 

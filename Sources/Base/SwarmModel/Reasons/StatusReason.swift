@@ -28,6 +28,9 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
 
     package static let awaitsStorage: Self = Self(rawValue: "awaits-storage")
     package static let notReady: Self = Self(rawValue: "not-ready")
+    package static let awaitsSidecar: Self = Self(rawValue: "awaits-sidecar")
+    /// The task ends once its sidecars have.
+    package static let stoppingSidecars: Self = Self(rawValue: "stopping-sidecars")
     package static let notListening: Self = Self(rawValue: "not-listening")
     package static let quarantined: Self = Self(rawValue: "quarantined")
     package static let draining: Self = Self(rawValue: "draining")
@@ -75,6 +78,7 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let restarting: Self = Self(rawValue: "restarting")
     package static let nodeSilent: Self = Self(rawValue: "node-silent")
     package static let noPrimary: Self = Self(rawValue: "no-primary")
+    package static let noPartner: Self = Self(rawValue: "no-partner")
     package static let severalPrimaries: Self = Self(rawValue: "several-primaries")
     package static let updatePaused: Self = Self(rawValue: "update-paused")
 }

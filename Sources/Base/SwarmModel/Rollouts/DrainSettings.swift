@@ -41,8 +41,9 @@ extension SwarmTask {
     /// The longest time from the request to stop the task until it is killed.
     package var longestStop: Duration {
         let drain: DrainSettings = DrainSettings(self)
-        let confirmation: Duration = sharedNetworks.isEmpty ? .zero : DrainSettings.leaderTimeout
+        let confirmation: Duration = sharedNetworks.isEmpty && partnerID == nil ? .zero : DrainSettings.leaderTimeout
         let grace: Duration = spec.containerSpec?.effectiveStopGracePeriod ?? .zero
-        return confirmation + drain.minimum + drain.timeout + drain.preStopTimeout + grace
+        let others: Duration = (sidecars ?? []).reduce(.zero) { $0 + .nanoseconds($1.stopTime) }
+        return confirmation + drain.minimum + drain.timeout + drain.preStopTimeout + grace + others
     }
 }

@@ -108,6 +108,7 @@ extension ServiceSpec {
     /// The setting by which the service can run more than one task; nil if it cannot.
     package var settingForSeveralTasks: String? {
         if isGlobal { return "the global mode" }
+        if isSidecar { return SidecarRules.label }
         if isJob { return maxConcurrent > 1 || options.cronOverlap == .allow ? "concurrent runs" : nil }
         if options.autoscaleMax ?? 1 > 1 { return "\(Self.autoscaleMaxLabel) above 1" }
         return replicas > 1 ? "several replicas" : nil
