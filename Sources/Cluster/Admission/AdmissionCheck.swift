@@ -94,7 +94,10 @@ package struct AdmissionCheck {
         if isLimited || policy.level != nil {
             let isolation = IsolationCheck(store: store, known: known, rule: OwnershipRule(stack: stack, in: store))
             if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
-            found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: spec)
+            // A sidecar joins its partner's networks, which an admin may have chosen.
+            var joined: ServiceSpec = spec
+            if let partner = store.partner(of: spec) { joined.taskTemplate.networks = partner.spec.attachments }
+            found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: joined)
             found += RuntimeCheck(store: store).violations(of: spec, policy: policy, stack: stack)
             found += RouteCheck(store: store, known: known, owners: routes, stack: stack, isCallerLimited: isLimited)
                 .violations(of: spec, replacing: old)

@@ -54,6 +54,9 @@ extension DeploymentReview {
             let verdict: Verdict = check.verdictWithoutUsage(on: change.new.spec, replacing: change.old?.spec)
             return change.returning == nil ? verdict : verdict.asWarnings
         }
+        // A partner multiplies the sidecars of the same deployment.
+        var withSidecars = StoreDraft(store, maximumActions: .max)
+        for change in changes where change.new.spec.isSidecar { withSidecars.put(.service(change.new)) }
         let byStack = Dictionary(grouping: changes.filter { $0.returning?.needsRoom != false }) {
             stackName(in: $0.new.spec.labels)
         }
@@ -63,7 +66,9 @@ extension DeploymentReview {
             var verdict = Verdict(subject: stack.map { "stack \($0)" } ?? "the deployment")
             for resource in QuotaResource.allCases {
                 guard let quota = resource.quota(in: policy) else { continue }
-                let growths = changes.map { resource.growth(from: $0.old, to: $0.new, in: store) }
+                let growths = changes.map {
+                    resource.growth(from: $0.old, to: $0.new, in: $0.new.spec.isSidecar ? store : withSidecars.store)
+                }
                 let usage = growths.reduce(resource.usage(ofStack: stack, in: store)) { $0.saturatingSum($1) }
                 guard usage > quota, growths.contains(where: { $0 > 0 }) else { continue }
                 verdict.add(resource.excess(usage: usage, quota: quota), .enforce)

@@ -44,7 +44,13 @@ enum QuotaResource: CaseIterable {
     /// How much more of its stack's quota a service needs after a change; 0 if it needs no more.
     func growth(from old: Service?, to new: Service, in store: ObjectStore) -> Int64 {
         let counted = old.flatMap { stackName(in: $0.spec.labels) == stackName(in: new.spec.labels) ? $0 : nil }
-        return max(0, usage(of: new, in: store) - (counted.map { usage(of: $0, in: store) } ?? 0))
+        // Without a partner, a sidecar counts once.
+        let sidecars: Int64 = store.sidecars(of: new).reduce(0) { $0.saturatingSum(amount(of: $1.spec.taskTemplate)) }
+        func total(_ service: Service) -> Int64 {
+            usage(of: service, in: store)
+                .saturatingSum(sidecars.saturatingProduct(Self.peakTasks(of: service.spec, in: store)))
+        }
+        return max(0, total(new) - (counted.map(total) ?? sidecars))
     }
 
     /// The most that the service can use without another request.
@@ -74,7 +80,8 @@ enum QuotaResource: CaseIterable {
     }
 
     /// The service's tasks, and those that an update starts before it stops others.
-    static func peakTasks(of spec: ServiceSpec, in store: ObjectStore) -> Int64 {
+    static func peakTasks(of own: ServiceSpec, in store: ObjectStore) -> Int64 {
+        let spec: ServiceSpec = store.partner(of: own)?.spec ?? own
         let wanted = spec.isJob ? min(spec.maxConcurrent, spec.totalCompletions) : spec.replicas
         let nodes = spec.isGlobal ? store.nodes.count { $0.satisfies(spec.taskTemplate.placement) } : 0
         let count = spec.isGlobal ? Int64(nodes) : Int64(Int32(clamping: wanted))

@@ -37,7 +37,9 @@ package struct RouteTracker: Sendable {
 
         init?(_ task: SwarmTask) {
             guard task.status.state == .running else { return nil }
-            if task.desiredState >= .shutdown || task.status.isWithdrawn {
+            // A sidecar stops only once its partner has no traffic.
+            let isPaused: Bool = task.sidecars != nil && task.status.isNotReady == true
+            if task.desiredState >= .shutdown || task.status.isWithdrawn || isPaused {
                 guard task.isUnrouted != true, task.isAbandoned != true, !task.isAttachment,
                     !task.sharedNetworks.isEmpty
                 else { return nil }
@@ -254,7 +256,7 @@ package struct RouteTracker: Sendable {
 }
 
 extension RouteTracker {
-    /// Sets `awaitsRouting` in a status update that makes a task serve during an update of its service.
+    /// Sets `awaitsRouting` in a status update that makes a task serve during an update, or with sidecars.
     ///
     /// Nothing waits for other new tasks, so they cost no confirmation and no second write.
     package static func marking(_ action: StoreAction, in store: ObjectStore) -> StoreAction {
@@ -264,7 +266,7 @@ extension RouteTracker {
         else { return action }
         var state: String?
         store.services.visit(service) { state = $0.updateStatus?.state }
-        guard let state, !state.hasSuffix("completed") else { return action }
+        guard state?.hasSuffix("completed") == false || task.sidecars != nil else { return action }
         task.awaitsRouting = true
         return .update(.task(task))
     }

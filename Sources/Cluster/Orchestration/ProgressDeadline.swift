@@ -68,6 +68,7 @@ struct ProgressDeadline {
     func blocker(of task: SwarmTask) -> String {
         let node: String = store.nodes[task.nodeID ?? ""]?.description.hostname ?? task.nodeID ?? "its node"
         let error: String = Self.shortened(task.status.errorCause ?? task.status.state.name)
+        if task.status.reason == .awaitsSidecar { return "is \(error) on node \(node)" }
         switch task.status.state {
         case .new: return "has no address: \(error)"
         case ..<TaskState.assigned: return "is pending: \(error)"
@@ -83,6 +84,8 @@ struct ProgressDeadline {
             }
             return "waits for a silent node, or for another task to serve, before the old task is stopped"
         case .ready where task.status.awaitsStorage: return "is \(error)"
+        case .ready where task.partnerID != nil && task.desiredState == .running:
+            return "waits for its partner on node \(node)"
         case .ready where task.desiredState == .ready: return "waits for the previous task to stop"
         case .ready: return "has not been started on node \(node)"
         case .starting, .running:

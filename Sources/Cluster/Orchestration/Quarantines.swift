@@ -28,6 +28,7 @@ extension Workspace {
     ///
     /// Returns false if the draft is full and the rest must wait for the next plan.
     mutating func refreshQuarantine(of service: Service) -> Bool {
+        guard !service.spec.isSidecar else { return true }
         let wanted = service.quarantine?.inherited
         var changed: [SwarmTask] = []
         store.forEachTask(ofService: service.id) { task in

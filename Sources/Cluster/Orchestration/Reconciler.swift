@@ -56,7 +56,7 @@ extension Workspace {
         let revisit = collectingRevisit { work in
             work.assignRoles(of: service)
             guard work.reconcileVolumes(of: service), work.refreshOptions(of: service),
-                work.refreshQuarantine(of: service),
+                work.refreshQuarantine(of: service), work.refreshSidecarNeeds(of: service),
                 let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
             else { return work.revisit(at: work.now) }
             guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
@@ -75,11 +75,17 @@ extension Workspace {
         reviewMoves(of: stored)
         advanceReplacements(of: advanceCanary(store.services[stored.id] ?? stored), allowsHandover: false)
         guard let service = store.services[stored.id]?.forSlots, !draft.isFull else { return revisit(at: now) }
-        evict(service)
+        if service.spec.isSidecar { followPartners(service) } else { evict(service) }
         restart(service)
         updateProgress(service)
         guard let service = store.services[service.id]?.forSlots else { return }
-        if service.spec.isGlobal { fillNodes(service) } else { scale(service) }
+        if service.spec.isSidecar {
+            joinPartners(service)
+        } else if service.spec.isGlobal {
+            fillNodes(service)
+        } else {
+            scale(service)
+        }
         advanceReplacements(of: service, allowsHandover: true)
         promote(service, to: .running)
         startMoves(of: service)
@@ -149,7 +155,7 @@ extension Workspace {
 
     /// Lets prepared tasks start once their delay is over and the tasks before them have stopped.
     mutating func promote(_ service: Service, to state: TaskState) {
-        for slot in slots(of: service).values {
+        for slot in slots(of: service).values where !awaitsPartner(slot.key) {
             for task in slot.tasks where task.desiredState == .ready && !task.isStopped && !task.isStandby {
                 let start = max(task.startAfter ?? .zero, .zero)
                 if start > now {

@@ -55,7 +55,9 @@ extension Workspace {
         func isUrgent(_ slot: Slot) -> Bool {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
         }
-        let startsFirst = config.isStartFirst || service.canary != nil && service.spec.exclusiveStorage.isEmpty
+        let startsFirst =
+            config.isStartFirst && !service.spec.isSidecar
+            || service.canary != nil && service.spec.exclusiveStorage.isEmpty
         // A task on a node that new constraints exclude has no successor there, so it waits for one on another node.
         let mayLeave = !service.spec.isGlobal || !startsFirst || !awaitsFirstTask(of: service)
         let free = open.filter { !$0.isBeingReplaced && (mayLeave || !isExcluded($0, by: service)) }
@@ -83,7 +85,9 @@ extension Workspace {
         }
     }
 
-    func isMovable(_ updated: UpdatedSlot) -> Bool { isOpen(updated.slot.key) && !updated.slot.isHeld }
+    func isMovable(_ updated: UpdatedSlot) -> Bool {
+        isOpen(updated.slot.key) && !updated.slot.isHeld && !awaitsPartner(updated.slot.key)
+    }
 
     func needsReplacement(_ updated: UpdatedSlot, of service: Service) -> Bool {
         guard updated.slot.current.isEmpty else { return updated.upToDate.isEmpty }
@@ -98,10 +102,12 @@ extension Workspace {
         let late = slots.compactMap(\.task).filter { $0.missedDeadline == true && $0.isCurrent }
             .count { $0.status.state < .running }
         if let last = notReplaced.first?.attempts.last {
-            let failure = "task \(last.displayName) "
+            let failure =
+                "task \(last.displayName) "
                 + ProgressDeadline(of: service, in: store, since: now).blocker(of: last)
             status.state = isRollback ? "rollback_paused" : "paused"
-            status.message = "\(operation) paused: \(notReplaced.count) of \(slots.count) tasks were not replaced: "
+            status.message =
+                "\(operation) paused: \(notReplaced.count) of \(slots.count) tasks were not replaced: "
                 + (last.missedDeadline == true ? status.cause ?? failure : failure)
             status.reason = last.missedDeadline == true ? .missedDeadline : .taskFailed
         } else {

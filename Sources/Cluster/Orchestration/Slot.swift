@@ -6,18 +6,11 @@ import SwarmModel
 enum SlotKey: Hashable, Comparable {
     case number(Int)
     case node(ObjectID)
+    /// For a sidecar: a task of its partner.
+    case partner(ObjectID)
 
     init(_ task: SwarmTask, isGlobal: Bool) {
-        self = isGlobal ? .node(task.nodeID ?? "") : .number(task.slot ?? 0)
-    }
-
-    static func < (left: SlotKey, right: SlotKey) -> Bool {
-        switch (left, right) {
-        case (.number(let left), .number(let right)): left < right
-        case (.node(let left), .node(let right)): left < right
-        case (.number, .node): true
-        case (.node, .number): false
-        }
+        self = task.partnerID.map(Self.partner) ?? (isGlobal ? .node(task.nodeID ?? "") : .number(task.slot ?? 0))
     }
 }
 

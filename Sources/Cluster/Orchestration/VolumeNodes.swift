@@ -16,8 +16,9 @@ struct VolumeNodes {
     init() {}
 
     init(of service: Service, in store: ObjectStore) {
-        guard service.spec.mode.replicated != nil, !service.spec.options.placementSticky,
+        guard service.spec.mode.replicated != nil, !service.spec.options.placementSticky, !service.spec.isSidecar,
             service.spec.taskTemplate.hasNamedLocalVolume
+                || store.sidecars(of: service).contains(where: \.spec.taskTemplate.hasNamedLocalVolume)
         else { return }
         for (slot, node) in service.placementState?.volumeNodes ?? [:] {
             if let number = Int(slot) { nodes[number] = node }
@@ -26,7 +27,8 @@ struct VolumeNodes {
         store.forEachTask(ofService: service.id) { task in
             guard let slot = task.slot, task.isCanary != true else { return }
             let hasRun: Bool = task.runningSince != nil || task.status.containerStatus?.pid ?? 0 > 0
-            let hasWritten: Bool = hasRun && task.spec.hasNamedLocalVolume
+            let hasWritten: Bool =
+                hasRun && (task.spec.hasNamedLocalVolume || task.sidecars?.contains(where: \.hasLocalVolume) == true)
             guard let node = hasWritten ? task.nodeID : task.volumeNode else { return }
             // A task that still holds its slot has outlived any younger one that failed to replace it.
             found.append((slot, node, hasWritten && task.isCurrent ? 1 : 0, task.createdAt))

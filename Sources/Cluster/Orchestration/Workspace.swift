@@ -82,6 +82,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         switch key {
         case .number(let number): task.slot = number
         case .node(let id): task.nodeID = id
+        case .partner(let id): task.partnerID = id
         }
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
         task.desiredState = desired
@@ -97,6 +98,11 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.serviceLabels = service.spec.labels
         task.edgePorts = RouteLabels.ports(of: service.spec)
         task.quarantine = service.quarantine?.inherited
+        task.sidecars = store.sidecarNeeds(of: service)
+        if let partner = task.partnerID.flatMap({ store.tasks[$0] }) {
+            (task.slot, task.nodeID, task.quarantine) = (partner.slot, partner.nodeID, partner.quarantine?.inherited)
+            task.partnerRoom = partner.sidecars?.first { $0.serviceID == service.id }?.room
+        }
         task.endpoint = Endpoint(spec: taskEndpoint(of: service))
         task.registryAuth = LoginScope.login(service.registryAuth, for: service.spec)
         task.isIngressLast = service.isIngressLast && task.canHaveIngressLast ? true : nil
@@ -138,6 +144,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         if let known, known.service == service.id, known.changes == draft.changes { return known.slots }
         var (tasks, canaries): ([SwarmTask], [SwarmTask]) = ([], [])
         store.forEachTask(ofService: service.id) { task in
+            if let partner = task.partnerID, store.tasks[partner]?.takesSidecars != true { return }
             if task.isCanary == true && task.isCurrent { canaries.append(task) } else { tasks.append(task) }
         }
         let slots = Slot.group(tasks, isGlobal: service.spec.isGlobal)
@@ -154,12 +161,15 @@ struct Workspace<Generator: RandomNumberGenerator> {
 
     /// Whether a task's node is gone, has been silent for too long or is draining, so that the task must go.
     func mustLeaveNode(_ task: SwarmTask) -> Bool {
-        guard let id = task.nodeID else { return false }
+        guard let id = task.nodeID, task.partnerID == nil else { return false }
         return store.nodes[id].map { $0.hasLost(task) || $0.spec.availability == "drain" } ?? true
     }
 
     /// Whether the place of a slot takes new tasks: a global service's only while its node is up and active.
     func isOpen(_ key: SlotKey) -> Bool {
+        if case .partner(let id) = key {
+            return store.nodes[store.tasks[id]?.nodeID ?? ""].map { $0.status.state != "down" } ?? false
+        }
         guard case .node(let id) = key else { return true }
         return store.nodes[id].map { $0.mayKeepTasks && $0.spec.availability == "active" } ?? false
     }
@@ -179,12 +189,12 @@ struct Workspace<Generator: RandomNumberGenerator> {
                     unfit.insert(task.id)
                 }
                 guard task.isCurrent, !task.isStopped, task.status.state >= .assigned, !task.isStandby,
-                    task.spec.resources?.reservations != nil || task.devices != nil
+                    task.partnerID == nil, task.bookedResources != nil || task.devices != nil
                 else { return }
                 tasks.append(task)
             }
             for task in tasks.sorted(by: { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }) {
-                let reserved = task.spec.reservedResources
+                let reserved = task.bookedResources ?? Resources()
                 guard nanoCPUs >= reserved.nanoCPUs ?? 0, memory >= reserved.memoryBytes ?? 0,
                     generic.holds(task.genericResources ?? []), generic.holds(reserved.genericCounts)
                 else {

@@ -1,4 +1,4 @@
-import Store
+package import Store
 import SwarmCore
 package import SwarmModel
 
@@ -26,7 +26,7 @@ struct MoveChoice {
 
     init(_ service: Service, _ ledger: NodeLedger, _ locations: ServiceLocations, at now: Timestamp) {
         let (store, spec) = (locations.store, service.spec)
-        template = SwarmTask.template(of: service).asAssigned
+        template = SwarmTask.template(of: service, in: store).asAssigned
         let (own, affinities) = (Requirement.all(of: template), locations.requirements(of: spec.name))
         filters = FilterChain(own + affinities, locations)
         lastingFilters = FilterChain(own.filter { !$0.dependsOnOtherTasks }, locations)
@@ -128,10 +128,10 @@ struct MoveChoice {
 
 extension SwarmTask {
     /// A task as the service would create it now, for filters.
-    package static func template(of service: Service) -> SwarmTask {
+    package static func template(of service: Service, in store: ObjectStore) -> SwarmTask {
         let endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
         var task = SwarmTask(id: "", spec: service.spec.taskTemplate, serviceID: service.id, endpoint: endpoint)
-        task.serviceLabels = service.spec.options.labels
+        (task.serviceLabels, task.sidecars) = (service.spec.options.labels, store.sidecarNeeds(of: service))
         return task
     }
 

@@ -51,7 +51,7 @@ struct NodeLedger {
     /// Books a task on a node, and returns the generic resources that it has there.
     mutating func add(_ task: SwarmTask, at position: Int) -> [GenericResource]? {
         var given = task.genericResources
-        if let reserved = task.spec.resources?.reservations {
+        if let reserved = task.bookedResources {
             freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(reserved.nanoCPUs ?? 0)
             freeMemory[position] = freeMemory[position].saturatingSubtract(reserved.memoryBytes ?? 0)
         }
@@ -104,7 +104,7 @@ struct NodeLedger {
     }
 
     private mutating func release(_ task: SwarmTask, at position: Int) {
-        let reserved = task.spec.reservedResources
+        let reserved = task.bookedResources ?? Resources()
         freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(-(reserved.nanoCPUs ?? 0))
         freeMemory[position] = freeMemory[position].saturatingSubtract(-(reserved.memoryBytes ?? 0))
         if let held = task.genericResources {

@@ -34,7 +34,7 @@ package enum Requirement: Sendable, Hashable {
 
     /// The requirements that follow from a task's spec, in the order in which they are checked.
     static func all(of task: SwarmTask) -> [Requirement] {
-        let (spec, reserved) = (task.spec, task.spec.reservedResources)
+        let (spec, reserved) = (task.spec, task.bookedResources ?? Resources())
         var found: [Requirement] = [.availability]
         if let amount = reserved.nanoCPUs, amount > 0 { found.append(.nanoCPUs(amount)) }
         if let amount = reserved.memoryBytes, amount > 0 { found.append(.memory(amount)) }
@@ -48,6 +48,7 @@ package enum Requirement: Sendable, Hashable {
         found += plugins.filter { !$0.name.isEmpty }.map { .plugin($0) }
         if let name = task.options.containerRuntime { found.append(.runtime(name)) }
         found += spec.constraintTexts.map { .constraint($0) }
+        for sidecar in task.sidecars ?? [] { found += (sidecar.constraints ?? []).map { .constraint($0) } }
         if let platforms = spec.placement?.platforms, !platforms.isEmpty { found.append(.platform(platforms)) }
         let ports = task.fixedHostPorts.sorted {
             ($0.publishedPort ?? 0, $0.effectiveProtocol) < ($1.publishedPort ?? 0, $1.effectiveProtocol)

@@ -38,7 +38,8 @@ struct RivalClaims {
         let rules = locations.requirements(of: rival.spec.name).filter { rule in
             if case .avoid(let other, _) = rule { other != own } else { true }
         }
-        let filters = FilterChain(Requirement.all(of: SwarmTask.template(of: rival).asAssigned) + rules, locations)
+        let task: SwarmTask = SwarmTask.template(of: rival, in: locations.store).asAssigned
+        let filters = FilterChain(Requirement.all(of: task) + rules, locations)
         let tally = ServiceTally(of: rival.id, in: locations.store, ledger, at: now)
         return Set(ledger.nodes.indices.filter { filters.refusal(at: $0, ledger, tally) == nil })
     }

@@ -57,7 +57,12 @@ struct ServicePlacer {
 
     /// The tasks that stop before this one starts, although they are still meant to run.
     func predecessors(of task: SwarmTask, in store: ObjectStore) -> [SwarmTask] {
-        task.isStandby ? history.predecessors(of: task).compactMap { store.tasks[$0] } : []
+        guard task.isStandby else { return [] }
+        guard task.partnerID == nil else {
+            return [store.tasks[task.replacement?.predecessor ?? ""]].compactMap(\.self).filter(\.holdsResources)
+        }
+        let own: [ObjectID] = history.predecessors(of: task)
+        return own.compactMap { store.tasks[$0] } + own.flatMap(store.sidecars(ofTask:)).filter(\.holdsResources)
     }
 
     /// Places a task as if its predecessors had stopped. Only their own successor may count on that.
@@ -65,11 +70,17 @@ struct ServicePlacer {
         _ task: SwarmTask, with volumes: TaskVolumes?, after predecessors: [SwarmTask], _ ledger: NodeLedger,
         _ locations: ServiceLocations
     ) -> Decision {
+        if task.partnerID != nil, let position = ledger.positions[task.nodeID ?? ""] {
+            // A partner keeps its sidecars on a paused or drained node too.
+            let filters: FilterChain = FilterChain(Requirement.all(of: task), locations)
+            return filters.refusal(ifAvailable: position, ledger.without(predecessors), tally).map { .refused([$0: 1]) }
+                ?? .node(position)
+        }
         guard !predecessors.isEmpty else { return decide(task, with: volumes, ledger, locations) }
         // A search assumes that nodes only fill up, so it cannot be shared.
         kinds = []
         var placer = self
-        let nodes = predecessors.compactMap(\.nodeID)
+        let nodes = predecessors.filter { $0.partnerID == nil }.compactMap(\.nodeID)
         for position in nodes.compactMap({ ledger.positions[$0] }) { placer.tally.counts[position] -= 1 }
         let decision = placer.decide(task, with: volumes, ledger.without(predecessors), locations)
         guard case .node(let position) = decision else { return decision }
@@ -134,7 +145,9 @@ struct ServicePlacer {
         let index: Int = kind(of: task, locations)
         let (filters, others): (FilterChain, FilterChain) = (kinds[index].filters, kinds[index].filters.ignoringRoom)
         var tally: ServiceTally = tally
-        for position in predecessors.compactMap({ ledger.positions[$0.nodeID ?? ""] }) { tally.counts[position] -= 1 }
+        for old in predecessors where old.partnerID == nil {
+            if let position = ledger.positions[old.nodeID ?? ""] { tally.counts[position] -= 1 }
+        }
         let only: ObjectID? = task.slot.flatMap { slotNodes?[$0] } ?? task.nodeID ?? node
         let all: [Int] = only.map { [ledger.positions[$0]].compactMap(\.self) } ?? Array(ledger.nodes.indices)
         let full: [Int] = all.filter {

@@ -16,7 +16,7 @@ package struct NodeBooking: Sendable, Equatable {
     /// What one task holds; nil before it has a node and after it has ended.
     init?(_ task: SwarmTask) {
         guard task.status.state >= .assigned, !task.status.state.isTerminal else { return nil }
-        let reserved = task.spec.resources?.reservations
+        let reserved = task.bookedResources
         let (cpus, memory): (Int64, Int64) = (reserved?.nanoCPUs ?? 0, reserved?.memoryBytes ?? 0)
         let ports: [PortConfig] = task.endpoint?.ports ?? task.endpoint?.spec.ports ?? []
         tasks = task.desiredState <= .complete ? 1 : 0

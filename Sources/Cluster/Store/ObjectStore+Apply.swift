@@ -94,6 +94,7 @@ extension ObjectStore {
     }
 
     private mutating func relink(_ before: StoreObject?, _ after: StoreObject?) {
+        if !sidecarIndex.isEmpty { for other in companions(of: after ?? before) { noteChange(of: other, at: index) } }
         switch after ?? before {
         case .task:
             var (old, new): (TaskLinks?, TaskLinks?)
@@ -108,6 +109,10 @@ extension ObjectStore {
             for network in new.subtracting(old) { servicesByNetwork.insert(service.id, under: network) }
             relinkVirtualIPs(before, after)
             if service.spec.isJob { relinkJob(service, before, after) }
+            if service.spec.isSidecar || !sidecarIndex.isEmpty {
+                sidecarIndex.replace(services[service.id], with: after == nil ? nil : service)
+                if let partner = partner(of: service.spec) { noteChange(of: partner.id, at: index) }
+            }
             noteChange(of: service.id, at: after == nil ? nil : index)
             noteRemoval(of: service.id, isRemoved: after == nil)
             if case .service(let former)? = before, after != nil, former.spec == service.spec,
@@ -117,8 +122,9 @@ extension ObjectStore {
             }
             let mounts: [VolumeMount] = after == nil ? [] : VolumeMount.all(of: service)
             for other in volumes.replace(mountsOf: service.id, with: mounts) { noteChange(of: other, at: index) }
-            let serviceUsage = after == nil ? nil : ServiceUsage(service, in: self)
-            usage.set(serviceUsage, of: service.id)
+            for (id, new) in ServiceUsage.changes(by: service, isRemoved: after == nil, in: self) {
+                usage.set(new, of: id)
+            }
         case .node(let node):
             if case .node(let new)? = after, new.status.state == "down" {
                 downNodes.insert(node.id)
@@ -167,6 +173,10 @@ extension ObjectStore {
         if old?.nodeID != new?.nodeID || old?.booking != new?.booking {
             book(old, times: -1)
             book(new, times: 1)
+        }
+        if old?.partnerID != new?.partnerID {
+            if let partner = old?.partnerID { sidecarIndex.tasks.remove(id, under: partner) }
+            if let partner = new?.partnerID { sidecarIndex.tasks.insert(id, under: partner) }
         }
         if old?.attachments != new?.attachments {
             for network in old?.networkIDs ?? [] { tasksByNetwork.remove(id, under: network) }
@@ -241,6 +251,7 @@ private struct TaskLinks {
     var id: ObjectID
     var serviceID: ObjectID?
     var nodeID: ObjectID?
+    var partnerID: ObjectID?
     var attachments: [NetworkAttachment]?
     var state: TaskState
     var desiredState: TaskState
@@ -249,7 +260,7 @@ private struct TaskLinks {
 
     init(_ task: SwarmTask) {
         (booking, wanted) = (NodeBooking(task), WantedTaskCounts.Key(task))
-        (id, serviceID, nodeID) = (task.id, task.serviceID, task.nodeID)
+        (id, serviceID, nodeID, partnerID) = (task.id, task.serviceID, task.nodeID, task.partnerID)
         (attachments, state, desiredState) = (task.networksAttachments, task.status.state, task.desiredState)
     }
 

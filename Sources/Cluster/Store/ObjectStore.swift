@@ -42,6 +42,7 @@ package struct ObjectStore: Sendable {
     var resourcesByKind = MultiIndex()
     /// Jobs by the lower-cased names in their `cron.after`.
     var jobsByParent = MultiIndex()
+    var sidecarIndex = SidecarIndex()
     package internal(set) var wantedTasks = WantedTaskCounts()
     package internal(set) var usage = SwarmUsage()
     package internal(set) var volumes = VolumeIndex()

@@ -15,7 +15,9 @@ package enum Redirection {
 
     /// For a task that has just been rejected.
     static func apply(to task: inout SwarmTask, in store: ObjectStore, at now: Timestamp) {
-        guard task.status.reason == .nodeDiskFull, hasOtherNode(task, in: store, at: now) else { return }
+        guard task.status.reason == .nodeDiskFull, task.partnerID == nil, hasOtherNode(task, in: store, at: now) else {
+            return
+        }
         (task.status.isInterrupted, task.status.reason) = (true, .nodeUnsuitable)
     }
 

@@ -35,6 +35,8 @@ package enum StatusUpdate {
             if status.state == .running && task.runningSince == nil { task.runningSince = status.timestamp }
             task.notReadySince = status.isNotReady == true ? task.notReadySince ?? now : nil
             task.status = status
+            // A task that was drained for its sidecar takes traffic again.
+            if task.isUnrouted == true, status.isReady, task.desiredState <= .complete { task.isUnrouted = nil }
             if current.isNodeUnsuitable {
                 // However its container ends, this is why.
                 task.status.message = current.message

@@ -15,11 +15,21 @@ package struct ServiceUsage: Sendable {
     let ports: Int
     let dynamicPorts: Int
 
-    package init(_ service: Service, in store: ObjectStore) {
+    /// What a write of the service changes: its own usage, and that of its sidecars.
+    package static func changes(
+        by service: Service, isRemoved: Bool = false, in store: ObjectStore
+    ) -> [(ObjectID, ServiceUsage?)] {
+        store.sidecars(of: service).map {
+            ($0.id, ServiceUsage($0, in: store, countedLike: isRemoved ? $0.spec : service.spec))
+        } + [(service.id, isRemoved ? nil : ServiceUsage(service, in: store))]
+    }
+
+    package init(_ service: Service, in store: ObjectStore, countedLike other: ServiceSpec? = nil) {
         let spec = service.spec
+        let model: ServiceSpec = other ?? store.partner(of: spec)?.spec ?? spec
         let (wanted, limit) =
-            spec.isJob ? (spec.totalCompletions, SwarmLimit.jobCompletions) : (spec.replicas, SwarmLimit.replicas)
-        tasks = spec.isGlobal ? nil : min(Int(clamping: wanted), limit.maximum)
+            model.isJob ? (model.totalCompletions, SwarmLimit.jobCompletions) : (model.replicas, SwarmLimit.replicas)
+        tasks = model.isGlobal ? nil : min(Int(clamping: wanted), limit.maximum)
         ports = spec.endpointSpec?.ports?.count ?? 0
         dynamicPorts = spec.endpointSpec?.ports?.count(where: \.isDynamic) ?? 0
         let networks = spec.attachments.compactMap { store.networks[$0.target ?? ""] }

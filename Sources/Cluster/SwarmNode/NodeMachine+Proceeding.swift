@@ -309,6 +309,11 @@ extension StoreChange {
             return false
         }
         if new.status.roleReport != nil, new.status.state == .running { return false }
+        if new.partnerID != nil || new.sidecars != nil,
+            new.status.state == .running || old.takesSidecars != new.takesSidecars
+        {
+            return false
+        }
         // A move waits for prepared tasks, and a record for the first start.
         if new.volumeClaims != nil, old.status.state != new.status.state, new.status.state >= .ready { return false }
         if new.status.state < .running { return new.status.state != .ready || !new.isStandby }

@@ -13,8 +13,8 @@ package struct TaskMachine: Sendable, Equatable {
     package private(set) var desired: TaskState
     private var step: Step = .idle
     private var hasImage = false
-    private var hasNetwork = false
-    private var hasNamespace = false
+    private(set) var hasNetwork = false
+    private(set) var hasNamespace = false
     /// runc applies a task's sysctls when it creates the container, and they may name an interface.
     private let needsInterfacesFirst: Bool
     /// Creating the container mounts its volumes. That must not take a disk from the node of the task's predecessor.
@@ -25,7 +25,7 @@ package struct TaskMachine: Sendable, Equatable {
     private var networkFailure: String?
     private var networkReason: StatusReason?
     private var ports: PortGate
-    private var hasContainer = false
+    private(set) var hasContainer = false
     private var isAttached = false
     private var removalRequested = false
     private var unhealthyOutput: String?
@@ -41,9 +41,14 @@ package struct TaskMachine: Sendable, Equatable {
     private var awaitsLease: Bool
     /// The output of a health check that failed during the quarantine, and has not passed since.
     private var deferredFailure: String?
+    package private(set) var gate: SidecarGate
+    /// The end that is reported once the task's sidecars have stopped.
+    private var heldEnd: TaskEnd?
 
     private enum Step: Sendable, Equatable {
         case idle, preparing, creating, created, starting, running, withdrawing, stopping, ended, removing, gone
+        /// The waits for sidecars to stop, before the stop signal and after the exit.
+        case drained, closing
     }
 
     package init(task: SwarmTask, containerID: String, hasHealthCheck: Bool) {
@@ -54,7 +59,7 @@ package struct TaskMachine: Sendable, Equatable {
         let opened = task.status.portStatus.ports ?? []
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
-        ports = PortGate(task)
+        (ports, gate) = (PortGate(task), SidecarGate(task))
         desired = task.desiredState
         needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
         mayAttachDisk = (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeOptions?.driverConfig).contains {
@@ -73,14 +78,14 @@ package struct TaskMachine: Sendable, Equatable {
     package var nameClaim: NameClaim? { NameClaim(status, desired: desired, isQuarantined: isQuarantined) }
     /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
     package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
-    package var mayHaveProcess: Bool { [.starting, .running, .withdrawing, .stopping].contains(step) }
+    package var mayHaveProcess: Bool { [.starting, .running, .withdrawing, .drained, .stopping].contains(step) }
     /// For a fenced task: whether it runs, or lacks only its lease to start.
     package var needsLease: Bool {
         mayHaveProcess || step == .created && hasNetwork && isStorageFree && desired >= .running
     }
     /// Whether the task has a process that is to end.
     package var isStopping: Bool {
-        step == .withdrawing || step == .stopping || step == .starting && desired > .complete
+        [.withdrawing, .drained, .stopping].contains(step) || step == .starting && desired > .complete
     }
     /// Whether a readiness probe may run: the process has started, and the task is not draining.
     package var isProbed: Bool { step == .running && desired <= .running }
@@ -91,6 +96,21 @@ package struct TaskMachine: Sendable, Equatable {
     /// Whether the container is gone and the machine can be forgotten.
     package var isGone: Bool { step == .gone }
     package var hasEnded: Bool { step == .ended || step == .removing || step == .gone }
+    package var failsProbe: Bool { status.isNotReady == true && status.reason != .awaitsSidecar }
+    package var isLeaving: Bool { desired > .complete || isDraining || hasDrained }
+    var hasDrained: Bool { hasEnded || [.drained, .stopping, .closing].contains(step) }
+    /// Whether only other tasks of its namespace keep it from starting, and from counting as running.
+    var isStartDue: Bool { step == .created && hasNetwork && desired >= .running && isStorageFree && !awaitsLease }
+    var hasPassedChecks: Bool {
+        step == .running && (status.state == .running || (!hasHealthCheck || isHealthyEarly) && !awaitsReadiness)
+    }
+
+    package mutating func setGate(_ new: SidecarGate, at time: Timestamp) -> [TaskOperation] {
+        (gate, hasNamespace, hasNetwork) = (new, hasNamespace || new.hasNamespace, hasNetwork || new.hasNetwork)
+        if new.stop == .now { desired = max(desired, .shutdown) }
+        reportRunningIfDue(at: time)
+        return proceed(at: time)
+    }
 
     /// The manager no longer lists the task: everything of it must go.
     package mutating func remove(at time: Timestamp) -> [TaskOperation] {
@@ -140,8 +160,9 @@ package struct TaskMachine: Sendable, Equatable {
             return []
         case .withdrawn:
             guard step == .withdrawing else { return [] }
-            step = .stopping
-            return [.stopContainer]
+            step = .drained
+            if gate.holdsSignal { SidecarGate.showStop(in: &status) }
+            return proceed(at: time)
         case .stopped: return []
         case .detached: return proceed(at: time)
         case .removed:
@@ -162,7 +183,8 @@ package struct TaskMachine: Sendable, Equatable {
         case .handOverEnded(let failure):
             status.roleReport?.handOverFailure = failure
             return []
-        case .leaseFailed(let text): return step == .created ? end(.failed, "starting", error: text, at: time) : []
+        case .leaseFailed(let text):
+            return step == .created ? end(TaskEnd(.failed, "starting", error: text), at: time) : []
         case .leased:
             awaitsLease = false
             return proceed(at: time)
@@ -178,7 +200,7 @@ package struct TaskMachine: Sendable, Equatable {
     private mutating func begin(at time: Timestamp) -> [TaskOperation] {
         guard step == .idle else { return [] }
         report(.accepted, "accepted", at: time)
-        guard desired <= .running || desired == .complete else { return end(.shutdown, "shutdown", at: time) }
+        guard desired <= .running || desired == .complete else { return end(.shutdown, at: time) }
         step = .preparing
         isAttached = true
         report(.preparing, "preparing", at: time)
@@ -191,7 +213,8 @@ package struct TaskMachine: Sendable, Equatable {
         if !hostModePorts.isEmpty { status.portStatus = PortStatus(ports: hostModePorts) }
         if status.state < .running, status.listeners == nil { status.listeners = ports.initialListeners }
         // An adopted process may have started before the manager heard of it.
-        if ports.hasPorts { report(.starting, "starting", at: time) }
+        if status.reason == .stoppingSidecars, desired <= .complete { status.reason = .awaitsSidecar }
+        if ports.hasPorts || gate.unready != nil { report(.starting, "starting", at: time) }
         step = .running
         reportRunningIfDue(at: time)
         // Found unhealthy before the agent was restarted: that verdict stands.
@@ -238,7 +261,9 @@ package struct TaskMachine: Sendable, Equatable {
     }
 
     private mutating func reportRunningIfDue(at time: Timestamp) {
-        guard step == .running, !ports.holds(&status), !hasHealthCheck || isHealthyEarly, !awaitsReadiness else {
+        guard step == .running else { return }
+        SidecarGate.show(waitFor: hasPassedChecks ? gate.unready : nil, in: &status)
+        guard !ports.holds(&status), !hasHealthCheck || isHealthyEarly, !awaitsReadiness, gate.unready == nil else {
             return
         }
         if hasHealthCheck { status.isChecked = true }
@@ -258,7 +283,7 @@ package struct TaskMachine: Sendable, Equatable {
     package mutating func setReadinessProbe(_ isSet: Bool, at time: Timestamp) -> [TaskOperation] {
         if isSet, !hasReadinessProbe, status.state < .running { awaitsReadiness = true }
         hasReadinessProbe = isSet
-        return !isSet && (awaitsReadiness || status.isNotReady == true) ? readiness(true, "", at: time) : []
+        return !isSet && (awaitsReadiness || failsProbe) ? readiness(true, "", at: time) : []
     }
 
     /// Forgets the results of a probe that has been removed, and of a hand-over that is no longer wanted.
@@ -277,6 +302,7 @@ package struct TaskMachine: Sendable, Equatable {
         status.setError(isReady ? nil : message, .notReady)
         if status.state == .running {
             (status.isNotReady, status.message) = isReady ? (nil, "started") : (true, message)
+            SidecarGate.show(waitFor: gate.unready, in: &status)
         } else {
             awaitsReadiness = !isReady
             status.message = isReady ? "starting" : message
@@ -303,11 +329,12 @@ package struct TaskMachine: Sendable, Equatable {
             guard step == .preparing || step == .creating else { return [] }
             // Something may have been half made: removal is idempotent.
             hasContainer = hasContainer || operation == .createContainer
-            return end(.rejected, "preparing", error: networkFailure ?? reason, networkReason ?? code, at: time)
+            let last = TaskEnd(.rejected, "preparing", error: networkFailure ?? reason, networkReason ?? code)
+            return end(last, at: time)
         case .startContainer:
             guard step == .starting else { return [] }
             status.containerStatus = status.startedContainer
-            return end(.failed, "starting", error: reason, code, at: time)
+            return end(TaskEnd(.failed, "starting", error: reason, code), at: time)
         case .withdraw: return receive(.withdrawn, at: time)
         case .stopContainer, .detachNetwork: return []
         case .removeContainer:
@@ -321,27 +348,16 @@ package struct TaskMachine: Sendable, Equatable {
         _ code: Int, oomKilled: Bool, _ cause: StatusReason?, at time: Timestamp
     ) -> [TaskOperation] {
         switch step {
-        case .starting, .running, .withdrawing, .stopping: break
-        case .idle, .preparing, .creating, .created, .ended, .removing, .gone: return []
+        case .starting, .running, .withdrawing, .drained, .stopping: break
+        case .idle, .preparing, .creating, .created, .closing, .ended, .removing, .gone: return []
         }
         status.containerStatus = ContainerStatus(
             containerID: containerID, pid: status.containerStatus?.pid, exitCode: code)
-        if let output = unhealthyOutput {
-            // Docker's words begin and end it, which scripts look for; what the check said stands between them.
-            let said = output.prefix(200).split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            let detail = said.isEmpty ? "" : said + ": "
-            let reason = "task: non-zero exit (\(code)): \(detail)dockerexec: unhealthy container"
-            return end(.failed, "started", error: reason, .unhealthy, at: time)
-        }
-        if desired > .running && desired != .complete { return end(.shutdown, "shutdown", at: time) }
-        if cause == .fenced {
-            status.isInterrupted = true
-            return end(.failed, "started", error: "fenced: its node could not renew the lease", .fenced, at: time)
-        }
-        if code == 0 { return end(.complete, "finished", at: time) }
-        let detail = cause == .filledDisk ? ": it was filling the node's disk" : oomKilled ? ": out of memory" : ""
-        let reason = "task: non-zero exit (\(code))" + detail
-        return end(.failed, "started", error: reason, cause ?? (oomKilled ? .outOfMemory : .exited), at: time)
+        let last = TaskEnd(
+            exitCode: code, oomKilled: oomKilled, cause: cause, unhealthyOutput: unhealthyOutput,
+            isWanted: desired <= .complete)
+        if last.reason == .fenced { status.isInterrupted = true }
+        return end(last, at: time)
     }
 
     private mutating func adopt(_ container: AdoptedContainer, at time: Timestamp) -> [TaskOperation] {
@@ -376,7 +392,7 @@ package struct TaskMachine: Sendable, Equatable {
             guard status.state > (mayAttachDisk || awaitsVolumes ? .ready : .preparing) else { return begin(at: time) }
             status.isInterrupted = true
             let error = "the container was lost while the node was down"
-            return end(.failed, "started", error: error, .containerLost, at: time)
+            return end(TaskEnd(.failed, "started", error: error, .containerLost), at: time)
         }
     }
 
@@ -385,10 +401,11 @@ package struct TaskMachine: Sendable, Equatable {
         let wantsRun = desired <= .running || desired == .complete
         switch step {
         case .preparing:
-            guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
+            guard wantsRun else { return end(.shutdown, at: time) }
             guard hasImage, hasNetwork || hasNamespace && !needsInterfacesFirst else { return [] }
-            guard !awaitsVolumes, !mayAttachDisk || desired >= .running else {
-                if hasNetwork { report(.ready, "prepared", at: time) }
+            guard !awaitsVolumes, gate.mayCreate, !mayAttachDisk || desired >= .running else {
+                if hasNetwork, gate.unprepared == nil { report(.ready, "prepared", at: time) }
+                SidecarGate.show(waitFor: gate.unprepared, in: &status)
                 return []
             }
             step = .creating
@@ -396,21 +413,28 @@ package struct TaskMachine: Sendable, Equatable {
         case .created:
             if let networkFailure {
                 // The container never ran, so it has no log to keep, and it holds a shim.
-                let operations = end(.rejected, "preparing", error: networkFailure, networkReason, at: time)
+                let operations = end(TaskEnd(.rejected, "preparing", error: networkFailure, networkReason), at: time)
                 return step == .ended ? operations + [.removeContainer] : operations
             }
-            guard wantsRun else { return end(.shutdown, "shutdown", at: time) }
+            guard wantsRun else { return end(.shutdown, at: time) }
             guard hasNetwork else { return [] }
-            report(.ready, "prepared", at: time)
-            guard desired >= .running, isStorageFree, !awaitsLease else { return [] }
+            if gate.unprepared == nil { report(.ready, "prepared", at: time) }
+            let awaited: String? = gate.unprepared ?? (isStartDue ? gate.unstarted : nil)
+            SidecarGate.show(waitFor: awaited, in: &status)
+            guard isStartDue, gate.mayStart, awaited == nil else { return [] }
             step = .starting
             status.containerStatus = ContainerStatus(containerID: containerID)
             report(.starting, "starting", at: time)
             return [.startContainer]
         case .running:
-            guard !wantsRun else { return [] }
+            guard !wantsRun, gate.stop != .held else { return [] }
             step = .withdrawing
             return [.withdraw]
+        case .drained:
+            guard !gate.holdsSignal else { return [] }
+            step = .stopping
+            return [.stopContainer]
+        case .closing: return heldEnd.map { end($0, at: time) } ?? []
         case .ended:
             guard removalRequested else { return [] }
             guard hasContainer else {
@@ -421,15 +445,19 @@ package struct TaskMachine: Sendable, Equatable {
             return [.removeContainer]
         case .idle:
             guard !wantsRun else { return [] }
-            return end(.shutdown, "shutdown", at: time)
+            return end(.shutdown, at: time)
         case .creating, .starting, .withdrawing, .stopping, .removing, .gone: return []
         }
     }
 
-    private mutating func end(
-        _ state: TaskState, _ message: String, error: String? = nil, _ reason: StatusReason? = nil, at time: Timestamp
-    ) -> [TaskOperation] {
-        report(state, message, error: error, reason, at: time)
+    private mutating func end(_ last: TaskEnd, at time: Timestamp) -> [TaskOperation] {
+        guard !gate.holdsEnd || status.state.isTerminal else {
+            (step, heldEnd) = (.closing, last)
+            SidecarGate.showStop(in: &status)
+            return []
+        }
+        if heldEnd.take() != nil { status.isNotReady = nil }
+        report(last.state, last.message, error: last.error, last.reason, at: time)
         step = .ended
         let wasAttached = isAttached
         isAttached = false

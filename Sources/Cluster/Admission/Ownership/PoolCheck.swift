@@ -22,9 +22,11 @@ struct PoolCheck {
         let found: [Violation?] = [
             check("services", SwarmLimit.services.maximum) { _ in 1 },
             check("tasks", SwarmLimit.tasks.maximum) { service in
-                let spec = service.spec
-                if spec.isGlobal { return store.nodes.count }
-                return Int(Int32(clamping: spec.isJob ? spec.totalCompletions : replicas(of: spec)))
+                // A stored sidecar counts with its partner.
+                let spec = store.partner(of: service.spec)?.spec ?? service.spec
+                if service.spec.isSidecar, store.services.contains(service.id) { return 0 }
+                let count = Int(Int32(clamping: spec.isJob ? spec.totalCompletions : replicas(of: spec)))
+                return (spec.isGlobal ? store.nodes.count : count) * (1 + store.sidecars(of: service).count)
             },
             check("published ports", SwarmLimit.ports.maximum) { $0.spec.endpointSpec?.ports?.count ?? 0 },
             check("ports in the automatic range", SwarmLimit.dynamicPorts.maximum) { service in

@@ -66,6 +66,7 @@ extension Workspace {
 
     /// Call it for a task that would stop now. A hand-over goes on for as long as each plan asks.
     mutating func takeTurn(toStop known: SwarmTask) -> Bool {
+        guard !SidecarTurn(store: store).holdsBack(known) else { return false }
         let turn = MemberTurn(of: store.tasks[known.id] ?? known, in: store)
         if turn == .handsOver { tasksHandingOver.insert(known.id) }
         return turn == .free

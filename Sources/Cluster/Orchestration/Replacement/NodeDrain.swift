@@ -11,6 +11,7 @@ enum NodeDrain {
     static func allowsOverlap(_ service: Service, leaving task: SwarmTask) -> Bool {
         let options: [ServiceOptions] = [task.options, service.spec.options]
         if options.contains(where: { $0.hasPrimaryProbe || $0.fenceAfter != nil }) { return false }
+        if task.sidecars?.contains(where: \.writesStorage) == true { return false }
         let templates: [TaskSpec] = [task.spec, service.spec.taskTemplate]
         let storage: [WritableStorage] = task.writableStorage + service.spec.writableStorage
         let (hasIdentity, isSingle): (Bool, Bool) = (templates.contains(where: usesSlot), service.spec.replicas == 1)

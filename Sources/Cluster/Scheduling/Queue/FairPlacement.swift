@@ -80,8 +80,8 @@ struct FairPlacement {
     private mutating func makeRoom(
         for task: SwarmTask, _ choice: Scheduler.Choice, _ placer: inout ServicePlacer
     ) -> ServicePlacer.Decision? {
-        // A move can wait, and stops nothing.
-        guard task.reservesRoom, task.activeMove == nil else { return nil }
+        // A move can wait, and stops nothing. A sidecar could preempt its own partner.
+        guard task.reservesRoom, task.activeMove == nil, task.partnerID == nil else { return nil }
         var node: ObjectID? = choice.volumes?.owner
         if case .waits(_, let reason, _) = choice.decision, [.volumeNode, .noRoomBesidePredecessor].contains(reason) {
             node = task.volumeNode

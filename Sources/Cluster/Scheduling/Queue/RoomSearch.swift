@@ -75,11 +75,12 @@ struct RoomSearch {
 extension SwarmTask {
     /// Sparing the small tasks first leaves few victims. Of equal ones, the newest loses the least work.
     fileprivate var sparingOrder: (Int, Int64, Int64, Timestamp, ObjectID) {
-        (-priority, spec.reservedResources.memoryBytes ?? 0, spec.reservedResources.nanoCPUs ?? 0, createdAt, id)
+        (-priority, bookedResources?.memoryBytes ?? 0, bookedResources?.nanoCPUs ?? 0, createdAt, id)
     }
 
     fileprivate func yields(to other: Int, of service: ObjectID?) -> Bool {
         priority < min(other, 0) && serviceID != service && volumeClaims == nil && isCanary != true && !isReplacing
             && TaskPriority.protection(spec, options, isJob: jobIteration != nil) == nil
+            && (jobIteration != nil || sidecars?.contains { $0.hasLocalVolume && $0.writesStorage } != true)
     }
 }

@@ -47,7 +47,7 @@ package struct StackShares {
         let stack: String = task.stack
         servedAt[stack] = max(servedAt[stack] ?? .zero, task.status.timestamp)
         guard task.takesRoom else { return }
-        var held: Resources = task.spec.reservedResources
+        var held: Resources = task.bookedResources ?? Resources()
         held.genericResources = task.genericResources
         Self.add(held, to: &reserved[stack, default: [:]])
     }

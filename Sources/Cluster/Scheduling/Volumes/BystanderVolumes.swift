@@ -14,7 +14,7 @@ package struct BystanderVolumes {
     private let records: [TrackedVolume]
 
     package init?(of task: SwarmTask, in store: ObjectStore) {
-        guard let slot = task.slot else { return nil }
+        guard let slot = task.slot, task.partnerID == nil else { return nil }
         records = store.volumes.mounts(of: task.serviceID ?? "").filter { !$0.hasOneSlot }
             .compactMap { store.volumes[$0.name(inSlot: slot)] }
             .filter { $0.hasData && !store.followers(ofVolume: $0.name).isEmpty }

@@ -57,7 +57,7 @@ package struct MoveTargets {
     private func obstacle(for candidates: [Candidate], at position: Int) -> String? {
         var total = ResourceFilter()
         for candidate in candidates {
-            let reserved: Resources = candidate.task.spec.reservedResources
+            let reserved: Resources = candidate.task.bookedResources ?? Resources()
             total.nanoCPUs = total.nanoCPUs.saturatingSubtract(-(reserved.nanoCPUs ?? 0))
             total.memory = total.memory.saturatingSubtract(-(reserved.memoryBytes ?? 0))
             // A task that runs on the node has its room there already.
@@ -86,6 +86,7 @@ package struct MoveTargets {
             task.endpoint = Endpoint(spec: service.spec.endpointSpec ?? EndpointSpec())
             task.status.state = .assigned
             task.serviceLabels = service.spec.options.labels
+            task.sidecars = store.sidecarNeeds(of: service)
             // Partners within the group arrive together.
             let affinities: [Requirement] = locations.requirements(of: service.spec.name).filter { requirement in
                 if case .with(let partner) = requirement { !names.contains(partner) } else { true }

@@ -84,6 +84,20 @@ package struct MountJudge {
             verdict.fateReason =
                 record.isShared == true
                 ? "a plugin or a file server keeps it" : "it is a mount or a link on \(record.hostname)"
+        } else if service.spec.isSidecar {
+            if isTracked, followers.contains(where: { $0.service == store.partner(of: service.spec)?.id }) {
+                return following(verdict, record)
+            }
+            verdict.fateReason = "a sidecar has no tracked volumes"
+            // A stack creates the partner later, and that may mount the volume too.
+            if mount.isWritable, let partner = store.partner(of: service.spec), !partner.spec.isGlobal,
+                store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1
+            {
+                warn(
+                    &verdict,
+                    "stays behind if \(partner.spec.name) changes its node. Mount it in that service too, or "
+                        + "constrain that service to one node")
+            }
         } else if !mount.hasOneSlot || store.volumes.isPerNode(name) {
             verdict.fateReason = "several tasks use the name"
             if mayBeSplit(name, mount) {

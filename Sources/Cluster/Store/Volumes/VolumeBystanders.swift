@@ -11,7 +11,7 @@ extension ObjectStore {
             for user in volumes.users(of: name) where isBystander(user.mount, of: operation) {
                 forEachTask(ofService: user.service) { task in
                     guard task.status.state >= .assigned, !task.status.state.isTerminal else { return }
-                    if operation.involves(task.nodeID) { found[task.id] = task }
+                    if operation.involves(task.nodeID), !followsPartner(task, to: name) { found[task.id] = task }
                 }
             }
         }
@@ -23,6 +23,7 @@ extension ObjectStore {
         volumes.mounts(of: task.serviceID ?? "").first { mount in
             guard !mount.hasOneSlot else { return false }
             let name: String = mount.name(inSlot: task.slot ?? 0)
+            guard !followsPartner(task, to: name) else { return false }
             if let operation = volumes.activeOperation(on: name) {
                 return operation.excludesTasks && isBystander(mount, of: operation)
                     && (task.nodeID == nil || operation.involves(task.nodeID))
@@ -30,6 +31,13 @@ extension ObjectStore {
             guard let record = volumes[name], record.origin == .staged, !record.isMissing else { return false }
             return nodes[record.node ?? ""]?.status.state == "ready" && task.nodeID ?? record.node == record.node
         }?.name(inSlot: task.slot ?? 0)
+    }
+
+    /// A sidecar mounts its partner's volume only after the partner has, and stops with it.
+    private func followsPartner(_ task: SwarmTask, to name: String) -> Bool {
+        guard let partner = task.partnerID.flatMap({ tasks[$0] }) else { return false }
+        let isStopped: Bool = volumes.activeOperation(on: name)?.action != .backup || !partner.writableStorage.isEmpty
+        return isStopped && partner.volumeClaims?.contains { $0.name == name } == true
     }
 
     private func isBystander(_ mount: VolumeMount, of operation: VolumeOperation) -> Bool {

@@ -47,7 +47,7 @@ package struct VolumeMount: Sendable, Equatable {
             // A one-off command goes to the data, and must never make it move.
             return VolumeMount(
                 parts: parts, path: mount.mountPoint, isWritable: mount.readOnly != true,
-                hasOneSlot: hasOneSlot && !service.spec.isOneOff,
+                hasOneSlot: hasOneSlot && !service.spec.isOneOff && !service.spec.isSidecar,
                 labels: mount.volumeOptions?.labels ?? [:])
         }
     }

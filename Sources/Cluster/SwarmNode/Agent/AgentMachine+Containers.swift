@@ -32,11 +32,14 @@ extension AgentMachine {
             spec.privileges = spec.privileges ?? Privileges()
             spec.privileges?.noNewPrivileges = true
         }
+        guard let owner = networkOwner(of: task, containerID) else {
+            throw SwarmError(.failedPrecondition, "the task of the sidecar's partner has ended")
+        }
         let mode: ContainerRequest.NetworkMode
         switch networkMode(task) {
         case "host": mode = .host
         case "none": mode = .none
-        default: mode = .namespace(path: facts.namespaceDirectory + "/" + containerID)
+        default: mode = .namespace(path: facts.namespaceDirectory + "/" + owner.containerID)
         }
         var request = ContainerRequest(
             id: containerID, name: task.containerName, image: spec.image ?? "", spec: spec,
@@ -44,15 +47,22 @@ extension AgentMachine {
             labels: labels(of: task, containerID), network: mode)
         request.taskHost = try HostSettings(task)
         (request.volumeRule, request.imageRule) = (task.volumeRule, task.imageRule)
-        request.healthProbe = HealthProbe(task.options, addresses: probeAddresses(of: task, containerID))
-        request.hosts = hosts(of: task, containerID, spec)
+        request.healthProbe = HealthProbe(task.options, addresses: probeAddresses(of: owner.task, owner.containerID))
+        request.hosts = hosts(of: owner.task, owner.containerID, spec, spec.hostname ?? String(containerID.prefix(12)))
+        if task.partnerID != nil { request.hosts += owner.task.spec.containerSpec?.hosts ?? [] }
         if mode != .host {
-            request.resolvConf = (spec.dnsConfig ?? DNSConfig()).resolverFile(
-                isOnOverlay: !overlayAttachments(task).isEmpty)
+            // A sidecar asks its own servers directly, such as the resolver of a VPN client.
+            let hasOwn = [spec.dnsConfig?.nameservers, spec.dnsConfig?.search, spec.dnsConfig?.options].contains {
+                $0?.isEmpty == false
+            }
+            let source: SwarmTask = hasOwn ? task : owner.task
+            request.resolvConf = (source.spec.containerSpec?.dnsConfig ?? DNSConfig()).resolverFile(
+                isOnOverlay: !overlayAttachments(source).isEmpty)
         }
         request.files = try TaskFiles(secrets: assignment?.secrets ?? [], configs: assignment?.configs ?? [])
             .files(of: spec, template)
         try request.setSecretVariables(of: task)
+        request.hasIdentity = task.options.containerIdentity
         let logDriver = task.spec.logDriver ?? task.defaultLogDriver
         request.logDriver = logDriver?.name ?? ""
         request.logOptions = logDriver?.options ?? [:]
@@ -74,8 +84,7 @@ extension AgentMachine {
         return labels
     }
 
-    private func hosts(of task: SwarmTask, _ containerID: String, _ spec: ContainerSpec) -> [String] {
-        let name = spec.hostname ?? String(containerID.prefix(12))
+    private func hosts(of task: SwarmTask, _ containerID: String, _ spec: ContainerSpec, _ name: String) -> [String] {
         let addresses = overlayAttachments(task).compactMap { $0.addresses?.first?.address }
         let own = (addresses.last ?? localAddresses[containerID]).map { ["\($0) \(name)"] } ?? []
         let ipv6 = overlayAttachments(task).last { $0.network.isDualStack }.flatMap { attachment in

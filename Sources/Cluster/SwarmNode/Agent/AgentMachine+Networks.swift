@@ -156,7 +156,9 @@ extension AgentMachine {
 
     /// The task's part of the node's networking; nil when it has none.
     func indexEntry(of id: ObjectID) -> TaskNetworkIndex.Entry? {
-        guard let machine = machines[id], machine.needsNetwork, let task = tasks[id] else { return nil }
+        guard let machine = machines[id], machine.needsNetwork, let task = tasks[id], task.partnerID == nil else {
+            return nil
+        }
         var entry = TaskNetworkIndex.Entry(containerID: machine.containerID, serviceID: task.serviceID)
         entry.hasHostModePorts = !machine.hostModePorts.isEmpty
         if machine.isServing || machine.nameClaim != nil {

@@ -61,6 +61,7 @@ package struct AgentMachine: Sendable {
     /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
     private var hasUncheckedAddresses = false
     private var storage = StorageGate()
+    private var sidecars = LocalSidecars()
     private var probes = TaskProbes()
     /// The length of each lease that a task needs now.
     private(set) var leases: [ObjectID: Duration] = [:]
@@ -134,9 +135,14 @@ package struct AgentMachine: Sendable {
             }
         }
         storage.observe(event)
-        for id in touched { storage.follow(id, machines[id], tasks[id], hostname: facts.hostname) }
-        for (id, wait) in storage.decide() { effects += step(id, at: time) { $0.setStorageWait(wait, at: time) } }
-        return effects + settle()
+        // Gates depend only on steps, which only move forward, so this ends.
+        while true {
+            for id in touched { storage.follow(id, machines[id], tasks[id], hostname: facts.hostname) }
+            for (id, wait) in storage.decide() { effects += step(id, at: time) { $0.setStorageWait(wait, at: time) } }
+            let gates = sidecars.changes(after: touched, in: self)
+            guard !gates.isEmpty else { return effects + settle() }
+            for (id, gate) in gates { effects += step(id, at: time) { $0.setGate(gate, at: time) } }
+        }
     }
 
     /// Whether nothing of the swarm runs here any more.
@@ -170,6 +176,7 @@ package struct AgentMachine: Sendable {
         reconciled = assignment.tasks
         for task in changed where !task.isAttachment {
             unlisted.remove(task.id)
+            sidecars.add(task)
             let before = tasks.updateValue(addressed(task), forKey: task.id)
             if task.isAbandoned == true, let before, gracePeriod(of: task) < gracePeriod(of: before) {
                 effects += step(task.id, at: time) { $0.shortenGracePeriod() }
@@ -224,6 +231,7 @@ package struct AgentMachine: Sendable {
         for task in assignment.tasks {
             guard let state = found[task.id]?.state, state == .running || state == .paused else { continue }
             tasks[task.id] = addressed(task)
+            sidecars.add(task)
             effects += adopt(task, at: time)
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
         }
@@ -252,7 +260,9 @@ package struct AgentMachine: Sendable {
         }
         machines[task.id] = machine
         isNetworkStale = true
-        return step(task.id, at: time) { $0.receive(event, at: time) }
+        // The leader replaces such a sidecar.
+        let stop: [TaskEvent] = hasLostNamespace(task, info) ? [.desired(.shutdown)] : []
+        return ([event] + stop).flatMap { event in step(task.id, at: time) { $0.receive(event, at: time) } }
     }
 
     /// Runs one task's machine and turns its operations into effects.
@@ -291,6 +301,7 @@ package struct AgentMachine: Sendable {
             return .ensureImage(
                 task: id, image: task.spec.containerSpec?.image ?? "", registryAuth: task.registryAuth)
         case .attachNetwork:
+            guard task.partnerID == nil else { return nil }
             try giveAddresses(to: task)
             tasks[id] = addressed(task)
             waiting.append((networkVersion + 1, id, .networkAttached))
@@ -386,6 +397,7 @@ package struct AgentMachine: Sendable {
             if !machine.needsNetwork { localAddresses[machine.containerID] = nil }
             if machine.isGone {
                 counts.removed(tasks[id])
+                sidecars.remove(id, from: tasks)
                 (machines[id], tasks[id], reported[id]) = (nil, nil, nil)
                 taskIDsByContainer[machine.containerID] = nil
                 // It was listed again during its removal: the next assignment must adopt it, changed or not.

@@ -12,7 +12,9 @@ struct PortWatches: Sendable {
         _ id: ObjectID, _ machine: TaskMachine?, _ task: SwarmTask?, _ namespaces: String
     ) -> AgentEffect? {
         var watch: PortWatch?
-        if let machine, machine.isProbed, let task { watch = Self.watch(of: task, machine, namespaces) }
+        if let machine, machine.isProbed, let task, task.partnerID == nil {
+            watch = Self.watch(of: task, machine, namespaces)
+        }
         guard watch != watches[id] else { return nil }
         let hasJustStarted: Bool = watches[id]?.isStarting == true
         watches[id] = watch

@@ -74,21 +74,33 @@ struct TaskDrains: Sendable {
         guard task.isAbandoned != true, machine.status.message != TaskDrain.stoppingMessage else {
             return outcome.events.append(.task(id, .withdrawn))
         }
-        let hasServed: Bool = max(machine.status.state, task.status.state) == .running
-        let mode: String? = agent.networkMode(task)
+        // A sidecar that stops by itself drains its partner. One that stops with its partner has nothing to wait for.
+        var (owner, ownerMachine): (SwarmTask, TaskMachine) = (task, machine)
         var settings: DrainSettings = DrainSettings(task)
+        if let partner = task.partnerID.flatMap({ agent.tasks[$0] }), let other = agent.machines[partner.id],
+            partner.needsSidecar(task.serviceID), task.desiredState != .remove, other.isProbed || other.isDraining
+        {
+            (owner, ownerMachine) = (partner, other)
+            settings.minimum = task.options.drainMin ?? DrainSettings(partner).minimum
+            settings.timeout = task.options.drainTimeout ?? DrainSettings(partner).timeout
+        } else if task.partnerID != nil {
+            (settings.minimum, settings.timeout) = (.zero, .zero)
+        }
+        let hasServed: Bool = max(ownerMachine.status.state, owner.status.state) == .running
+        let mode: String? = agent.networkMode(task)
         if !hasServed || surroundings.isLeaving { settings.minimum = .zero }
         if mode == "none" || surroundings.isLeaving { settings.timeout = .zero }
         if surroundings.isLeaving { (settings.preStop, settings.preStopTimeout) = (nil, .zero) }
         var routes: TaskDrain.Routes = .removed
-        if hasServed, task.isUnrouted != true, !task.sharedNetworks.isEmpty, agent.isKnownElsewhere(id) {
+        if hasServed, owner.isUnrouted != true, !owner.sharedNetworks.isEmpty, agent.isKnownElsewhere(owner.id) {
             routes = surroundings.isLeaderConfirming && !surroundings.isLeaving ? .pending : .unconfirmable
         }
         let containerID: String = machine.containerID
         for operation in drain.advance(settings, routes: routes, at: now) {
             switch operation {
             case .countConnections:
-                let namespace: String? = mode == "host" ? nil : agent.facts.namespaceDirectory + "/" + containerID
+                let namespace: String? =
+                    mode == "host" ? nil : agent.facts.namespaceDirectory + "/" + ownerMachine.containerID
                 let count: DrainEffect = .countConnections(
                     containerID: containerID, namespace: namespace, countsRecentClients: settings.minimum > .zero)
                 outcome.effects.append(.drain(task: id, count))

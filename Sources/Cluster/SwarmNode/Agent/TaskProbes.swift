@@ -20,15 +20,16 @@ extension AgentMachine {
     func probe(of id: ObjectID, for purpose: ProbePurpose) -> (target: ProbeTarget, readiness: Readiness)? {
         guard let machine = machines[id], machine.isProbed, let task = tasks[id],
             purpose != .handOver || task.isHandingOver == true && machine.status.claimsPrimary,
-            let settings = ProbeSettings(task.options, for: purpose)
+            let settings = ProbeSettings(task.options, for: purpose),
+            let owner = networkOwner(of: task, machine.containerID)
         else { return nil }
         let namespace: String? =
             switch networkMode(task) {
             case "host": nil
             case "none": "/proc/\(machine.status.containerStatus?.pid ?? 0)/ns/net"
-            default: facts.namespaceDirectory + "/" + machine.containerID
+            default: facts.namespaceDirectory + "/" + owner.containerID
             }
-        let addresses: [String] = probeAddresses(of: task, machine.containerID)
+        let addresses: [String] = probeAddresses(of: owner.task, owner.containerID)
         let target = ProbeTarget(
             name: task.displayName, serviceID: task.serviceID ?? "",
             location: .container(id: machine.containerID, namespace: namespace, addresses: addresses),
@@ -37,7 +38,7 @@ extension AgentMachine {
             return (target, purpose == .primary && machine.status.claimsPrimary ? .ready : .notReady)
         }
         guard machine.status.state == .running else { return (target, .starting) }
-        return (target, machine.status.isNotReady == true ? .notReady : .ready)
+        return (target, machine.failsProbe ? .notReady : .ready)
     }
 
     /// The addresses that the task's server may listen on, beside loopback.

@@ -31,6 +31,12 @@ struct QuarantineChange {
     /// Without a request, it releases the service or task. Repeating either changes nothing.
     func actions(for id: ObjectID, _ asked: QuarantineRequest?) throws(SwarmError) -> [StoreAction] {
         try authorize(id)
+        // A sidecar has its partner's network, so they are cut off together.
+        let partner: ObjectID? = store.services[id].flatMap { store.partner(of: $0.spec)?.id }
+        let id: ObjectID = partner ?? store.tasks[id]?.partnerID ?? id
+        if let spec = store.services[id]?.spec, spec.isSidecar {
+            throw SwarmError(.failedPrecondition, "sidecar \(spec.name) has no partner, and so no network to cut off")
+        }
         var quarantine = Quarantine(since: time, reason: asked?.reason)
         quarantine.isByStack = principal.stacks == nil ? nil : true
         let actions: [StoreAction] = try asked == nil ? release(id) : mark(id, quarantine)
@@ -42,7 +48,10 @@ struct QuarantineChange {
     func checkRemoval(of service: Service) throws(SwarmError) {
         guard principal.stacks != nil else { return }
         let live = store.tasks(ofService: service.id).filter { !$0.status.state.isTerminal }
-        for mark in [service.quarantine] + live.map(\.quarantine).filter({ $0?.isInherited != true }) {
+        for mark in [service.quarantine]
+            + live.map(\.quarantine)
+            .filter({ $0?.isInherited != true || service.spec.isSidecar })
+        {
             try mark?.permit(principal, to: "remove service \(service.spec.name)")
         }
     }

@@ -49,6 +49,7 @@ extension ResourceRequest {
         }
         if kind == VolumeCommand.kind { return Feature("tracking volumes", level: .volumes) }
         if kind == "identity-provider" { return Feature("an identity provider", level: .teams) }
+        if kind == ServiceIdentity.keysKind { return Feature("an identity for services", level: .mesh) }
         if kind == BackupTarget.kind { return Feature("a backup target", level: .volumes) }
         if let name = Self.automationKinds[kind] { return Feature(name, level: .automation) }
         // An older leader would ignore these grants.

@@ -50,7 +50,7 @@ struct LimitCheck {
         if old == nil { try SwarmLimit.services.check(store.services.count + 1, was: nil, for: subject) }
         let (before, nodes) = (store.usage, store.nodes.count)
         var after = before
-        after.set(ServiceUsage(service, in: store), of: service.id)
+        for (id, usage) in ServiceUsage.changes(by: service, in: store) { after.set(usage, of: id) }
         try SwarmLimit.tasks.check(after.tasks(nodes: nodes), was: before.tasks(nodes: nodes), for: subject)
         try SwarmLimit.ports.check(after.ports, was: before.ports, for: subject)
         try SwarmLimit.dynamicPorts.check(after.dynamicPorts, was: before.dynamicPorts, for: subject)

@@ -6,7 +6,7 @@ import SwarmModel
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
     case admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
-    case egress, secretVariables, priority, oneOff
+    case egress, secretVariables, priority, oneOff, sidecars, identity
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -45,6 +45,15 @@ enum OutcomeCheck: CaseIterable {
             try outcome.review { service throws(SwarmError) in
                 try OneOffCheck(store: store).check(service)
                 return []
+            }
+        case .identity:
+            try outcome.review { service throws(SwarmError) in
+                try IdentityRules(store).check(service)
+                return []
+            }
+        case .sidecars:
+            try outcome.review { service throws(SwarmError) in
+                try SidecarCheck(store: store, principal: principal).check(service)
             }
         case .imagePolicy:
             guard returning == nil else { return }

@@ -6,7 +6,7 @@ package import SwarmModel
 /// The job that runs a one-off command. It is an ordinary service, so admission, quotas and logs apply to it.
 package struct OneOffJob {
     /// All other labels could attract traffic, or start backups and schedules.
-    private static let keptOptions: [String] = ["container.", "allow.", "api."]
+    private static let keptOptions: [String] = ["container.", "allow.", "api.", "identity."]
 
     package private(set) var spec: ServiceSpec
     package private(set) var warnings: [String] = []
@@ -17,6 +17,11 @@ package struct OneOffJob {
         let name: String = service.spec.name
         guard !service.spec.isExternal else {
             throw SwarmError(.invalidArgument, "cannot run a command of service \(name): it has no image")
+        }
+        guard !service.spec.isSidecar else {
+            throw SwarmError(
+                .invalidArgument,
+                "cannot run a command of sidecar \(name): it would not have its partner's network. Use `service exec`")
         }
         guard !command.arguments.isEmpty else { throw SwarmError(.invalidArgument, "the command is missing") }
         var labels: [String: String] = (service.spec.labels ?? [:]).filter { key, _ in
@@ -37,6 +42,10 @@ package struct OneOffJob {
         let template = TaskTemplate(model, hostname: store.nodes[model.nodeID ?? ""]?.displayName ?? "")
         spec.taskTemplate.containerSpec = try Self.container(command, model.spec.containerSpec, template)
         try mountStorage(of: service, like: model, in: store)
+        if let sidecar = store.sidecars(of: service).first {
+            warnings.append(
+                "the command runs without the sidecar \(sidecar.spec.name). If it needs that, use `service exec`")
+        }
     }
 
     /// A task of the service's first slot, on the node where that has last run.

@@ -1,0 +1,81 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// A sidecar has one slot for each live task of its partner. Restarts and updates work on those as on any others.
+extension Workspace {
+    /// Ends the tasks whose partners end, and passes quarantines on. Their node keeps the order of stopping.
+    mutating func followPartners(_ service: Service) {
+        let owner: ObjectID? = store.partner(of: service.spec)?.id
+        for var task in store.tasks(ofService: service.id) {
+            guard draft.accepts(.task, task.id) else { return revisit(at: now) }
+            let partner: SwarmTask? = store.tasks[task.partnerID ?? ""]
+            let isKept: Bool = partner?.takesSidecars == true && partner?.serviceID == owner
+            if !task.isStopped {
+                task.quarantine = isKept ? partner?.quarantine?.inherited : nil
+                if partner?.isAbandoned == true { task.isAbandoned = true }
+                draft.put(.task(task))
+            }
+            if !isKept {
+                if task.isReplacing { endReplacement(by: task, as: .cancelled) }
+                want(partner?.desiredState ?? .remove == .remove ? .remove : .shutdown, of: task)
+            } else if partner?.desiredState == .ready, task.isLive, !isCurrentVersion(task, of: service) {
+                // It has not started, so it needs no turn in the update.
+                want(.shutdown, of: task)
+            }
+        }
+    }
+
+    mutating func joinPartners(_ service: Service) {
+        guard let owner = store.partner(of: service.spec), !owner.spec.isSidecar else { return }
+        let all: [SlotKey: Slot] = slots(of: service)
+        for partner in store.tasks(ofService: owner.id) where partner.takesSidecars && isOpen(.partner(partner.id)) {
+            if let slot = all[.partner(partner.id)],
+                !slot.current.isEmpty || RestartDecision.isRetired(slot, spec: service.spec)
+            {
+                continue
+            }
+            guard !draft.isFull else { return revisit(at: now) }
+            createTask(of: service, in: .partner(partner.id), desired: .ready)
+        }
+    }
+
+    /// Whether the slot is that of a sidecar whose partner may not start yet.
+    func awaitsPartner(_ key: SlotKey) -> Bool {
+        if case .partner(let id) = key { store.tasks[id]?.desiredState == .ready } else { false }
+    }
+
+    /// Tells the service's tasks which sidecars they have. Returns false if the rest must wait for the next plan.
+    mutating func refreshSidecarNeeds(of service: Service) -> Bool {
+        guard store.featureLevelInUse >= .mesh else { return true }
+        let all: [SidecarNeed] = store.sidecarNeeds(of: service) ?? []
+        var changed: [SwarmTask] = []
+        store.forEachTask(ofService: service.id) { task in
+            guard task.sidecars != nil || !all.isEmpty, task.isLive else { return }
+            let needs: [SidecarNeed] = task.status.state < .assigned ? all : all.compactMap { need($0, ofPlaced: task) }
+            guard needs != task.sidecars ?? [] else { return }
+            changed.append(task)
+            changed[changed.count - 1].sidecars = needs.isEmpty ? nil : needs
+        }
+        for task in changed.sorted(by: { $0.id < $1.id }) {
+            guard draft.accepts(.task, task.id) else { return false }
+            draft.put(.task(task))
+        }
+        return true
+    }
+
+    private func need(_ offered: SidecarNeed, ofPlaced task: SwarmTask) -> SidecarNeed? {
+        let own: [SwarmTask] = store.sidecars(ofTask: task.id).filter { $0.serviceID == offered.serviceID }
+        let isFinished: Bool = own.contains {
+            $0.status.state == .complete && $0.spec.restartCondition != "any"
+                && $0.spec == store.services[offered.serviceID]?.spec.taskTemplate
+        }
+        let known: SidecarNeed? = task.sidecars?.first { $0.serviceID == offered.serviceID }
+        // A task that runs depends on a new sidecar only once that has run, or all tasks would stop serving at once.
+        let isDue: Bool = task.takesSidecars && task.status.state < .starting || own.contains(where: \.isServing)
+        guard !isFinished, known != nil || isDue else { return nil }
+        var need: SidecarNeed = offered
+        need.room = known?.room
+        return need
+    }
+}

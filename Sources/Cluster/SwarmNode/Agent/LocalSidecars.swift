@@ -1,0 +1,54 @@
+import Execution
+import Ports
+import SwarmModel
+
+/// The tasks of this node that share a network namespace.
+struct LocalSidecars: Sendable {
+    /// By the partner's task.
+    private var members: [ObjectID: Set<ObjectID>] = [:]
+
+    mutating func add(_ task: SwarmTask) {
+        if let partner = task.partnerID { members[partner, default: []].insert(task.id) }
+        if task.sidecars != nil, members[task.id] == nil { members[task.id] = [] }
+    }
+
+    mutating func remove(_ id: ObjectID, from tasks: [ObjectID: SwarmTask]) {
+        guard !members.isEmpty else { return }
+        let partner: ObjectID = tasks[id]?.partnerID ?? id
+        members[partner]?.remove(id)
+        if members[partner]?.isEmpty == true, partner == id || tasks[partner] == nil { members[partner] = nil }
+    }
+
+    /// The gates that must change now that these tasks' machines have run.
+    func changes(after touched: Set<ObjectID>, in agent: AgentMachine) -> [(task: ObjectID, gate: SidecarGate)] {
+        guard !members.isEmpty else { return [] }
+        func member(_ id: ObjectID) -> SidecarGroup.Member? {
+            agent.tasks[id].flatMap { task in agent.machines[id].map { SidecarGroup.Member(task, $0) } }
+        }
+        let groups: [SidecarGroup] = Set(touched.map { agent.tasks[$0]?.partnerID ?? $0 }).sorted().compactMap { id in
+            members[id].map {
+                SidecarGroup(
+                    partner: member(id), sidecars: $0.sorted().compactMap(member),
+                    isPartnerLost: agent.found?[id]?.state == .exited)
+            }
+        }
+        return groups.flatMap(\.gates).filter { agent.machines[$0.task]?.gate != $0.gate }
+    }
+}
+
+extension AgentMachine {
+    /// A partner that had no container before the daemon's restart gets a new namespace.
+    func hasLostNamespace(_ task: SwarmTask, _ info: ContainerInfo?) -> Bool {
+        guard let partner = task.partnerID, info?.state == .created, let joined = info?.request?.network else {
+            return false
+        }
+        let container: String = found?[partner]?.id ?? machines[partner]?.containerID ?? ""
+        return joined != .namespace(path: facts.namespaceDirectory + "/" + container)
+    }
+
+    /// The task and container whose network a task has: its own, or its partner's. Nil if the partner is gone.
+    func networkOwner(of task: SwarmTask, _ containerID: String) -> (task: SwarmTask, containerID: String)? {
+        guard let id = task.partnerID else { return (task, containerID) }
+        return tasks[id].flatMap { partner in machines[id].map { (partner, $0.containerID) } }
+    }
+}
