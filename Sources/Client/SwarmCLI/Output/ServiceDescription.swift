@@ -47,6 +47,7 @@ package struct ServiceDescription: Sendable {
                 "Service Mode:\tReplicated Job", " Max concurrent:\t\(spec.maxConcurrent)",
                 " Total completions:\t\(spec.totalCompletions)",
             ]
+        case _ where spec.isSidecar: return ["Service Mode:\tSidecar of \(spec.options.sidecarOf ?? "")"]
         default: return ["Service Mode:\tReplicated", " Replicas:\t\(spec.replicas)"]
         }
     }

@@ -209,7 +209,21 @@ package struct Convergence: Sendable {
     }
 
     private func slots(_ seen: ServiceObservation) -> [Slot] {
-        seen.service.spec.mode.global != nil ? globalSlots(seen) : replicatedSlots(seen)
+        if seen.service.spec.isSidecar { return sidecarSlots(seen) }
+        return seen.service.spec.mode.global != nil ? globalSlots(seen) : replicatedSlots(seen)
+    }
+
+    /// The daemon says how many tasks the partner has. Those of a global one have no numbers.
+    private func sidecarSlots(_ seen: ServiceObservation) -> [Slot] {
+        let count = Int(clamping: seen.service.serviceStatus?.desiredTasks ?? 0)
+        let places: [[SwarmTask]] = Dictionary(grouping: seen.tasks) { $0.slot.map(String.init) ?? $0.nodeID ?? "" }
+            .sorted { ($0.key.count, $0.key) < ($1.key.count, $1.key) }.map(\.value)
+        func isActive(_ tasks: [SwarmTask]) -> Bool { tasks.contains { $0.desiredState <= .running } }
+        let ordered: [[SwarmTask]] = places.filter(isActive) + places.filter { !isActive($0) }
+        return (0..<count).map { index in
+            let label: String = "\(index + 1)/\(count)"
+            return slot(label, label, index < ordered.count ? ordered[index] : [])
+        }
     }
 
     private func replicatedSlots(_ seen: ServiceObservation) -> [Slot] {

@@ -41,7 +41,7 @@ enum ConvergenceWait {
                 try await observe(serviceID, name: name, client)
             }
             let (service, tasks) = (seen.service, seen.tasks)
-            guard !service.spec.isExternal else { return }
+            guard !service.spec.isExternal, service.serviceStatus?.verdict?.reason != .noPartner else { return }
             var (lines, outcome) = convergence.observe(
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             let verdict = outcome == .converged ? try await verdict(of: service, invocation) : nil
@@ -89,7 +89,11 @@ enum ConvergenceWait {
 
     private static func observe(_ id: String, name: String, _ client: EngineClient) async throws -> ServiceObservation {
         do throws(SwarmError) {
-            let service = try await client.service(id)
+            var service = try await client.service(id)
+            if service.spec.isSidecar {
+                service.serviceStatus =
+                    try await client.services(filters: [(key: "id", value: id)], status: true).first?.serviceStatus
+            }
             let tasks = try await client.tasks(filters: [
                 (key: "service", value: id), (key: "_up-to-date", value: "true"),
             ])
@@ -112,11 +116,12 @@ enum ConvergenceWait {
     /// It also does with quarantined tasks.
     private static func checkReadiness(of tasks: [SwarmTask], name: String, _ console: Console) throws {
         let running = tasks.filter { $0.desiredState == .running && $0.status.state == .running }
-        let reasons = running.map(\.status).filter { [.notReady, .quarantined].contains($0.reason) }
+        let reasons = running.map(\.status).filter { [.notReady, .quarantined, .awaitsSidecar].contains($0.reason) }
         guard let first = reasons.first, let reason = first.err else { return }
         let text = "\(reasons.count) of \(running.count) running tasks of \(name) get no traffic: \(reason.printable)"
         guard reasons.count == running.count else { return console.complain("Warning: " + text) }
         if first.reason == .quarantined { throw CommandFailure(text + "\nRelease them, or scale the service up.") }
+        if first.reason == .awaitsSidecar { throw CommandFailure(text + "\nSee `swarmctl explain \(name)`.") }
         throw CommandFailure(text + "\nCorrect the probe, or undo the update with `swarmctl service rollback \(name)`.")
     }
 }

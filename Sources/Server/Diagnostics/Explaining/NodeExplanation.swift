@@ -136,7 +136,9 @@ struct NodeExplanation {
     private var services: [ExplainFinding] {
         var (excluded, failing): ([String], [String]) = ([], [])
         for service in context.store.services.sorted where context.audience.seesService(service) {
-            let lasting = NodeSurvey.requirements(ofNewTaskOf: service).filter { !$0.dependsOnOtherTasks }
+            let lasting = NodeSurvey.requirements(ofNewTaskOf: service, in: context.store).filter {
+                !$0.dependsOnOtherTasks
+            }
             let (text, recent) = failures(lasting, of: service.id)
             if !text.isEmpty { excluded.append("\(service.spec.name): \(text)") }
             if recent > 0 {
@@ -158,7 +160,7 @@ struct NodeExplanation {
     private func reservations(_ holders: [SwarmTask]) -> ExplainFinding {
         let offer = node.description.resources
         func reserved(_ amount: (Resources) -> Int64?) -> Int64 {
-            holders.reduce(0) { $0.saturatingSubtract(-max(amount($1.spec.reservedResources) ?? 0, 0)) }
+            holders.reduce(0) { $0.saturatingSubtract(-max(amount($1.bookedResources ?? Resources()) ?? 0, 0)) }
         }
         var totals = [
             "\(Wording.cpus(reserved(\.nanoCPUs))) of \(Wording.cpus(offer.nanoCPUs ?? 0)) CPU",

@@ -11,7 +11,7 @@ struct PlacementFindings {
 
     /// Nil for a replicated service that has no task on a node.
     func finding(of service: Service, tasks: [SwarmTask]) -> ExplainFinding? {
-        let all = NodeSurvey.requirements(ofNewTaskOf: service)
+        let all = NodeSurvey.requirements(ofNewTaskOf: service, in: context.store)
         let lasting = all.filter { !$0.dependsOnOtherTasks }
         let fits = context.nodes.fits(lasting, of: service.id)
         let groups = FilterReport(requirements: lasting, context: context).groups(fits)
@@ -141,7 +141,7 @@ struct PlacementFindings {
 }
 
 extension NodeSurvey {
-    static func requirements(ofNewTaskOf service: Service) -> [Requirement] {
-        requirements(of: .template(of: service))
+    static func requirements(ofNewTaskOf service: Service, in store: ObjectStore) -> [Requirement] {
+        requirements(of: .template(of: service, in: store))
     }
 }

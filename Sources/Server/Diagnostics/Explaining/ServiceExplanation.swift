@@ -28,7 +28,10 @@ struct ServiceExplanation {
         findings += runs?.findings ?? []
         let others = [
             PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks, surplus,
-            PlacementFindings(context: context).finding(of: service, tasks: survey.slots.compactMap(\.tasks.last)),
+            service.spec.isSidecar
+                ? nil
+                : PlacementFindings(context: context).finding(
+                    of: service, tasks: survey.slots.compactMap(\.tasks.last)),
         ]
         findings += others.compactMap(\.self) + PolicyFindings(service: service, context: context).findings
         // A service that is scaled to 0 still has its data.
@@ -53,13 +56,14 @@ struct ServiceExplanation {
         let serving = survey.slots.count {
             $0.tasks.contains { $0.isServing(on: context.store.nodes[$0.nodeID ?? ""]) }
         }
-        return "\(running) of \(Wording.count(spec.isGlobal ? UInt64(filled) : spec.replicas, "task")) running"
+        let wanted: UInt64 = spec.isGlobal ? UInt64(filled) : context.store.replicas(of: spec)
+        return "\(running) of \(Wording.count(wanted, "task")) running"
             + (serving < running ? ", \(serving) serving" : "") + canaries
     }
 
     private var surplus: ExplainFinding? {
         let tasks: [SwarmTask] = survey.slots.compactMap { $0.tasks.first(where: \.isWanted) }
-        let serving: [SwarmTask] = tasks.filter(\.isServing)
+        let serving: [SwarmTask] = service.spec.isSidecar ? [] : tasks.filter(\.isServing)
         guard service.spec.replicas > 0, tasks.count > service.spec.replicas, serving.count == 1 else { return nil }
         let message: String = "the scale-down keeps \(context.label(serving[0])) until another task serves"
         return context.finding(.info, .scheduling, "last-serving-task", message, tasks: serving)
@@ -70,6 +74,16 @@ struct ServiceExplanation {
         guard addresses.isEmpty else {
             let message = "the service runs no tasks: its endpoints are addresses outside the swarm"
             return context.finding(.info, .scheduling, "external", message)
+        }
+        if let name = spec.options.sidecarOf {
+            guard let partner = context.store.partner(of: spec) else {
+                let message: String = "the sidecar has no tasks: its stack has no service \(name)"
+                var finding = context.finding(.problem, .scheduling, "no-partner", message)
+                finding.remedies = ["Create that service, or remove the sidecar."]
+                return finding
+            }
+            let message: String = "the sidecar has one task beside each task of \(partner.spec.name)"
+            return context.finding(.info, .scheduling, "sidecar", message)
         }
         guard !spec.isGlobal, !spec.isJob, spec.replicas == 0 else { return nil }
         var finding = context.finding(.info, .scheduling, "no-replicas", "the service is scaled to 0")

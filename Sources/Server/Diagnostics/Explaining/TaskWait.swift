@@ -10,7 +10,7 @@ enum TaskWait: Hashable {
     case node([Requirement])
     case volume(VolumeWait)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
-    case replacement, handover, storage, stop, quarantine, silentNode, downNode
+    case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner
 
     /// Returns nil for a task that has ended, or that serves and is meant to.
     init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
@@ -40,6 +40,11 @@ enum TaskWait: Hashable {
     }
 
     private static func onItsNode(_ task: SwarmTask) -> TaskWait? {
+        if task.status.reason == .awaitsSidecar { return .sidecar }
+        if task.status.reason == .stoppingSidecars { return .stop }
+        if task.partnerID != nil, task.status.state == .ready, !task.isStandby, task.status.err == nil {
+            return .partner
+        }
         if task.status.state < .ready { return .preparation }
         if task.status.awaitsStorage { return .storage }
         if task.status.state == .ready { return task.isStandby ? .handover : .start }
@@ -72,6 +77,8 @@ enum TaskWait: Hashable {
         case .unhealthy: `is`("unhealthy and being stopped")
         case .routing: waits("to be added to every node's load balancers")
         case .replacement: `is`("serving on a drained node until a replacement is ready")
+        case .sidecar: waits("for a sidecar")
+        case .partner: ("waits for its partner", "wait for their partners")
         case .handover: `is`("prepared, and the previous task still runs")
         case .storage: waits("for another writer to stop")
         case .stop: `is`("stopping")

@@ -109,7 +109,9 @@ struct VolumeWaitFindings {
     private func otherUsers(of volumes: [VolumeText]) -> [(service: Service, nodes: Set<ObjectID>)] {
         let ids: Set<ObjectID> = Set(volumes.flatMap(\.health.tasks).compactMap(\.serviceID))
         return ids.sorted().filter { $0 != tasks[0].serviceID }.compactMap { context.store.services[$0] }.map {
-            let lasting: [Requirement] = NodeSurvey.requirements(ofNewTaskOf: $0).filter { !$0.dependsOnOtherTasks }
+            let lasting: [Requirement] = NodeSurvey.requirements(ofNewTaskOf: $0, in: context.store).filter {
+                !$0.dependsOnOtherTasks
+            }
             return ($0, Set(context.nodes.fits(lasting, of: $0.id).filter(\.unmet.isEmpty).map(\.node.id)))
         }
     }

@@ -61,6 +61,9 @@ struct WaitFindings {
         case .predecessor: (.waiting, .start, "awaits-predecessor")
         case .handover: (.waiting, .start, "awaits-handover")
         case .storage: (.waiting, .start, "awaits-storage")
+        case .partner: (.waiting, .start, "awaits-partner")
+        case .sidecar:
+            (tasks.flatMap(context.store.troubledSidecars).isEmpty ? .waiting : .problem, .start, "awaits-sidecar")
         case .preparation: (.waiting, .start, "preparing")
         case .start, .healthCheck: (.waiting, .start, "starting")
         // A probe is expected to fail while its task starts.
@@ -91,6 +94,11 @@ struct WaitFindings {
         switch wait {
         case .allocation, .start, .routing: return nil
         case .address, .node, .volume, .storage: return status.err
+        case .partner:
+            return "it starts once that is " + (task.options.sidecarOrder == .first ? "due to start" : "ready")
+        case .sidecar:
+            let last: SwarmTask? = context.store.troubledSidecars(of: task).max { $0.createdAt < $1.createdAt }
+            return last.map { "\($0.displayName): \(context.shown($0.status.err ?? ""))" } ?? status.err
         case .handover where task.role != nil, .replacement where task.role != nil:
             return "members stop one at a time, and the primary last"
         case .silentNode where task.mayHoldLease, .downNode where task.mayHoldLease:
@@ -132,6 +140,7 @@ struct WaitFindings {
         if task.mayHoldLease, context.store.nodes[task.nodeID ?? ""]?.status.state != "ready" {
             return "out of reach, and may run until its lease has ended"
         }
+        if task.status.reason == .stoppingSidecars { return "waiting for its sidecars to stop" }
         if let step = task.status.message, task.status.reason == .draining { return step }
         let grace = Wording.duration(task.spec.containerSpec?.effectiveStopGracePeriod ?? .zero)
         return "draining or stopping, with a stop grace period of \(grace)"
@@ -157,6 +166,8 @@ struct WaitFindings {
             finding.remedies = [
                 "Check that node \(node) reaches the registry and any storage, and read its swarmd log."
             ]
+        case .sidecar:
+            finding.remedies = (task.sidecars ?? []).map { "See `swarmctl explain \(Wording.quoted($0.name))`." }
         case .readiness:
             finding.remedies = ["Fix the application, or the probe (--ready-http, --ready-tcp or --ready-cmd)."]
         case .unhealthy: finding.remedies = [TaskEnding.healthRemedy]

@@ -19,6 +19,7 @@ package struct ServiceJudge: Sendable {
         .portInUse: "a published port is in use", .commandFailed: "the command cannot start",
         .nodeSilent: "a node is down", .containerLost: "a task was lost with its node",
         .taskFailed: "a task has failed", .fenced: "a task's lease has ended",
+        .awaitsSidecar: "a sidecar is not ready", .stoppingSidecars: "a task has exited",
     ]
 
     private let store: ObjectStore
@@ -31,6 +32,9 @@ package struct ServiceJudge: Sendable {
 
     package mutating func verdict(of service: Service) -> ServiceVerdict {
         guard !service.spec.isExternal else { return ServiceVerdict(.external) }
+        if service.spec.isSidecar, store.partner(of: service.spec) == nil {
+            return ServiceVerdict(.down, .noPartner, "its stack has no service \(service.spec.options.sidecarOf ?? "")")
+        }
         let slots: SlotCensus = SlotCensus(of: service, in: store, at: now)
         guard !service.spec.isJob else { return Self.verdict(ofJob: service, slots) }
         guard slots.serving > 0 else { return Self.verdict(ofIdle: service, slots) }

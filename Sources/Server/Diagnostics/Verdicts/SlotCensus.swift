@@ -44,6 +44,7 @@ struct SlotCensus {
             guard task.desiredState != .remove, task.isCanary != true,
                 task.jobIteration == iteration || !task.status.state.isTerminal
             else { return }
+            if let partner = task.partnerID, store.tasks[partner]?.takesSidecars != true { return }
             let key: Key = task.slot.map(Key.slot) ?? .node(task.nodeID ?? "")
             var node: String?
             store.nodes.visit(task.nodeID ?? "") { node = $0.status.state }
@@ -53,6 +54,7 @@ struct SlotCensus {
                 add(ended: task, of: service, to: &slots[key, default: Slot()], at: now)
             } else if task.desiredState <= .complete {
                 add(live: task, onNode: node, to: &slots[key, default: Slot()], at: now)
+                if !store.troubledSidecars(of: task).isEmpty { slots[key]?.obstacle = .awaitsSidecar }
             }
         }
         let canFinish: Bool = service.spec.isJob || service.spec.taskTemplate.restartCondition != "any"
@@ -69,7 +71,7 @@ struct SlotCensus {
             }
         }
         obstacle = obstacles.min { $0.rawValue < $1.rawValue }
-        if !service.spec.isGlobal, !service.spec.isJob { wanted = Int(clamping: service.spec.replicas) }
+        if !service.spec.isGlobal, !service.spec.isJob { wanted = Int(clamping: store.replicas(of: service.spec)) }
     }
 
     private mutating func add(ended task: SwarmTask, of service: Service, to slot: inout Slot, at now: Timestamp) {
@@ -102,5 +104,13 @@ struct SlotCensus {
         } else if state < .assigned, task.status.err != nil {
             slot.obstacle = task.status.reason ?? .noSuitableNode
         }
+    }
+}
+
+extension ObjectStore {
+    /// Of a task that waits for a sidecar: those that have failed, or have no room.
+    func troubledSidecars(of task: SwarmTask) -> [SwarmTask] {
+        guard task.sidecars != nil, task.status.reason == .awaitsSidecar else { return [] }
+        return sidecars(ofTask: task.id).filter { $0.status.err != nil && $0.status.state != .starting }
     }
 }

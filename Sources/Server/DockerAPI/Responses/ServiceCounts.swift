@@ -24,7 +24,7 @@ extension ObjectStore {
             } else if service.spec.isJob {
                 Int(clamping: service.spec.maxConcurrent)
             } else {
-                Int(clamping: service.spec.replicas)
+                Int(clamping: replicas(of: service.spec))
             }
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: UInt64(desired),

@@ -58,7 +58,11 @@ enum QuarantineRoutes {
     private static func change(
         _ request: Request, _ api: NodeAPI, _ make: (ObjectID) -> LeaderCommand
     ) async throws -> Response {
-        var entry = try find(request.capture("id"), in: try await api.read(), for: request.principal)
+        let before: ObjectStore = try await api.read()
+        var entry = try find(request.capture("id"), in: before, for: request.principal)
+        // The quarantine of a sidecar is its partner's.
+        if let spec = before.services[entry.id]?.spec, let partner = before.partner(of: spec) { entry = Entry(partner) }
+        if let id = before.tasks[entry.id]?.partnerID, let partner = before.tasks[id] { entry = Entry(partner) }
         let wasQuarantined = entry.since != nil
         try await api.perform(make(entry.id), as: request.principal)
         // The change is stored, so losing the leader now must not look like a failure.
