@@ -50,6 +50,13 @@ struct Checker {
         else {
             return
         }
+        // A sidecar follows its partner without waiting for the leader.
+        if let partner = wanted.partnerID,
+            truth.tasks[partner]?.takesSidecars != true
+                || !node.containers.values.contains(where: { $0.task == partner && $0.info.state == .running })
+        {
+            return
+        }
         throw Violation(text: "\(node.id) stops task \(task), which is healthy and wanted")
     }
 
@@ -191,7 +198,7 @@ struct Checker {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
             // `SlotCheck` judges the slots of these.
             guard !DrawnService.isDrawn(service.spec.name), !VolumeWorkload.owns(service),
-                !SharingWorkload.owns(service)
+                !SharingWorkload.owns(service), !service.spec.isSidecar
             else { continue }
             // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty

@@ -1,6 +1,7 @@
 import LoadBalancer
 import Membership
 import Overlay
+import Ports
 import Store
 import SwarmCore
 import SwarmModel
@@ -42,11 +43,18 @@ struct RouteCheck {
         guard let task = truth.tasks[id], task.status.state == .running, task.isAbandoned != true,
             let since = withdrawnAt[id], now - since < DrainSettings.confirmationTimeout.wholeNanoseconds
         else { return }
+        let partner: SwarmTask? = truth.tasks[task.partnerID ?? ""].flatMap { partner in
+            let runs: Bool = nodes.contains {
+                $0.containers.values.contains { $0.task == partner.id && $0.info.state == .running }
+            }
+            return runs && partner.needsSidecar(task.serviceID) && task.desiredState != .remove ? partner : nil
+        }
         for node in nodes where node.isUp && !node.hasLeft && truth.nodes.contains(node.id) {
             // A container that its guard has killed sends nothing, although a paused daemon keeps its network.
             var networking: DesiredNetworking = node.networking
             networking.sandboxes = networking.sandboxes.filter { node.containers[$0.key]?.leaseEnd ?? .max > now }
-            guard boots[node.id] == node.boot, doubtedAt[node.id] ?? 0 < since, Self.routes(networking, to: task)
+            guard boots[node.id] == node.boot, doubtedAt[node.id] ?? 0 < since,
+                Self.routes(networking, to: partner ?? task)
             else { continue }
             throw Violation(text: "task \(id) is signalled while \(node.id) still routes to it")
         }

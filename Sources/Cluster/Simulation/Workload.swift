@@ -39,6 +39,7 @@ package enum Workloads {
         all["volumes"] = VolumeWorkload()
         all[FailoverWorkload.name] = FailoverWorkload()
         all["sharing"] = SharingWorkload()
+        all["sidecars"] = SidecarWorkload()
         return all
     }
 }

@@ -172,6 +172,7 @@ extension World {
                 nodes[node].containers[id]?.info.pid = 4711
                 schedule(answer(task, .started(pid: 4711)), after: milliseconds(5...50))
                 try startWriting(id, on: node)
+                try SidecarOrderCheck(node: nodes[node]).checkStart(of: id)
                 try SimulatedFailover.checkStart(of: id, on: node, in: self)
                 if let container = nodes[node].containers[id], let application = container.application {
                     try checker.writers.checkStart(of: container, on: node, in: self)
@@ -183,6 +184,7 @@ extension World {
         case .stopContainer(let task, let id, _):
             try checker.checkStop(of: task, id, on: nodes[node], now)
             guard nodes[node].containers[id]?.info.state == .running else { break }
+            try SidecarOrderCheck(node: nodes[node]).checkSignal(to: task, checker.truth)
             try writeToVolumes(on: node)
             // Old nodes confirm nothing, and a node that leaves does not wait.
             if plan.levels == .uniform, !nodes[node].hasLeft {

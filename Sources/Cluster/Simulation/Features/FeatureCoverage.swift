@@ -24,6 +24,7 @@ package struct FeatureCoverage: Sendable {
         store.forEachTask(ofService: service.id) { task in
             guard !task.status.state.isTerminal else { return }
             if task.quarantine != nil { found.insert("quarantine") }
+            if task.sidecars != nil { found.insert("sidecar") }
             if store.nodes[task.nodeID ?? ""]?.spec.availability == "drain" { found.insert("node-drain") }
         }
         combinations.insert(found)

@@ -103,19 +103,27 @@ package struct OptionGenerator: Sendable {
         // Its nodes have no devices.
         "container.cdi-devices": .init("gpu:0"),
         "container.shm-size": .init("128m"),
+        "container.identity": .init("true"),
+        "identity.audience": .init("vault", needs: ["container.identity"]),
+        "sidecar.of": .init("OTHER"),
+        "sidecar.order": .init("first", "after"),
+        "peer.share": .init("west:20%"),
+        "api.scrape-port": .init("9324", needs: ["api.role"]),
     ]
 
     /// The keys of each feature that a service can store, except those of failover. They rule out most others, so
-    /// ``FailoverWorkload`` has services for them. Priorities need the full nodes of ``SharingWorkload``.
+    /// ``FailoverWorkload`` has services for them. Priorities need the full nodes of ``SharingWorkload``, and
+    /// ``SidecarWorkload`` adds sidecars to the services of any workload.
     static let features: [String: [String]] = Dictionary(
         grouping: ServiceOptionTable.rows.filter { ![.failover, .sharing].contains($0.level) }.map(\.key).filter {
-            $0 != "do"
+            $0 != "do" && !$0.hasPrefix("sidecar.")
         }, by: feature
     )
 
     /// The first part of a key. Each placement option is a feature of its own.
     static func feature(of key: String) -> String {
-        key.hasPrefix("placement.") ? key : String(key.prefix { $0 != "." })
+        if let related = ["identity.audience": "container", "peer.share": "failover"][key] { return related }
+        return key.hasPrefix("placement.") ? key : String(key.prefix { $0 != "." })
     }
 }
 

@@ -11,7 +11,9 @@ struct SharingWorkload: Workload {
 
     private(set) var check: QueueCheck = QueueCheck()
 
-    static func owns(_ service: Service) -> Bool { stacks.contains(service.spec.labels?[StackLabel.namespace] ?? "") }
+    static func owns(_ service: Service) -> Bool {
+        !service.spec.isSidecar && stacks.contains(service.spec.labels?[StackLabel.namespace] ?? "")
+    }
     func owns(_ service: Service) -> Bool { Self.owns(service) }
     func replacesRestCheck(of service: Service) -> Bool { owns(service) }
 
