@@ -17,7 +17,7 @@ package enum SwarmCommand {
                 AuditVerb.command, ExplainVerb.command, AuthVerbs.command,
                 ContainerVerbs.command, TaskVerbs.command, FileVerbs.secrets, FileVerbs.configs,
                 BuildVerb.command, BuildVerb.builder, EdgeVerbs.command,
-                PolicyVerbs.command, PeerVerbs.command, TunnelVerbs.command,
+                PolicyVerbs.command, PeerVerbs.command, TunnelVerbs.command, IdentityVerbs.command,
                 TokenVerbs.command, TokenVerbs.whoami, CertificateRoleVerbs.command, DashboardVerb.command,
                 SystemVerbs.command, SystemVerbs.version, ObjectInspect.command, RegistryVerbs.login,
                 RegistryVerbs.logout, RegistryVerbs.search, CompletionVerbs.script, CompletionVerbs.candidates,

@@ -32,6 +32,7 @@ package struct RouteAction: Sendable, Equatable {
         "POST /swarmd/backup/upload": ("swarm", "backup"),
         "POST /swarmd/build": ("image", "build"),
         "POST /swarmd/edge": ("edge", "update"),
+        "POST /swarmd/identity": ("identity", "update"),
         "POST /swarmd/volume-stacks/{name}/restore": ("volume", "restore"),
         "POST /swarmd/restore": ("swarm", "restore"),
     ]

@@ -18,6 +18,7 @@ final class TaskRunner {
     private static let operationPollInterval: Duration = .milliseconds(20)
 
     let files: PersistedFiles
+    let identities: TaskIdentities
     /// Throws unless this node has the copies of its volumes that a task claims. It runs before the container is
     /// created, and again before it starts.
     var checkVolumes: (@Sendable ([VolumeClaim], _ isStarting: Bool) async throws(SwarmError) -> Void)?
@@ -29,6 +30,7 @@ final class TaskRunner {
     init(_ context: NodeContext, _ driver: NodeDriver, _ events: ContainerEvents) {
         (self.context, self.driver, self.events) = (context, driver, events)
         files = PersistedFiles(context, NodeView(driver))
+        identities = TaskIdentities(context, NodeView(driver))
     }
 
     func perform(_ effect: AgentEffect) {
@@ -55,6 +57,7 @@ final class TaskRunner {
                 return .created
             }
         case .startContainer(let task, let id):
+            if awaitsIdentity(task, id, driver, then: effect) { return }
             if driver.machine?.agent.task(inContainer: id)?.options.runOf != nil {
                 Task { [generation = driver.generation] in await startWithClient(task, id, of: generation) }
                 return

@@ -27,6 +27,7 @@ struct NodeView {
     var managers: ManagerClient { ManagerClient(driver: driver) }
 
     func containerID(ofTask id: ObjectID) -> String? { driver.machine?.agent.containerID(ofTask: id) }
+    func phase(ofTask id: ObjectID) -> ProcessPhase? { driver.machine?.agent.phase(ofTask: id) }
     func requireManager() throws(SwarmError) { try driver.requireManager() }
     nonisolated func read() async throws(SwarmError) -> ObjectStore { try await driver.read() }
 
