@@ -43,7 +43,10 @@ package struct ServiceProgress: Sendable, Equatable {
     ///   - tasks: all of the service's.
     ///   - current: those of them that were made from the current spec, by identifier.
     ///   - lost: identifiers of nodes that are down.
-    package init(_ service: Service, tasks: [SwarmTask], current: Set<String>, lost: Set<String>) {
+    ///   - partner: for a sidecar, how far its partner is.
+    package init(
+        _ service: Service, tasks: [SwarmTask], current: Set<String>, lost: Set<String>, partner: ServiceProgress? = nil
+    ) {
         let own = tasks.filter { current.contains($0.id) }
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
         complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.errorCause
@@ -52,6 +55,13 @@ package struct ServiceProgress: Sendable, Equatable {
         guard !service.spec.isScheduledJob else {
             // A deployment neither runs such a job nor waits for it.
             (isScheduled, isSettled, isCompleted, complaint) = (true, true, true, nil)
+            return
+        }
+        if let partner, partner.isJob || partner.isCompleted {
+            // The sidecar ends with its partner's container, so only the partner's outcome counts.
+            (running, completed, wanted) = (partner.running, partner.completed, partner.wanted)
+            (isScheduled, isCompleted) = (partner.isScheduled, partner.isCompleted)
+            (isRunning, isSettled) = (true, true)
             return
         }
         guard !isJob else {
@@ -67,7 +77,7 @@ package struct ServiceProgress: Sendable, Equatable {
         wanted =
             isGlobal
             ? tasks.filter { $0.desiredState <= .running && !lost.contains($0.nodeID ?? "") }.count
-            : Int(clamping: service.spec.replicas)
+            : service.spec.isSidecar ? partner?.wanted ?? 1 : Int(clamping: service.spec.replicas)
         let state = service.updateStatus?.state ?? ""
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.

@@ -13,6 +13,14 @@ package enum StackRemovalOrder {
         for service in kept {
             dependencies[service.spec.name] = Set(service.dependencies.compactMap { names[$0.service] })
         }
+        // A pair goes in the opposite order of its start.
+        for (index, partnerIndex) in revision?.specs.pairs ?? [] {
+            let (sidecar, partner): (ServiceSpec, ServiceSpec) = (kept[index].spec, kept[partnerIndex].spec)
+            let (early, late) = sidecar.options.sidecarOrder == .first ? (sidecar, partner) : (partner, sidecar)
+            if sidecar.isMeshProxy { dependencies[sidecar.name] = [] }
+            dependencies[early.name]?.remove(late.name)
+            dependencies[late.name]?.insert(early.name)
+        }
         var left = services
         var rounds: [[String]] = []
         while !left.isEmpty {

@@ -188,11 +188,11 @@ package struct StackRollout: Sendable {
         case .waiting, .applying: return false
         case .failed: return !dependency.isRequired
         case .rolling, .settled:
-            if dependency.condition == .started && !waitsForTasks { return true }
+            if dependency.condition == .created || dependency.condition == .started && !waitsForTasks { return true }
             guard let seen = progress[dependency.service] else { return false }
             return switch dependency.condition {
             // A job is not there to stay: having run is having started.
-            case .started, .healthy: seen.isRunning || seen.isCompleted
+            case .created, .started, .healthy: seen.isRunning || seen.isCompleted
             case .completed: seen.isCompleted
             }
         }
@@ -202,6 +202,7 @@ package struct StackRollout: Sendable {
 extension StackService.Dependency.Condition {
     package var words: String {
         switch self {
+        case .created: "created"
         case .started: "started"
         case .healthy: "healthy"
         case .completed: "completed"
@@ -235,6 +236,25 @@ extension StackRollout {
                     dependencies: dependencies)
             })
         waitsForTasks = awaitsAll
+        for (sidecar, partner) in specs.pairs where old[specs.services[sidecar].spec.name]?.isSidecar == true {
+            let new: [String] = specs.services.filter { old[$0.spec.name] == nil }.map(\.key)
+            arrangeUpdate(of: specs.services[sidecar], beside: specs.services[partner].key, new: new)
+        }
+    }
+
+    private mutating func arrangeUpdate(of sidecar: StackService, beside partner: String, new: [String]) {
+        guard let own = steps.firstIndex(where: { $0.key == sidecar.key }),
+            let other = steps.firstIndex(where: { $0.key == partner })
+        else { return }
+        // Either may need the other's change to settle, so neither waits for its turn.
+        if steps[own].isChanged, steps[other].isChanged { steps[own].goesAlone = false }
+        // A running proxy gets a route only once the new destination serves.
+        guard sidecar.spec.isMeshProxy else { return }
+        for var destination in sidecar.dependencies where new.contains(destination.service) {
+            destination.condition = .healthy
+            steps[own].dependencies.append(destination)
+            steps[other].dependencies.removeAll { $0.service == sidecar.key }
+        }
     }
 }
 

@@ -43,8 +43,13 @@ struct OptionExtension {
             return fail(options.position, "\(path).\(Self.key)", "must be a mapping, not \(options.kindName)")
         }
         editLabels(of: &service, at: position) {
-            for entry in entries { $0.add(entry, key: entry.key, path: "\(path).\(Self.key)") }
+            for entry in entries where entry.key != MeshSettings.key {
+                $0.add(entry, key: entry.key, path: "\(path).\(Self.key)")
+            }
         }
+        // The mesh is no label. It stays as written until the translation.
+        let mesh: [Value.Entry] = entries.filter { $0.key == MeshSettings.key }
+        if !mesh.isEmpty { service[Self.key] = Value(.map(mesh), at: position) }
     }
 
     private mutating func expandRuntime(_ service: inout Value, path: String) {
@@ -71,7 +76,9 @@ struct OptionExtension {
         let (value, place) = (entry.value, place ?? "\(path).\(key)")
         guard let row = ServiceOptionTable.row(label: ServiceOptionTable.prefix + key) else {
             let isFeature = ServiceOptionTable.rows.contains { $0.key.hasPrefix(key + ".") }
-            if let children = value.entries, isFeature || !children.isEmpty {
+            if key.hasPrefix(MeshSettings.key + ".") {
+                fail(entry.keyPosition, place, "must be nested, as in mesh: {port: 8080}")
+            } else if let children = value.entries, isFeature || !children.isEmpty {
                 for child in children { add(child, key: "\(key).\(child.key)", path: path) }
             } else if !(isFeature && value.isNull) {
                 let nearest = OptionValidation.nearestKey(to: key)

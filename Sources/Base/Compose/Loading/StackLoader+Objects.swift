@@ -32,6 +32,13 @@ extension StackLoader {
     /// Docker finishes the objects of each file, too; where files are merged deeply, an earlier one's `external` may
     /// still be taken back.
     mutating func normalizeObjects(_ tree: inout Value, _ context: FileContext) {
+        for service in tree["services"]?.entries ?? [] where !isDocker {
+            guard let file = service.value[OptionExtension.key]?[MeshSettings.key]?["config"]?.string,
+                MeshSettings.isFile(file)
+            else { continue }
+            tree["services"]?[service.key]?[OptionExtension.key]?[MeshSettings.key]?["config"]?.content =
+                .string(FilePath.resolve(file, from: context.directory, home: options.home))
+        }
         forEachObject(&tree) { loader, object, place in
             let isExternal = loader.isDocker && loader.finish(&object, place)
             guard place.kind == "secret" || place.kind == "config", !isExternal else { return }

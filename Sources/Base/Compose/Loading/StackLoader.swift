@@ -263,6 +263,10 @@ package struct StackLoader {
         for name in contents.compactMap({ $0.value["environment"]?.string }) { noteAsked(name, isRequired: true) }
         resolveEnvironment(&document, context)
         References.check(document, dropped, named: findings.hasErrors ? names : [:], &findings)
+        if options.interpolates {
+            let stack: String? = options.stack
+            findings.add(SidecarKeys(document, stack: stack).errors + MeshStack(document, stack: stack ?? "").errors)
+        }
         return document
     }
 

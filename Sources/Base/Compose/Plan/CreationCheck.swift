@@ -27,16 +27,24 @@ package enum CreationCheck {
                 result.append("service \(spec.name): \(error.message)")
             }
         }
+        for service in specs.services {
+            guard let obstacle = service.sidecarObstacle,
+                state.services.contains(where: { $0.spec.name == service.spec.name && $0.spec.isSidecar })
+            else { continue }
+            result.append(
+                "\(obstacle). \(service.spec.name) is deployed as a sidecar; to end that, remove network_mode")
+        }
         return result + PlacementValidation.errors(of: specs.services.map(\.spec), over: state.services.map(\.spec))
     }
 
-    /// One line for each network that the stack wants encrypted, but that exists without encryption.
+    /// One line for each network that the stack wants encrypted, but that exists without encryption, and for each
+    /// running service that enters or leaves the mesh.
     package static func warnings(_ specs: StackSpecs, over state: StackState) -> [String] {
         let clear = Set(state.networks.filter { !$0.spec.isEncrypted }.map(\.spec.name))
         return specs.networks.filter { $0.isEncrypted && clear.contains($0.name) }.map {
             "network \($0.name): it exists without encryption and cannot be changed, so its traffic stays clear text; "
                 + "remove the stack and deploy it again"
-        }
+        } + MeshTransition.warnings(specs, over: state)
     }
 
     private static func problems(of spec: NetworkSpec, beside others: [NetworkSpec]) -> [String] {

@@ -54,6 +54,8 @@ package struct StackPlan: Sendable, Equatable, Encodable {
     package var changes: [Change]
     /// The wanted services as they are to be sent, by name; references to secrets and configs are still by name.
     package var services: [String: ServiceSpec] = [:]
+    /// Of the services that leave the mesh, whose old tasks need them until they are replaced.
+    package var obsoleteProxies: [String] = []
 
     enum CodingKeys: String, CodingKey { case stack = "Stack", changes = "Changes" }
 
@@ -86,7 +88,10 @@ extension StackPlan {
         // In the order of `stack rm`: what uses goes before what is used.
         let ours: ([String: String]?) -> Bool = { $0?[StackLabel.namespace] == specs.namespace }
         let services = state.services.map(\.spec).filter { ours($0.labels) }
-        leave(.service, services.map(\.name), Set(specs.services.map(\.spec.name)), prune != .nothing, [])
+        let proxies: [String] = MeshTransition.obsoleteProxies(specs, among: services)
+        leave(.service, services.map(\.name), Set(specs.services.map(\.spec.name) + proxies), prune != .nothing, [])
+        leave(.service, proxies, [], true, [])
+        obsoleteProxies = proxies
         let all = prune == .everything
         // An external object can have the stack's label: a caller that is limited to the stack must set it.
         let used = Set(specs.services.flatMap(\.spec.fileNames))
@@ -123,7 +128,9 @@ extension StackPlan {
             services[name] = new
             let fields = old.differences(to: new, networks: state.networks)
             guard !fields.isEmpty else { continue }
-            let isReplaced = !old.mode.isOfSameKind(as: new.mode)
+            let isReplaced =
+                !old.mode.isOfSameKind(as: new.mode)
+                || old.labels?[SidecarRules.label] != new.labels?[SidecarRules.label]
             let restarts =
                 isReplaced || old.options.needsNewTasks(for: new.options)
                 || fields.contains { $0.path.hasPrefix("TaskTemplate") || $0.path.hasPrefix("EndpointSpec") }
@@ -235,6 +242,8 @@ extension StackPlan.Change {
         case (.keep, _) where isPinned: " (in no file; kept for a revision)"
         case (.keep, _): " (in no file; kept)"
         case (.update, _): restartsTasks ? " (tasks restart)" : ""
+        case (.replace, .service) where fields.contains(where: { $0.path.contains("sidecar.of") }):
+            " (another partner: removed, then created)"
         case (.replace, .service): " (another mode: removed, then created)"
         case (.replace, _): object.map { " (version \($0))" } ?? ""
         default: ""

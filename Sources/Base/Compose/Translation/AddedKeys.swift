@@ -112,7 +112,7 @@ struct AddedKeys {
     }
 
     private mutating func readNetworkMode() {
-        guard let mode = service["network_mode"] else { return }
+        guard let mode = service["network_mode"], SidecarKeys.networkOwner(of: service) == nil else { return }
         let isAlone: Bool = service["networks"]?.entries?.isEmpty != false && spec.endpointSpec?.ports == nil
         switch mode.string {
         case "none" where isAlone: add(.noNetwork, mode, "network_mode")
@@ -157,7 +157,8 @@ struct AddedKeys {
 extension Project {
     /// For a command that does not translate the project, and so would not see these.
     package var ignoredValues: [Diagnostic] {
-        dialect == .docker
-            ? [] : (document["services"]?.entries ?? []).flatMap { AddedKeys($0, ServiceSpec()).warnings }
+        guard dialect != .docker else { return [] }
+        return (document["services"]?.entries ?? []).flatMap { AddedKeys($0, ServiceSpec()).warnings }
+            + SidecarKeys(document, stack: name).warnings
     }
 }

@@ -11,6 +11,7 @@ struct AddedSetting: Sendable, Equatable {
         case noNewPrivileges
         case cpuLimit(Int64)
         case noNetwork
+        case sidecar(of: String)
         case recursion(target: String?, mode: String)
         case volumeLabels(target: String?, [String: String])
     }
@@ -31,6 +32,7 @@ struct AddedSetting: Sendable, Equatable {
             }
         case .noNewPrivileges: return container?.privileges?.noNewPrivileges == true
         case .cpuLimit: return old.taskTemplate.resources?.limits?.nanoCPUs ?? 0 != 0
+        case .sidecar: return old.isSidecar
         case .noNetwork: return old.attachments.contains { $0.target == "none" }
         case .recursion(let target, _):
             guard let mount = container?.mounts?.first(where: { $0.target == target }) else { return true }
@@ -58,6 +60,9 @@ struct AddedSetting: Sendable, Equatable {
             var limits: ResourceLimit = spec.taskTemplate.resources?.limits ?? ResourceLimit()
             limits.nanoCPUs = nanoCPUs
             spec.taskTemplate.resources?.limits = limits
+        case .sidecar(let partner):
+            spec.labels?[SidecarRules.label] = partner
+            spec.taskTemplate.networks = nil
         case .noNetwork: spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "none")]
         case .recursion(let target, let mode):
             editMount(target) {
@@ -77,6 +82,7 @@ struct AddedSetting: Sendable, Equatable {
     fileprivate func warning(for service: String) -> Diagnostic {
         var (effect, other): (String, String) = ("is not applied", "")
         if case .option(let key, _) = change { other = ", or set \(key) in x-swarmd" }
+        if case .sidecar = change { (effect, other) = ("has no effect", ", which removes it and creates a sidecar") }
         if case .address(let item) = change {
             effect = "the port stays open beyond \(item.host)"
             other = ", or add x-swarmd: {publish: {address-by-port: \"\(item)\"}}"
@@ -107,6 +113,7 @@ extension StackSpecs {
             }
             services[index].spec = spec
         }
+        settleNetworks()
         return warnings
     }
 }

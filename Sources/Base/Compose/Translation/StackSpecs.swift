@@ -16,6 +16,8 @@ package struct StackSpecs: Sendable {
     /// By name.
     package var services: [StackService] = []
     package var warnings: [Diagnostic] = []
+    /// Needed only if a service turns out not to become a sidecar.
+    var spareNetworks: [NetworkSpec] = []
 
     static let namespaceLabel = StackLabel.namespace
     static let imageLabel = StackLabel.image
@@ -33,10 +35,16 @@ package struct StackService: Sendable, Equatable {
     var added: [AddedSetting] = []
     /// Nil if nothing is added.
     var specWithoutAdded: ServiceSpec?
+    /// Why its `network_mode` does not make it a sidecar.
+    var sidecarObstacle: Diagnostic?
 
     /// What must be so of another service before this one starts.
     package struct Dependency: Sendable, Hashable, Codable {
-        package enum Condition: String, Sendable, Codable { case started, healthy, completed }
+        package enum Condition: String, Sendable, Codable {
+            case started, healthy, completed
+            /// What a partner needs of its sidecar. No file or revision has it.
+            case created
+        }
         /// The file's name of the other service.
         package var service: String
         package var condition: Condition
@@ -54,7 +62,7 @@ extension StackSpecs {
     /// Services that avoid others come last, or they could take every node first.
     package var servicesInOrder: [StackService] {
         let keys = Dictionary(services.map { ($0.spec.name, $0.key) }) { first, _ in first }
-        let services = services.map { service in
+        let services = servicesAwaitingSidecars.map { service in
             var service = service
             service.dependencies += service.spec.parentJobNames.compactMap { keys[$0] }.map {
                 StackService.Dependency(service: $0, condition: .started, restarts: false, isRequired: true)

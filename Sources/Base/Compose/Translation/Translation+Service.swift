@@ -23,11 +23,13 @@ extension Translation {
                 "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
+        let pairing: AddedSetting? = pair(&service, value)
         guard !isDocker else { return service }
         let keys = AddedKeys(entry, spec)
         findings.add(keys.warnings)
-        (service.added, service.specWithoutAdded) = (keys.settings, keys.settings.isEmpty ? nil : spec)
-        for setting in keys.settings { setting.apply(to: &service.spec) }
+        service.added = keys.settings + (pairing.map { [$0] } ?? [])
+        service.specWithoutAdded = service.added.isEmpty ? nil : service.spec
+        for setting in service.added { setting.apply(to: &service.spec) }
         return service
     }
 

@@ -3,7 +3,8 @@ import SwarmModel
 
 /// One project on its way to a swarm's objects.
 struct Translation {
-    let project: Project
+    private(set) var project: Project
+    let sidecars: SidecarKeys
     let namespace: String
     let files: any StackFiles
     var findings: Findings
@@ -17,6 +18,14 @@ struct Translation {
         }
         (self.project, namespace, self.files) = (project, String(name), files)
         findings = project.errors.isEmpty ? Findings() : Findings(following: project.errors)
+        var document: Value = project.document
+        if project.dialect != .docker {
+            var mesh: MeshStack = MeshStack(document, stack: String(name))
+            document = mesh.expanded()
+            findings.add(mesh.diagnostics)
+        }
+        sidecars = SidecarKeys(document, stack: String(name))
+        self.project.document = document
     }
 
     var isDocker: Bool { project.dialect == .docker }
@@ -39,6 +48,7 @@ struct Translation {
         if !isDocker { checkPorts() }
         if !isDocker { findings.add(IneffectiveKeys.warnings(project.document)) }
         specs.services.sort { $0.spec.name < $1.spec.name }
+        specs.settleNetworks()
         specs.warnings = findings.warnings
         let errors = project.errors + findings.errors
         guard errors.isEmpty else { throw StackFileErrors(errors) }

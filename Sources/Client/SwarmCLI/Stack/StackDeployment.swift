@@ -33,6 +33,7 @@ struct StackDeployment {
     private var deadline: Instant?
     /// Whether the wait has ended at a canary's step.
     private(set) var isHeld = false
+    private var isInterrupted: Bool = false
     /// By the services' keys, once their tasks run.
     private var verdicts: [String: ServiceVerdict] = [:]
 
@@ -50,6 +51,7 @@ struct StackDeployment {
     private var stack: String { intent.specs.namespace }
     private var waits: Bool {
         invocation.isOn("wait") || invocation.flags.isSet("detach") && !invocation.isOn("detach")
+            || !intent.plan.obsoleteProxies.isEmpty
     }
 
     /// - Throws: `CommandFailure` that says what was done and what was not.
@@ -60,7 +62,9 @@ struct StackDeployment {
             let first = Set(intent.plan.removedFirst(from: intent.snapshot.state) + storagePredecessors)
             try await prune { $0.kind == .service && first.contains($0.name) }
             try await rollOut()
-            try await prune { $0.kind != .service || !first.contains($0.name) }
+            let needed: [String] = isHeld || isInterrupted ? intent.plan.obsoleteProxies : []
+            for name in needed { say("Keeping service \(name) for the old tasks. The next deployment removes it.") }
+            try await prune { $0.kind != .service || !first.contains($0.name) && !needed.contains($0.name) }
         } catch let failure as CommandFailure {
             if account.wasRefusedWhole, let number = account.revision {
                 // If this fails, the revision only stays in the history.
@@ -188,6 +192,7 @@ struct StackDeployment {
                 }
                 invocation.console.print("Operation continuing in background.")
                 invocation.console.print("Use `swarmctl stack ps \(stack)` to check progress.")
+                isInterrupted = true
                 break
             }
             // Only a limit that the user has set ends the wait for a long move.

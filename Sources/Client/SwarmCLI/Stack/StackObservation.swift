@@ -17,9 +17,12 @@ enum StackObservation {
         let upToDate = Set(try await current.map(\.id))
         let lost = Set(try await nodes.filter { $0.status.state == "down" }.map(\.id))
         var result: [String: ServiceProgress] = [:]
-        for service in services where !service.spec.isOneOff {
+        let partnersFirst: [Service] = services.filter { !$0.spec.isSidecar } + services.filter(\.spec.isSidecar)
+        for service in partnersFirst where !service.spec.isOneOff {
+            let owner: Service? = service.spec.isSidecar ? services.first { service.spec.isSidecar(of: $0.spec) } : nil
+            let partner: ServiceProgress? = owner.flatMap { result[$0.spec.name] }
             result[service.spec.name] = ServiceProgress(
-                service, tasks: byService[service.id] ?? [], current: upToDate, lost: lost)
+                service, tasks: byService[service.id] ?? [], current: upToDate, lost: lost, partner: partner)
         }
         return result
     }

@@ -1,0 +1,132 @@
+import SwarmModel
+
+/// Which services of a stack file ask to be sidecars, and why one cannot be.
+struct SidecarKeys {
+    private static let ownKeys: [(path: String, reason: String)] = [
+        ("ports", "has no ports of its own; publish them on"), ("networks", "has no networks of its own; give them to"),
+        ("scale", counted), ("deploy.replicas", counted), ("deploy.mode", counted),
+    ]
+    private static let counted: String = "has no replicas or mode of its own; it has one task for each task of"
+
+    private let document: Value
+    private var services: [String: Value] = [:]
+    /// The partner's key, by the key of each service that asks for one.
+    private(set) var partners: [String: String] = [:]
+
+    /// Without the stack's name, any prefix may be that of a partner's full name.
+    init(_ document: Value, stack: String?) {
+        self.document = document
+        let entries: [Value.Entry] = document["services"]?.entries ?? []
+        for entry in entries {
+            partners[entry.key] = entry.value.option("sidecar.of")?.string ?? Self.networkOwner(of: entry.value)
+        }
+        guard !partners.isEmpty else { return }
+        for entry in entries { services[entry.key] = entry.value }
+        for (key, name) in partners where services[name] == nil {
+            let own: Value.Entry? = entries.first { entry in
+                stack.map { name == "\($0)_\(entry.key)" } ?? name.hasSuffix("_" + entry.key)
+            }
+            partners[key] = own?.key ?? name
+        }
+    }
+
+    /// The `NAME` of `network_mode: service:NAME`.
+    static func networkOwner(of service: Value) -> String? {
+        guard let mode = service["network_mode"]?.string, mode.hasPrefix("service:") else { return nil }
+        return String(mode.dropFirst("service:".count).drop { $0 == " " })
+    }
+
+    /// For the services that have `sidecar.of`.
+    var errors: [Diagnostic] {
+        partners.keys.sorted().filter { services[$0]?.option("sidecar.of") != nil }.flatMap(obstacles)
+    }
+
+    /// For those that only have `network_mode`, which earlier releases ignored.
+    var warnings: [Diagnostic] {
+        partners.keys.sorted().filter { services[$0]?.option("sidecar.of") == nil }.compactMap { key in
+            obstacles(to: key).first.map { warning(for: key, $0) }
+        }
+    }
+
+    func warning(for key: String, _ obstacle: Diagnostic) -> Diagnostic {
+        Diagnostic(
+            .warning, at: services[key]?["network_mode"]?.position, path: "services.\(key).network_mode",
+            "has no effect: \(key) keeps a network of its own, because \(obstacle.message)")
+    }
+
+    func error(for key: String, _ message: String) -> Diagnostic {
+        let option: Value? = services[key]?.option("sidecar.of")
+        return Diagnostic(
+            .error, at: (option ?? services[key]?["network_mode"])?.position,
+            path: "services.\(key)." + (option == nil ? "network_mode" : "x-swarmd.sidecar.of"), message)
+    }
+
+    func obstacles(to key: String) -> [Diagnostic] {
+        guard let partner = partners[key], let service = services[key] else { return [] }
+        if let reason = problem(of: key, with: partner) { return [error(for: key, reason)] }
+        return Self.ownKeys.compactMap { path, reason in
+            let parent: Value? = path.hasPrefix("deploy.") ? service["deploy"] : service
+            let last: String = String(path.trimmingPrefix("deploy."))
+            guard let value = parent?[last], value.list?.isEmpty != true, value.entries?.isEmpty != true,
+                value.string != "replicated"
+            else { return nil }
+            return Diagnostic(
+                .error, at: parent?.keyPosition(last), path: "services.\(key).\(path)", "a sidecar \(reason) \(partner)"
+            )
+        }
+    }
+
+    private func problem(of key: String, with partner: String) -> String? {
+        guard let other = services[partner] else {
+            return "its partner \(partner.debugDescription) is not a service of this stack"
+        }
+        if let next = partners[partner] {
+            var chain: [String] = [key, partner]
+            while chain.count < 16, let last = chain.last, last != key, let next = partners[last] { chain.append(next) }
+            return chain.last == key
+                ? "the sidecars form a cycle: \(chain.joined(separator: " -> ")); make one an ordinary service"
+                : "\(partner) is a sidecar itself; name its partner \(next)"
+        }
+        if other.option("external.addresses") != nil { return "\(partner) has outside endpoints in place of tasks" }
+        if !document.hasOwnNamespace(other) { return "\(partner) is on the network host or none" }
+        if let service = services[key], service.option("sidecar.of") != nil, service["network_mode"] != nil,
+            Self.networkOwner(of: service) != partner
+        {
+            return "a sidecar has the network of \(partner); remove network_mode"
+        }
+        return isFirst(key) && waits(key, for: partner)
+            ? "depends_on forms a cycle: \(key) starts first, but waits for \(partner); use sidecar.order: after" : nil
+    }
+
+    private func isFirst(_ key: String) -> Bool {
+        services[key]?.option("sidecar.order")?.string == "first"
+            && services[key]?["deploy"]?["labels"]?[ServiceSpec.meshProxyLabel] == nil
+    }
+
+    /// Whether a sidecar depends on another service that cannot run before the partner exists.
+    private func waits(_ sidecar: String, for partner: String) -> Bool {
+        func dependencies(_ key: String) -> [String] {
+            (services[key]?["depends_on"].map(Dependencies.mapping)?.entries ?? []).map(\.key)
+        }
+        var (open, seen): ([String], Set<String>) = (dependencies(sidecar).filter { $0 != partner }, [])
+        while let key = open.popLast() {
+            guard seen.insert(key).inserted else { continue }
+            open += dependencies(key) + partners.filter { $0.value == key && isFirst($0.key) }.map(\.key)
+            if let own = partners[key] { open.append(own) }
+        }
+        return seen.contains(partner)
+    }
+}
+
+extension Value {
+    /// A service's option, once `x-swarmd` has become labels.
+    func option(_ key: String) -> Value? { self["deploy"]?["labels"]?[ServiceOptionTable.prefix + key] }
+
+    /// Whether a service of this document has a network namespace that it can share.
+    func hasOwnNamespace(_ service: Value) -> Bool {
+        let names: [String] = (service["networks"]?.entries ?? []).compactMap {
+            self["networks"]?[$0.key]?["name"]?.string
+        }
+        return !names.contains("host") && !names.contains("none") && service["network_mode"]?.string != "none"
+    }
+}
