@@ -12,7 +12,7 @@ import Testing
     /// These start first, so that none of them runs alone at the end.
     private static let longest = [
         "manual.sh", "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh",
-        "dockerfiles.sh", "containers.sh", "released-state.sh", "rotation.sh", "small.sh",
+        "dockerfiles.sh", "containers.sh", "released-state.sh", "mesh.sh", "rotation.sh", "small.sh",
     ]
 
     static let scenarios: [String] = {
