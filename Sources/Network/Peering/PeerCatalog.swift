@@ -6,6 +6,8 @@ package struct PeerCatalog: Sendable, Equatable, Codable {
     package struct Export: Sendable, Hashable, Codable {
         package var name: String
         package var stack: String?
+        /// True without a ready task. An older release never says so.
+        package var isUnready: Bool?
 
         package init(name: String, stack: String? = nil) { (self.name, self.stack) = (name, stack) }
     }

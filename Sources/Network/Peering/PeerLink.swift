@@ -8,6 +8,7 @@ package struct PeerLink: Sendable, Equatable, Codable {
         package var stack: String?
         /// The last 16 bits of its address.
         package var number: UInt16
+        package var isUnready: Bool?
     }
 
     package let clusterID: String
@@ -17,6 +18,8 @@ package struct PeerLink: Sendable, Equatable, Codable {
     package private(set) var imports: [Import] = []
     /// The peer has removed this swarm. Only a new token restores the link.
     package internal(set) var isWithdrawn: Bool = false
+    /// True while the leader's exchanges with the peer fail. It is kept only while a service has `peer.share`.
+    package var isDown: Bool?
     /// Numbers count up, so that a client's cached address does not lead to another service.
     private var lastNumber: UInt16 = 0
     /// Of the catalog that last changed something.
@@ -37,7 +40,9 @@ package struct PeerLink: Sendable, Equatable, Codable {
         let known: [String: UInt16] = Dictionary(imports.map { ($0.name, $0.number) }) { first, _ in first }
         let taken: Set<UInt16> = Set(known.values)
         imports = catalog.exports.map {
-            Import(name: $0.name, stack: $0.stack, number: known[$0.name] ?? nextNumber(avoiding: taken))
+            Import(
+                name: $0.name, stack: $0.stack, number: known[$0.name] ?? nextNumber(avoiding: taken),
+                isUnready: $0.isUnready)
         }
     }
 

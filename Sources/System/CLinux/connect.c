@@ -7,6 +7,10 @@
 #include <unistd.h>
 
 int clinux_open_connected(const char *address, uint16_t port, bool is_stream) {
+    return clinux_open_with_ttl(address, port, is_stream, 0);
+}
+
+int clinux_open_with_ttl(const char *address, uint16_t port, bool is_stream, int ttl) {
     char service[6];
     snprintf(service, sizeof service, "%u", port);
     struct addrinfo hints = {
@@ -18,7 +22,9 @@ int clinux_open_connected(const char *address, uint16_t port, bool is_stream) {
     }
     int descriptor = socket(found->ai_family, found->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int reason = errno;
-    if (descriptor >= 0 && connect(descriptor, found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS) {
+    if (descriptor >= 0
+        && ((ttl > 0 && setsockopt(descriptor, IPPROTO_IP, IP_TTL, &ttl, sizeof ttl) != 0)
+            || (connect(descriptor, found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS))) {
         reason = errno;
         close(descriptor);
         descriptor = -1;

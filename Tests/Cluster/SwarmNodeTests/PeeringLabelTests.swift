@@ -36,6 +36,28 @@ struct PeeringLabelTests {
         #expect(node.store.services.named("web") == nil)
     }
 
+    @Test mutating func `a share is refused beside the settings that it would bypass`() throws {
+        func spec(_ key: String, _ value: String) -> ServiceSpec {
+            var spec = Self.spec("peer.share", "east:10%")
+            spec.labels?["com.swarmd." + key] = value
+            return spec
+        }
+        let cases: [(ServiceSpec, String)] = [
+            (spec("peer.share", "east"), "such as west:20%"), (spec("peer.share", "a:60%,b:41%"), "more than 100%"),
+            (spec("peer.share", "a:1%,a:2%"), "twice"), (spec("lb.policy", "source-hash"), "bypass"),
+            (spec("lb.rate-limit", "5/s"), "bypass"), (spec("fault.drop", "1%"), "bypass"),
+            (spec("primary.http", "80/"), "two databases"),
+            (Self.spec("peer.share", "east:1%", networks: []), "the service has none"),
+            (Self.spec("api.scrape-port", "9324"), "needs a role"),
+        ]
+        for (refused, reason) in cases {
+            var message = ""
+            do { _ = try node.createService(refused) } catch { message = "\(error)" }
+            #expect(message.contains(reason))
+        }
+        _ = try node.createService(spec("canary.steps", "10%:manual"))
+    }
+
     @Test mutating func `an export reaches the running tasks, and replaces none`() throws {
         let id = try node.createService(Self.spec("failover"))
         let before = node.running(id).map(\.id)

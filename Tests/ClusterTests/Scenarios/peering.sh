@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two swarms with the same subnets on one LAN: west has nodes 1 and 2, east has nodes 3 and 4. They are linked, call
-# each other, lose the link while a root CA rotates, fail over, and are separated again.
+# each other, lose the link while a root CA rotates, share connections, fail over, and are separated again.
 # shellcheck source=Tests/ClusterTests/Scenarios/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 client=$root/Tests/ClusterTests/Scenarios/peering.d/client.py
@@ -55,7 +55,16 @@ has_no_rules() {
   tables=$(in_app "$1" nft list tables) && [[ $tables != *swarm_peering* ]]
 }
 between_swarms() { for one in 1 2; do for other in 3 4; do cluster "$1" $one $other; done; done; }
+# spread CALLER: the servers of 50 connections to `web`, with their counts. It fails if one connection does.
+spread() {
+  from "$1" curl -fsS --fail-early --max-time 20 "http://$web/cgi-bin/who?[1-50]" | cut -d' ' -f1 | sort | uniq -c | xargs
+}
+is_split() { [[ $(spread "$1") =~ ^(1[0-9]|20)\ east-web\ [0-9]+\ west-web$ ]]; }
+is_all() { [ "$(spread "$1")" = "50 $2" ]; }
+share_is() { west service inspect --pretty web | finds -F "east $1"; }
+ratio_is() { cluster run 2 curl -s 127.0.0.1:9323/metrics | finds "^swarmd_peer_share_ratio{.*} $1$"; }
 
+export DAEMON_ARGS="--metrics-addr 127.0.0.1:9323"
 cluster up 2 --managers 1 >/dev/null
 cluster add 3 >/dev/null
 cluster add 4 >/dev/null
@@ -130,12 +139,46 @@ east service update -d --export '*' api >/dev/null
 eventually 10 "the import's return" address far api.east
 api=$(address far api.east)
 
-step "a lost link, during which east replaces its root CA"
+step "a share of the connections, while east sends all of its own back"
 web=$(address far web)
+refuses "would bypass it" west service update -d --peer-share east:30% --lb-policy source-hash web
+west service update -d --peer-share eats:30% web 2>&1 | finds "nothing to eats" || fail "no warning of an unknown peer"
+east service update -d --peer-share west:100% web >/dev/null
+west service update -d --peer-share east:30% web >/dev/null
+# Sooner than the periodic repair of the rules.
+began=$SECONDS
+eventually 20 "the worker's rules" in_app 2 nft list chain ip swarm_peering shares
+((SECONDS - began < 15)) || fail "a new share took $((SECONDS - began)) s"
+for caller in near far; do eventually 20 "the share of $caller" is_split $caller; done
+is "the listed share" "web 30% (active)" "$(west peer ls --format '{{.Shares}}')"
+west service update -d --peer-share east:100% --allow-from far web >/dev/null
+eventually 20 "the whole share" is_all far east-web
+near_shares() { in_app 1 nft list table ip swarm_peering | finds '<= 9999'; }
+eventually 20 "the whole share on the manager" near_shares
+eventually 20 "the refusal of an unlisted caller" is_reset near "$web"
+west service update -d --allow-to internet far >/dev/null
+eventually 20 "local answers under an egress list" is_all far west-web
+west service update -d --label-rm com.swarmd.allow.to far >/dev/null
+eventually 20 "the share without that list" answers far "$web" east-web
+east service scale -d web=0 >/dev/null
+spread far >/dev/null || fail "a connection failed while the peer's task stopped"
+eventually 20 "the state without a task" share_is "100% (no ready task)"
+eventually 10 "the worker's share without a task" ratio_is 0
+east service scale -d web=1 >/dev/null
+eventually 30 "the share's return" answers far "$web" east-web
+cluster cut 2 3
+is "the servers while only the worker is cut off" "50 west-web" "$(spread far)"
+ratio_is 0 || fail "the worker still reports its share"
+cluster heal 2 3
+eventually 20 "the worker's probe" ratio_is 1
+
+step "a lost link, during which east replaces its root CA"
 before=$(pids)
 between_swarms cut
 east swarm ca --rotate -q >/dev/null
 eventually 30 "the link's failure" state_is west down
+eventually 10 "the share's state" share_is "100% (peer down)"
+eventually 10 "the worker's share without a link" ratio_is 0
 refuses "the link to peer east is down" west doctor
 is "the import's address without a link" "$api" "$(address far api.east)"
 is_reset far "$api" || fail "a call over the lost link was not reset"
@@ -147,12 +190,17 @@ for swarm in west east; do eventually 30 "the return of $swarm's link" state_is 
 eventually 20 "a call under the new root" answers far "$api" east-api
 
 step "a restarted worker"
+eventually 20 "the share after the outage" answers far "$web" east-web
 cluster stop 2
+is "the servers while the worker's daemon is stopped" "50 west-web" "$(spread far)"
 cluster start 2 >/dev/null
 eventually 30 "a call from the restarted worker" answers far "$api" east-api
+eventually 20 "the share after the restart" answers far "$web" east-web
 
 step "failover"
-west service scale -d web=0 >/dev/null
+west service update -d --peer-share east:1% --label-rm com.swarmd.failover --replicas 0 web >/dev/null
+eventually 20 "a small share without local tasks" is_all far east-web
+west service update -d --label-rm com.swarmd.peer.share --failover east web >/dev/null
 eventually 20 "the twin's answer" answers far "$web" east-web
 east service scale -d web=0 >/dev/null
 eventually 20 "the refusal when both are empty" is_reset far "$web"

@@ -2,7 +2,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// Refuses `export` and `failover` on services for which they could not work.
+/// Refuses `export`, `failover` and `peer.share` on services for which they could not work.
 struct PeeringCheck {
     let store: ObjectStore
 
@@ -10,6 +10,7 @@ struct PeeringCheck {
         let options: ServiceOptions = spec.options
         if !options.export.isEmpty, let reason = obstacleToExport(spec) { throw refusal("export", reason) }
         if !options.failover.isEmpty, let reason = obstacleToFailover(spec) { throw refusal("failover", reason) }
+        if !options.peerShare.isEmpty, let reason = obstacleToFailover(spec) { throw refusal("peer.share", reason) }
     }
 
     private func obstacleToExport(_ spec: ServiceSpec) -> String? {

@@ -28,9 +28,9 @@ struct ProbeConnection: Sendable {
     ///
     /// `isLocal` tells whether the address belongs to that namespace. Only cancellation limits the wait.
     static func open(
-        to address: String, port: UInt16, in namespace: String?, isLocal: Bool = true
+        to address: String, port: UInt16, in namespace: String?, isLocal: Bool = true, ttl: Int32 = 0
     ) async throws(Failure) -> ProbeConnection {
-        let descriptor: Int32 = try startConnecting(to: address, port: port, in: namespace)
+        let descriptor: Int32 = try startConnecting(to: address, port: port, in: namespace, ttl: ttl)
         do throws(Failure) {
             // Within a namespace the handshake is over when connect(2) returns, so most probes never wait here.
             var pause: Duration = .milliseconds(1)
@@ -50,7 +50,7 @@ struct ProbeConnection: Sendable {
     /// The calling thread enters the namespace and returns at once, because a new thread for each probe would cost
     /// more than the probe. Nothing in between may suspend or start a Swift job.
     private static func startConnecting(
-        to address: String, port: UInt16, in namespace: String?
+        to address: String, port: UInt16, in namespace: String?, ttl: Int32
     ) throws(Failure) -> Int32 {
         var home: Int32 = -1
         defer { if home >= 0 { close(home) } }
@@ -61,7 +61,7 @@ struct ProbeConnection: Sendable {
             defer { close(foreign) }
             guard clinux_setns(foreign, networkNamespaceType) == 0 else { throw Failure(enteringNamespace: errno) }
         }
-        let descriptor: Int32 = unsafe clinux_open_connected(address, port, true)
+        let descriptor: Int32 = unsafe clinux_open_with_ttl(address, port, true, ttl)
         let number: Int32 = errno
         if home >= 0, clinux_setns(home, networkNamespaceType) != 0 {
             // The thread would otherwise run the daemon's work inside the task's network.

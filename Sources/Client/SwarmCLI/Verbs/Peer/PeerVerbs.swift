@@ -52,7 +52,7 @@ enum PeerVerbs {
         let columns: [Column] = [
             Column("ID", "ID"), Column("Name", "NAME"), Column("State", "STATE"), Column("ClusterID", "CLUSTER ID"),
             Column("Gateways", "GATEWAYS"), Column("Imports", "IMPORTS"), Column("Exports", "EXPORTS"),
-            Column("LastContact", "LAST CONTACT"), Column("Error", "ERROR"),
+            Column("LastContact", "LAST CONTACT"), Column("Error", "ERROR"), Column("Shares", "SHARES"),
         ]
         let now: Timestamp = Timestamp(nanoseconds: WallClock.nanoseconds)
         let rows: [[String: JSONValue]] = try await invocation.client.json(path).elements.map { peer in
@@ -63,13 +63,16 @@ enum PeerVerbs {
             }
             let contact: Timestamp? = peer["LastContact"]?.text.flatMap { Timestamp($0) }
             row["LastContact"] = .string(contact.map { Age.text(now - $0) + " ago" } ?? "")
+            let shares: [String] = (peer["Shares"]?.elements ?? []).map { describe($0, by: "Service") }
+            row["Shares"] = .string(shares.joined(separator: ", "))
             return row
         }
         guard !invocation.isOn("quiet") else {
             for name in rows.compactMap({ $0["Name"]?.text }) { invocation.console.print(name) }
             return
         }
-        let shown: [String] = ["Name", "State", "Imports", "Exports", "LastContact", "Error"]
+        var shown: [String] = ["Name", "State", "Imports", "Exports", "LastContact", "Error"]
+        if rows.contains(where: { $0["Shares"]?.text != "" }) { shown.insert("Shares", at: 4) }
         invocation.console.write(
             try Listing(columns: columns, shown: shown, rows: rows).render(format: invocation.flag("format")))
     }.aliased("list")
@@ -86,6 +89,18 @@ enum PeerVerbs {
             return name
         }
     }.aliased("remove")
+
+    /// The line of `service inspect --pretty` about `peer.share`.
+    static func description(of service: Service, _ client: EngineClient) async throws -> [String] {
+        guard !service.spec.options.peerShare.isEmpty else { return [] }
+        let shares: JSONValue = try await client.json("/swarmd/services/\(service.id)/peer-shares")
+        return ["Peer shares:\t" + shares.elements.map { describe($0, by: "Peer") }.joined(separator: ", ")]
+    }
+
+    private static func describe(_ share: JSONValue, by key: String) -> String {
+        let texts: [String] = [key, "Share", "State"].map { share[$0]?.text ?? "" }
+        return "\(texts[0]) \(texts[1]) (\(texts[2]))"
+    }
 
     /// A token in the place of the name must not reach the audit log.
     private static func path(of name: String) throws(SwarmError) -> String {

@@ -63,6 +63,7 @@ enum ServiceVerbs {
             var description = ServiceDescription(
                 service: service, networkNames: names, now: Timestamp(nanoseconds: WallClock.nanoseconds))
             description.rolloutLines = try await RolloutVerbs.description(of: service, invocation.client)
+            description.rolloutLines += try await PeerVerbs.description(of: service, invocation.client)
             texts.append(description.text)
         }
         invocation.console.write(texts.joined())
@@ -149,6 +150,8 @@ enum ServiceVerbs {
         var spec = service.spec
         if spec.mode.replicatedJob != nil {
             spec.mode.replicatedJob?.totalCompletions = replicas
+        } else if let partner = spec.options.sidecarOf {
+            throw SwarmError(.invalidArgument, "a sidecar has one task for each task of \(partner): scale that service")
         } else if spec.isGlobal {
             throw SwarmError(
                 .invalidArgument, "scale can only be used with replicated or replicated-job mode")

@@ -11,6 +11,11 @@ package struct EgressLimit: Sendable, Equatable {
         (self.identity, self.own, self.ceiling) = (identity, own, ceiling)
     }
 
+    package func allowsPeers(port: UInt16) -> Bool {
+        guard let wanted = try? EgressRule("peers:\(port)") else { return false }
+        return [own, ceiling].compactMap(\.self).allSatisfy { wanted.isWithin((try? EgressRule.list($0)) ?? []) }
+    }
+
     /// A valid list has that word only as a whole.
     package var allowsNothing: Bool {
         [own, ceiling].contains { $0?.drop { $0.isWhitespace || $0 == "," }.hasPrefix(EgressRule.nobody) == true }

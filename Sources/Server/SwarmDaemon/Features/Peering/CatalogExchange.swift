@@ -58,6 +58,8 @@ final class CatalogExchange {
             }
             try await exchange(with: peer, trust, credentials)
         } catch { failure = error.description }
+        // After a failure, the next exchange tries again.
+        try? await store.record(isDown: failure != nil, of: peer)
         guard let before = health[peer.id] else { return }
         health[peer.id]?.finish(error: failure, at: context.clock.now(), time: context.clock.timestamp())
         if let failure, before.error == nil {

@@ -10,6 +10,7 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 import Synchronization
+import Telemetry
 
 /// Creates the parts of cluster peering, and keeps the port open while the swarm has a peer or an unused token.
 @NodeLoop
@@ -50,6 +51,7 @@ final class ClusterPeering: DaemonFeature {
             try check(grant)
         }
         keeper.onChange = { [weak self] in self?.directoryChanged() }
+        importer.outages.onChange = { [weak self] in self?.networks.applyImports() }
     }
 
     /// Whether the node should listen on the peering port.
@@ -75,6 +77,12 @@ final class ClusterPeering: DaemonFeature {
         return await PeerStatus.findings(api, listenError: listenError)
     }
 
+    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
+        guard !spec.options.peerShare.isEmpty else { return [] }
+        return ShareStatus.warnings(about: spec, in: await api.snapshot())
+    }
+
+    func addMetrics(to page: inout MetricsPage) { importer.addMetrics(to: &page) }
     func sessionClosed() { keeper.reset() }
     func didStep() { if keeper.needsQuery { wakeUps.continuation.yield() } }
 
@@ -103,7 +111,7 @@ final class ClusterPeering: DaemonFeature {
             sessions.enforce()
             await updateListener()
             exchange.check()
-            if importer.zone != nil, context.clock.now() >= nextRepair {
+            if importer.takeOptionChanges() || importer.zone != nil && context.clock.now() >= nextRepair {
                 nextRepair = context.clock.now() + Self.repairInterval
                 networks.applyImports()
             }
@@ -138,6 +146,7 @@ final class ClusterPeering: DaemonFeature {
             guard PeerAccess.allows(request, from: nil, list: list, stack: service.stack) else {
                 throw SwarmError(.permissionDenied, "the local service's allow.from does not list the caller")
             }
+        case .handedBack: break
         case .delivery(let gateway):
             guard !machine.isExpelled(gateway), !keeper.directory.peers.isEmpty else { throw PeerCredentials.stranger }
         }

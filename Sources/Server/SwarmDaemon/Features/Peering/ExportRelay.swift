@@ -11,7 +11,7 @@ import SwarmNode
 
 /// Takes a peer's connection to a ready task of an exported service.
 ///
-/// It connects to tasks and never to a virtual IP, so a connection that has failed over cannot fail over again.
+/// It connects to tasks and never to a virtual IP, so a connection from a peer never goes on to a peer.
 @NodeLoop
 final class ExportRelay {
     private struct Candidate: Sendable {
@@ -77,9 +77,7 @@ final class ExportRelay {
         guard let service = current.services.named(name).map({ ServiceEndpoints($0, in: current) }) else { return [] }
         let share: Share = service.canaryShare ?? .zero
         let prefersCanary: Bool = Int.random(in: 0..<Share.all.hundredths) < share.hundredths
-        let ready: [TaskEndpoint] = service.endpoints.filter {
-            $0.takesTraffic && !$0.isExternal && ($0.isCanary != true || share != .zero)
-        }.shuffled()
+        let ready: [TaskEndpoint] = service.readyEndpoints.filter { !$0.isExternal }.shuffled()
         let preferred: [TaskEndpoint] =
             ready.filter { ($0.isCanary == true) == prefersCanary }
             + ready.filter { ($0.isCanary == true) != prefersCanary }
@@ -123,11 +121,12 @@ final class ExportRelay {
         return try await RelayConnection.adopt(descriptor, beside: link)
     }
 
-    private nonisolated static func connect(
-        to address: IPv4Address, port: UInt16, in namespace: String
+    nonisolated static func connect(
+        to address: IPv4Address, port: UInt16, in namespace: String, ttl: Int32 = 0
     ) async throws(SwarmError) -> Int32 {
         let attempt: Task<Int32, any Error> = Task {
-            try await ProbeConnection.open(to: "\(address)", port: port, in: namespace, isLocal: false).descriptor
+            try await ProbeConnection.open(to: "\(address)", port: port, in: namespace, isLocal: false, ttl: ttl)
+                .descriptor
         }
         let timer: Task<Void, any Error> = Task {
             try await Task.sleep(for: connectTimeout)
@@ -138,5 +137,12 @@ final class ExportRelay {
             let reason: String? = attempt.isCancelled ? nil : (error as? ProbeConnection.Failure)?.reason
             throw SwarmError(.failedPrecondition, reason ?? "no answer in time")
         }
+    }
+}
+
+extension ServiceEndpoints {
+    /// Those that get new connections.
+    var readyEndpoints: [TaskEndpoint] {
+        endpoints.filter { $0.takesTraffic && ($0.isCanary != true || (canaryShare ?? .zero) != .zero) }
     }
 }

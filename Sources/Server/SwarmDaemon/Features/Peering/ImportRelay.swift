@@ -2,6 +2,7 @@ import ClusterSecurity
 import Dispatching
 import LinuxNetwork
 import Logging
+import Monitoring
 import NameService
 import Overlay
 import PeerRelay
@@ -9,6 +10,7 @@ import Peering
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import Telemetry
 
 /// Takes the connections of this node's containers to the peers' gateways.
 ///
@@ -35,14 +37,19 @@ final class ImportRelay {
     private let dialer: PeerDialer
     /// By network, like `failover`.
     private var redirects: [String: Redirect] = [:]
-    /// The services that fail over, by their virtual IP.
+    /// The services that fail over or have shares, by their virtual IP.
     private var failover: [String: [IPv4Address: ObjectID]] = [:]
+    /// By service.
+    private var plans: [ObjectID: SharePlan] = [:]
+    let outages: PeerOutages
+    private var scanned: KeyedList<ServiceEndpoints> = KeyedList()
 
     init(
         _ logger: Logger, _ driver: NodeDriver, _ keeper: PeerDirectoryKeeper, _ sessions: PeerSessions,
         _ dialer: PeerDialer
     ) {
         (self.logger, self.driver, self.keeper, self.sessions, self.dialer) = (logger, driver, keeper, sessions, dialer)
+        outages = PeerOutages(keeper, dialer)
     }
 
     func use(_ kernel: KernelNetwork) { self.kernel = kernel }
@@ -50,6 +57,13 @@ final class ImportRelay {
     var servedZone: NetworkZone? { zone ?? keeper.inheritedZone }
 
     func directoryChanged() { zone = keeper.directory.zone }
+
+    /// Whether a service's options have changed since the last call. That alone may leave the networks as they are.
+    func takeOptionChanges() -> Bool {
+        guard zone != nil, let services = driver.machine?.agent.assignment?.services else { return false }
+        defer { scanned = services }
+        return services.changes(since: scanned).contains { $0.old?.optionLabels != $0.new?.optionLabels }
+    }
 
     /// Makes the sockets and rules match the networks that exist. One call at a time.
     func update(_ new: DesiredNetworking) async {
@@ -83,18 +97,39 @@ final class ImportRelay {
             redirects[id] = Redirect(namespace: namespace, listener: listener)
         }
         guard let redirect = redirects[id] else { return }
-        let rules: RedirectRules = RedirectRules(
+        var rules: RedirectRules = RedirectRules(
             port: redirect.listener.port, failover: Set((failover[id] ?? [:]).keys))
+        rules.shares = (failover[id] ?? [:]).compactMapValues { plans[$0]?.total.hundredths }
         guard rules != redirect.rules else { return }
         try await kernel.setRedirects(rules.replacement, inNetwork: id)
         redirects[id]?.rules = rules
     }
 
+    func addMetrics(to page: inout MetricsPage) {
+        for service in driver.machine?.agent.assignment?.services ?? [] where service.optionLabels != nil {
+            for part in plan(of: service)?.parts ?? [] {
+                page.gauge(
+                    "swarmd_peer_share_ratio", "The share of this node's new connections that goes to a peer now.",
+                    Double(part.weight) / Double(Share.all.hundredths),
+                    LabelSet(serviceID: service.id, name: service.name, stack: service.stack),
+                    ["peer": part.wanted.peer])
+            }
+        }
+    }
+
+    private func plan(of service: ServiceEndpoints) -> SharePlan? {
+        let shares: [PeerShare] = service.options.peerShare
+        guard !shares.isEmpty else { return nil }
+        return SharePlan(
+            shares, service: service.name, stack: service.stack, in: keeper.directory, unreachable: outages.peers)
+    }
+
     private func findFailovers() {
-        failover = [:]
+        (failover, plans) = ([:], [:])
         for service in driver.machine?.agent.assignment?.services ?? [] where service.optionLabels != nil {
             let twins = keeper.directory.twins(of: service.name, stack: service.stack, in: service.options.failover)
-            guard !twins.isEmpty else { continue }
+            plans[service.id] = plan(of: service)
+            guard !twins.isEmpty || (plans[service.id]?.total ?? .zero) != .zero else { continue }
             for (network, address) in service.virtualIPs { failover[network, default: [:]][address] = service.id }
         }
     }
@@ -111,20 +146,31 @@ final class ImportRelay {
             let service: ServiceEndpoints? = task?.serviceID.flatMap { agent.assignment?.services[id: $0] }
             return PeerCaller(service: name, stack: service.map(\.stack) ?? task?.serviceLabels?[StackLabel.namespace])
         }
-        let local: ServiceEndpoints? = failover[network]?[address].flatMap { agent.assignment?.services[id: $0] }
-        var targets: [PeerDirectory.Target] = []
+        // The rules may be a moment behind, so a service that has just lost its shares is looked up too.
+        var local: ServiceEndpoints? = failover[network]?[address].flatMap { agent.assignment?.services[id: $0] }
+        let imported: PeerDirectory.Target? = keeper.directory.target(of: address)
+        let isLate: Bool = local == nil && imported == nil
+        if isLate { local = agent.assignment?.services.first(where: { $0.virtualIPs[network] == address }) }
+        var targets: [PeerDirectory.Target?] = []
         if let local {
-            targets = keeper.directory.twins(of: local.name, stack: local.stack, in: local.options.failover)
-        } else if networking.networks[network]?.isInternal == false, let target = keeper.directory.target(of: address) {
-            targets = [target]
+            targets = order(
+                for: local, mayShare: sandbox.egressLimit?.allowsPeers(port: port) != false,
+                mayReturn: isLate || redirects[network]?.rules?.shares[address] != nil)
+        } else if networking.networks[network]?.isInternal == false, let imported {
+            targets = [imported]
         }
         for target in targets {
+            guard let target else {
+                if await handBack(client, to: address, port: port, from: sandbox.id) { return }
+                continue
+            }
             let request: ConnectRequest = ConnectRequest(service: target.service, port: port, caller: caller)
             do throws(SwarmError) {
                 try await relay(client, request, to: target.peerID, failoverOf: local?.id)
                 return PeerSessions.count("out", nil)
             } catch {
                 PeerSessions.count("out", error)
+                if error.code == .unavailable, !plans.isEmpty { outages.add(target.peerID) }
                 logger.notice(
                     "a connection to a peer's service failed",
                     metadata: [
@@ -134,6 +180,38 @@ final class ImportRelay {
             }
         }
         client.abort()
+    }
+
+    /// Where to try a connection to a local service. Nil stands for its own tasks.
+    private func order(for service: ServiceEndpoints, mayShare: Bool, mayReturn: Bool) -> [PeerDirectory.Target?] {
+        var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        let shared: [PeerDirectory.Target]? = plan(of: service)?.targets(using: &generator).filter { _ in mayShare }
+        let twins: [PeerDirectory.Target] = keeper.directory.twins(
+            of: service.name, stack: service.stack, in: service.options.failover)
+        var all: [PeerDirectory.Target?] = []
+        if mayReturn || shared != nil, !service.readyEndpoints.isEmpty {
+            if let drawn = shared?.first { all.append(drawn) }
+            all.append(nil)
+        }
+        for target in twins + (shared ?? []) where !all.contains(target) { all.append(target) }
+        return all
+    }
+
+    /// Connects again from the caller's own namespace, so that the balancer and the allow lists apply as usual.
+    private func handBack(
+        _ client: RelayConnection, to address: IPv4Address, port: UInt16, from sandbox: String
+    ) async -> Bool {
+        guard let namespace = kernel?.namespacePath(of: sandbox),
+            let descriptor = try? await ExportRelay.connect(
+                to: address, port: port, in: namespace, ttl: RedirectRules.returnTTL),
+            let connection = try? await RelayConnection.adopt(descriptor, beside: client)
+        else { return false }
+        do throws(SwarmError) { try sessions.admit(connection, .handedBack) } catch {
+            connection.abort()
+            return false
+        }
+        connection.join(client)
+        return true
     }
 
     private func relay(

@@ -16,6 +16,11 @@ enum PeerRoutes {
 
     static func add(to router: inout Router, _ api: NodeAPI, _ peering: ClusterPeering) {
         router.on(.GET, "/swarmd/peers", access: .viewer) { _ in try .report(await PeerStatus.list(api)) }
+        router.on(.GET, "/swarmd/services/{id}/peer-shares", access: .viewer, stacks: .filtered) { request in
+            let store: ObjectStore = try await api.read()
+            let service: Service = try Visibility(request.principal, store).service(request.capture("id"))
+            return try .report(ShareStatus.list([service.spec], in: store))
+        }
         router.on(.POST, "/swarmd/peers/{id}/token", access: .admin) { request in
             let body: PeerRequest = try await body(of: request)
             let token: PeerToken = try await PeerLinking(api, peering, as: request.principal).makeToken(

@@ -17,6 +17,8 @@ final class PeerSessions {
         case incoming(peerID: ObjectID, node: ObjectID, ConnectRequest)
         /// From a gateway of this swarm to a task of this node.
         case delivery(gateway: ObjectID)
+        /// From a container of this node to its own swarm, in a peer's place. The kernel's rules apply to it.
+        case handedBack
     }
 
     /// Throws why a grant does not hold now.

@@ -18,10 +18,12 @@ struct PeerStatus: Encodable, Sendable {
     var exports: [String]
     var lastContact: Timestamp?
     var error: String?
+    var shares: [ShareStatus]
 
     enum CodingKeys: String, CodingKey {
         case id = "ID", name = "Name", state = "State", clusterID = "ClusterID", gateways = "Gateways"
         case imports = "Imports", exports = "Exports", lastContact = "LastContact", error = "Error"
+        case shares = "Shares"
     }
 
     static func list(_ api: NodeAPI) async throws(SwarmError) -> [PeerStatus] {
@@ -29,6 +31,7 @@ struct PeerStatus: Encodable, Sendable {
         let resources: [CustomResource] = store.resources(ofKind: PeerRecord.kind)
         let health: [ObjectID: LinkHealth] = resources.isEmpty ? [:] : try await health(api.node)
         let time: Timestamp = api.node.context.clock.timestamp()
+        let shares: [ShareStatus] = ShareStatus.list(store.services.sorted.map(\.spec), in: store)
         return resources.compactMap { resource in
             guard let record = try? resource.spec.payload(as: PeerRecord.self) else { return nil }
             let exports: [String] =
@@ -40,7 +43,8 @@ struct PeerStatus: Encodable, Sendable {
                 id: resource.id, name: resource.spec.name, state: PeerState(record, health[resource.id], at: time),
                 clusterID: record.link?.clusterID, gateways: record.link?.gateways ?? [],
                 imports: record.link?.imports.map(\.name) ?? [], exports: exports,
-                lastContact: health[resource.id]?.lastContact, error: health[resource.id]?.error ?? excess)
+                lastContact: health[resource.id]?.lastContact, error: health[resource.id]?.error ?? excess,
+                shares: shares.filter { $0.peer == resource.spec.name })
         }.sorted { $0.name < $1.name }
     }
 

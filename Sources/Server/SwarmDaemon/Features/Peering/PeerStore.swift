@@ -1,4 +1,5 @@
 import ClusterSecurity
+import Dispatching
 import LibCrypto
 import Peering
 import Store
@@ -65,6 +66,10 @@ struct PeerStore: Sendable {
             gateways: Array(addresses.prefix(GatewayAddress.maximumCount)),
             nodes: nodes.prefix(PeerCatalog.maximumNodes).map(\.id),
             exports: Array(Self.exports(to: name, in: store).prefix(PeerCatalog.maximumExports)))
+        for (index, export) in catalog.exports.enumerated() {
+            let service: ServiceEndpoints? = store.services.named(export.name).map { ServiceEndpoints($0, in: store) }
+            if service?.readyEndpoints.isEmpty != false { catalog.exports[index].isUnready = true }
+        }
         catalog.revision = PeerDirectory.Revision(epoch: await epoch, index: store.index)
         return catalog
     }
@@ -115,6 +120,17 @@ struct PeerStore: Sendable {
         return try await update { records, store throws(SwarmError) in
             guard let name = store.resources[peerID]?.spec.name else { throw PeerCredentials.stranger }
             try records[name]?.link?.follow(catalog)
+            return name
+        }
+    }
+
+    /// Lets all nodes know whether the leader reaches a peer, if any service has a share to send.
+    func record(isDown: Bool, of peer: PeerDirectory.Peer) async throws(SwarmError) {
+        guard isDown != (peer.link.isDown == true) else { return }
+        try await update { records, store throws(SwarmError) in
+            guard let name = store.resources[peer.id]?.spec.name else { throw PeerCredentials.stranger }
+            let isNeeded: Bool = isDown && store.services.sorted.contains { !$0.spec.options.peerShare.isEmpty }
+            records[name]?.link?.isDown = isNeeded ? true : nil
             return name
         }
     }
