@@ -23,6 +23,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
     package var tls = APISecurity()
     /// Where Prometheus finds counts, as `ADDRESS:PORT`; nil serves none.
     package var metricsAddress: String?
+    var metricsNeedToken: Bool = false
     /// A containerd that is there already; nil runs one of our own.
     package var containerdSocket: String?
     package var cgroupParent = "/swarmd"

@@ -1,6 +1,8 @@
 /// Labels in Prometheus' text format, without the braces. Make one once and use it for many samples.
 package struct LabelSet: Sendable, Equatable, ExpressibleByDictionaryLiteral {
     private(set) var bytes: [UInt8] = []
+    /// The stack whose tokens may read the samples. It is not written, and no label's text decides it.
+    private(set) var owner: String?
 
     /// Names are made valid and values are escaped. Of several labels that then have one name, the first is kept.
     package init(_ labels: [(String, String)]) {
@@ -17,6 +19,12 @@ package struct LabelSet: Sendable, Equatable, ExpressibleByDictionaryLiteral {
     }
 
     package init(dictionaryLiteral labels: (String, String)...) { self.init(labels) }
+
+    package func owned(by stack: String?) -> LabelSet {
+        var copy: LabelSet = self
+        copy.owner = stack
+        return copy
+    }
 }
 
 /// The spelling of names, texts and numbers in Prometheus' text format, version 0.0.4.

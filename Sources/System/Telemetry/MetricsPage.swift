@@ -68,6 +68,18 @@ package struct MetricsPage: Sendable {
         families.append(Family(name: TextFormat.identifier(name), type: type, help: help, samples: [sample]))
     }
 
+    /// Only the samples whose first label set is owned by one of the stacks.
+    package func limited(to stacks: Set<String>) -> MetricsPage {
+        var page: MetricsPage = MetricsPage()
+        for (name, position) in positions.sorted(by: { $0.value < $1.value }) {
+            let family: Family = families[position]
+            for sample in family.samples where sample.labels.owner.map(stacks.contains) == true {
+                page.add(sample, name, family.type, family.help)
+            }
+        }
+        return page
+    }
+
     // MARK: Text
 
     /// The whole page.

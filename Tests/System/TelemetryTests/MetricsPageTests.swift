@@ -12,6 +12,16 @@ import Testing
                 + "# HELP b_total B.\n# TYPE b_total counter\nb_total 0.5\n")
     }
 
+    @Test func `a stack gets the samples that it owns, whatever their labels say`() {
+        var page = MetricsPage()
+        let claimed: LabelSet = ["stack": "shop"]
+        page.gauge("host", "H.", 1, claimed)
+        page.gauge("a", "A.", 2, claimed.owned(by: "bank"))
+        page.gauge("a", "A.", 3, LabelSet([]).owned(by: "shop"))
+        #expect(page.limited(to: ["shop"]).text == "# HELP a A.\n# TYPE a gauge\na 3\n")
+        #expect(page.limited(to: ["sho"]).text.isEmpty)
+    }
+
     @Test func `pieces are whole lines of about the given size`() {
         var page = MetricsPage()
         for number in 0..<100 { page.gauge("a", "A.", number, ["n": String(number)]) }

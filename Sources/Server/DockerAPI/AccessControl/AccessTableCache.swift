@@ -49,6 +49,12 @@ package final class AccessTableCache: Sendable {
         return state.withLock { now < $0.validUntil ?? now ? $0.table : nil }
     }
 
+    /// The table, if its lease ended less than `age` ago.
+    func recent(within age: Duration) -> AccessTable? {
+        let now = now()
+        return state.withLock { state in state.validUntil.map { now < $0 + age } == true ? state.table : nil }
+    }
+
     var remainingLease: Duration {
         let now = now()
         return state.withLock { max(.zero, ($0.validUntil ?? now) - now) }

@@ -20,6 +20,8 @@ package enum ListenerPolicy: Sendable, Equatable {
 package final class Authenticator: Sendable {
     /// How long a request waits for a quorum to confirm its token, and how long a stream survives without that.
     package static let defaultTimeout: Duration = .seconds(5)
+    /// For this long without a quorum, the metrics port accepts the tokens that it knew, so that alerts can say why.
+    package static let scraperGrace: Duration = .seconds(15 * 60)
     /// Of failed authentications, for each source.
     private static let failureLimit = RateLimiter(burst: 30, interval: .seconds(1), keysMax: 4096, overflow: .share)
 
@@ -73,6 +75,31 @@ package final class Authenticator: Sendable {
         }
         let refusal = APIError(.unauthorized, "\(problem): set SWARMCTL_TOKEN, or send 'Authorization: Bearer TOKEN'")
         throw MissingCredentials(limited(refusal, identity, policy))
+    }
+
+    /// The caller of the metrics port. Scrapers often send all targets one token, so that of another system is ignored.
+    package func scraper(
+        _ identity: Principal.Identity, _ headers: HTTPHeaders, needsToken: Bool
+    ) async throws -> Principal {
+        guard let bearer = BearerHeader(headers), needsToken || bearer.isForSwarm else {
+            guard needsToken else { return Principal(identity, role: .viewer) }
+            throw APIError(.unauthorized, "this node's metrics need a token: send 'Authorization: Bearer TOKEN'")
+        }
+        do throws(APIError) {
+            let secret: TokenSecret = try bearer.secret()
+            return try principal(identity, secret, await scraperTable(for: secret))
+        } catch {
+            throw error.status == .unauthorized ? limited(error, identity, .needsToken) : error
+        }
+    }
+
+    private func scraperTable(for secret: TokenSecret) async throws(APIError) -> AccessTable {
+        do throws(APIError) { return try await table(within: timeout / 2) } catch {
+            guard error.status == .serviceUnavailable, let known = cache.recent(within: Self.scraperGrace),
+                known.token(for: secret) != nil
+            else { throw error }
+            return known
+        }
     }
 
     private func principal(

@@ -32,6 +32,9 @@ struct BearerHeader {
         return login.dropFirst(basicUser.count)
     }
 
+    /// False for the token of another system. A damaged token of ours still counts.
+    var isForSwarm: Bool { tokens.contains { $0.firstRange(of: "swarmd_".utf8) != nil } }
+
     func secret() throws(APIError) -> TokenSecret {
         guard tokens.dropFirst().allSatisfy({ $0 == tokens[0] }) else {
             throw APIError(.unauthorized, "the request has several different tokens: send one")

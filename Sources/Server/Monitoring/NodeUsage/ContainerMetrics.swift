@@ -17,8 +17,10 @@ struct ContainerMetrics {
     /// By container. Only its name can change.
     private var cache: [String: (name: String, labels: LabelSet)] = [:]
 
+    /// `stacks` is by service. A container's own stack label is client input, and so gives no access.
     mutating func add(
         _ sample: UsageSample, of containers: [ContainerInfo], devices: [DeviceNumber: String],
+        stacks: [String: String],
         labels shownLabels: (ContainerInfo) -> [String: String], at time: Timestamp, to page: inout MetricsPage
     ) {
         let known = exchange(&cache, with: [:])
@@ -31,7 +33,8 @@ struct ContainerMetrics {
         for usage in sample.containers {
             guard let container = positions[usage.id].map({ containers[$0] }) else { continue }
             let cached = known[usage.id].flatMap { $0.name == container.name ? $0.labels : nil }
-            let labels = cached ?? Self.labels(of: container, shownLabels(container))
+            let owner: String? = container.taskLabel(.serviceID).flatMap { stacks[$0] }
+            let labels = (cached ?? Self.labels(of: container, shownLabels(container))).owned(by: owner)
             cache[usage.id] = (container.name, labels)
             series.add(usage, startedAt: (container.startedAt ?? container.createdAt).seconds, labels, to: &page)
             page.gauge(
@@ -43,7 +46,7 @@ struct ContainerMetrics {
             let labels = LabelSet(
                 serviceID: traffic.serviceID, name: container.taskLabel(.serviceName) ?? traffic.serviceID,
                 stack: container.taskLabel(.stack))
-            Self.add(traffic, labels, to: &page)
+            Self.add(traffic, labels.owned(by: stacks[traffic.serviceID]), to: &page)
         }
     }
 

@@ -36,12 +36,14 @@ package actor UsageSampler {
     /// `directories` are those whose file systems are reported. `labels` gives the labels that a container shows.
     package func addingMetrics(
         to page: consuming MetricsPage, of containers: [ContainerInfo], at time: Timestamp, directories: [String],
+        stacks: [String: String] = [:],
         labels: @Sendable (ContainerInfo) -> [String: String]
     ) -> MetricsPage {
         let sample = sample(containers, withDetails: true)
         let host = HostMetrics(root: root, directories: directories)
         host.add(to: &page, at: time)
-        containerMetrics.add(sample, of: containers, devices: host.devices, labels: labels, at: time, to: &page)
+        containerMetrics.add(
+            sample, of: containers, devices: host.devices, stacks: stacks, labels: labels, at: time, to: &page)
         return page
     }
 

@@ -1,6 +1,7 @@
 import DockerAPI
 import EngineHTTP
 import Logging
+import NIOHTTP1
 import ServiceLifecycle
 import SwarmCore
 
@@ -24,8 +25,11 @@ struct APIServer: Service {
         let router = Self.router(api)
         let configured = APIListeners(api.node.context.configuration)
         let scraper = MetricsScraper(api.node.context, api.node.driver, features: api.node.features)
-        let metrics = try configured.metrics(scraper.router, logger)
         let access = NodeAccess(api.node.context, api.node.driver)
+        var pages: Router = scraper.router
+        let needsToken: Bool = api.node.context.configuration.metricsNeedToken
+        pages.authenticate = { try await access.authenticator.scraper($0, $1.headers, needsToken: needsToken) }
+        let metrics = try configured.metrics(pages, logger)
         let protect = { @Sendable [router] in access.authenticator.protect(router, $0) }
         let listen = { @Sendable in Listener($0, router: protect($1), commonHeaders: headers, logger: logger) }
         var others = [containerSocket.map { listen($0, .trustsConnection) }, metrics]

@@ -4,6 +4,7 @@ import Monitoring
 import NIOCore
 import NIOHTTP1
 import Ports
+import SwarmModel
 import SwarmNode
 import Telemetry
 
@@ -28,8 +29,9 @@ actor MetricsScraper {
 
     nonisolated var router: Router {
         var router = Router(versions: EngineRoutes.minimumVersion...EngineRoutes.maximumVersion)
-        router.on(.GET, "/metrics", access: .open) { _ in
-            let page = await self.page()
+        router.on(.GET, "/metrics", access: .viewer, stacks: .filtered) { request in
+            let whole: MetricsPage = await self.page()
+            let page: MetricsPage = request.principal.stacks.map { whole.limited(to: Set($0)) } ?? whole
             return Response(
                 .ok, headers: ["Content-Type": "text/plain; version=0.0.4; charset=utf-8"],
                 body: .stream { try await Self.send(page, to: $0) })
@@ -62,7 +64,8 @@ actor MetricsScraper {
         PrometheusRegistry.shared.add(to: &page)
         return await context.usage.addingMetrics(
             to: page, of: containers, at: context.clock.timestamp(),
-            directories: ["/", context.configuration.dataDirectory], labels: { $0.shownLabels })
+            directories: ["/", context.configuration.dataDirectory], stacks: swarm?.stacks ?? [:],
+            labels: { $0.shownLabels })
     }
 
     private static func send(_ page: MetricsPage, to writer: BodyWriter) async throws {

@@ -1,5 +1,7 @@
+import Dispatching
 import Membership
 import Monitoring
+import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -19,11 +21,13 @@ struct SwarmMetrics: Sendable {
     let manager: ManagerMetrics?
     private let gossip: Gossip?
     private let tasks: TaskCounts
+    private let assigned: TaskList
 
     /// Nil if the node is in no swarm, or is locked.
     @NodeLoop init?(_ driver: NodeDriver, at now: Instant, _ time: Timestamp) {
         guard let machine = driver.machine else { return nil }
         (nodeID, tasks) = (machine.nodeID, machine.agent.counts)
+        assigned = driver.assignedTasks
         manager =
             machine.isManager
             ? ManagerMetrics(
@@ -33,6 +37,19 @@ struct SwarmMetrics: Sendable {
             Gossip(
                 members: $0.members, statistics: $0.statistics, localHealth: $0.localHealth, queued: $0.queuedRumours)
         }
+    }
+
+    /// The stack of each service that has a task here.
+    var stacks: [ObjectID: String] {
+        var found: [ObjectID: String] = [:]
+        for task in assigned {
+            guard let id = task.serviceID else { continue }
+            let labels: [String: String]? = manager?.store.services[id].map { $0.spec.labels ?? [:] }
+            if found[id] == nil || !task.status.state.isTerminal {
+                found[id] = (labels ?? task.serviceLabels)?[StackLabel.namespace]
+            }
+        }
+        return found
     }
 
     func add(to page: inout MetricsPage) {

@@ -11,6 +11,7 @@ enum VolumeMetrics {
         for volume in store.volumes.all where !volume.isExternal {
             let health: VolumeHealth = VolumeHealth(of: volume, in: store)
             let labels: LabelSet = LabelSet([("volume", volume.name)] + (volume.stack.map { [("stack", $0)] } ?? []))
+                .owned(by: volume.stack)
             page.gauge(
                 "swarmd_volume_lost", "1 while a task waits for data that is out of reach.", health.isAwaited ? 1 : 0,
                 labels, ["node_name": volume.hostname])
@@ -37,7 +38,8 @@ enum VolumeMetrics {
         for service in store.services.sorted where service.spec.options.backupSchedule != nil {
             page.gauge(
                 "swarmd_service_backup_idle", "1 if the service's backup schedule saves none of its data.",
-                MountJudge(service, in: store).verdicts().hasIdleSchedule ? 1 : 0, ["service": service.spec.name])
+                MountJudge(service, in: store).verdicts().hasIdleSchedule ? 1 : 0,
+                LabelSet([("service", service.spec.name)]).owned(by: service.spec.labels?[StackLabel.namespace]))
         }
     }
 

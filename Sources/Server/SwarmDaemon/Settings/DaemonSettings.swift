@@ -109,6 +109,9 @@ enum DaemonSettings {
             if !$1.text.isEmpty { _ = try APIAddress("tcp://" + $1.text) }
             $0.metricsAddress = $1.nonEmpty
         },
+        DaemonSetting("metrics-require-token", .toggle, "Refuse requests for metrics that have no token") {
+            $0.metricsNeedToken = try $1.bool()
+        },
     ]
 
     private static let registries: [DaemonSetting] = [
