@@ -23,6 +23,11 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations: {summary: "Prometheus cannot list the nodes. It must run on a manager of a swarm with a quorum."}
+      - alert: IdentitiesNotRenewed
+        expr: max by (node) (swarmd_identity_failing_tasks) > 0
+        for: 5m
+        labels: {severity: warn}
+        annotations: {summary: "Node {{ $labels.node }} cannot renew its tasks' identities. Run `swarmctl doctor` there."}
       - alert: DiskAlmostFull
         expr: min by (node, mountpoint) (node_filesystem_avail_bytes / node_filesystem_size_bytes) < 0.1
         for: 10m
@@ -238,3 +243,11 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: "A verification of volume {{ $labels.volume }} is more than a day overdue."
+
+  - name: applications
+    rules:
+      - alert: TaskMetricsMissing
+        expr: min by (stack, service) (up{job="tasks"}) == 0
+        for: 5m
+        labels: {severity: warn}
+        annotations: {summary: "A task of {{ $labels.service }} cannot be scraped. The page Targets of Prometheus says why."}

@@ -1,6 +1,6 @@
 # Prometheus, Alertmanager and Grafana for a swarm. Start swarmd on every node with --metrics-addr 0.0.0.0:9323, then:
 #
-#   ALERT_URL=https://example.com/hook swarmctl stack deploy -c stack.yml --wait monitoring
+#   GRAFANA_PASSWORD=... ALERT_URL=https://example.com/hook swarmctl stack deploy -c stack.yml --wait monitoring
 #
 # Prometheus asks the swarm for its nodes, so nodes come and go without a change to any file. By default, Prometheus and
 # Grafana are published only on the nodes' loopback. See Sources/Documentation/monitoring.md.
@@ -15,6 +15,7 @@ services:
       - --storage.tsdb.retention.time=${PROMETHEUS_RETENTION:-15d}
     ports: ["${PROMETHEUS_PORT:-9090}:9090"]
     networks: [monitoring]
+    secrets: [metrics_token]
     configs:
       - source: prometheus
         target: /etc/prometheus/prometheus.yml
@@ -28,6 +29,8 @@ services:
       labels:
         # The socket can only list and inspect.
         com.swarmd.api.role: viewer
+        # swarmd serves the metrics of other services' tasks here.
+        com.swarmd.api.scrape-port: 9324
         com.swarmd.publish.address: "${PROMETHEUS_ADDRESS:-127.0.0.1}"
         # If its node is lost, new alerts matter more than old samples.
         com.swarmd.volume.on-loss: start-empty
@@ -67,6 +70,8 @@ services:
         target: /etc/grafana/dashboards/cluster.json
       - source: services_dashboard
         target: /etc/grafana/dashboards/services.json
+      - source: requests_dashboard
+        target: /etc/grafana/dashboards/requests.json
     volumes: ["grafana:/var/lib/grafana"]
     deploy:
       labels:
@@ -82,7 +87,10 @@ volumes:
 
 secrets:
   grafana_password:
-    content: "${GRAFANA_PASSWORD:-admin}"
+    content: "${GRAFANA_PASSWORD:?set it to a password for the user admin of Grafana}"
+  # For nodes with --metrics-require-token: swarmctl token create --role viewer prometheus
+  metrics_token:
+    content: "${METRICS_TOKEN:-none}"
 
 configs:
   prometheus:
@@ -93,6 +101,8 @@ configs:
     file: ./dashboards/cluster.json
   services_dashboard:
     file: ./dashboards/services.json
+  requests_dashboard:
+    file: ./dashboards/requests.json
   alertmanager:
     content: |
       route: {receiver: team, group_by: [alertname], group_wait: "${ALERT_WAIT:-10s}"}

@@ -8,7 +8,8 @@ SOURCES = pathlib.Path(__file__).resolve().parents[2] / "Sources"
 LOOPS = {"\\(word)": ["pause", "unpause"], "\\(verb)": ["move", "backup", "restore", "start-empty", "adopt", "cancel", "verify", "pin", "unpin", "forget"],
          "\\(action.rawValue)": ["check", "plan", "deploy", "rollback"]}
 # These have a listener of their own, and are not part of the API.
-OTHER_LISTENERS = {("GET", "/metrics"), ("GET", "EdgeDocuments.challengePath{token}"), ("GET", "EdgeService.certificatesPath")}
+OTHER_LISTENERS = {("GET", "/metrics"), ("GET", "EdgeDocuments.challengePath{token}"), ("GET", "EdgeService.certificatesPath"),
+                   ("GET", "/targets"), ("GET", "/targets/{id}"), ("GET", "/targets/{id}/{page}")}
 Route = tuple[str, str]
 
 
@@ -201,7 +202,8 @@ def document(rng, method, pattern):
         "/swarmd/volumes/{name}/start-empty": lambda: {"Node": "node1"}, "/swarmd/volumes/{name}/cancel": lambda: {},
         "/swarmd/volumes/{name}/backup": lambda: {"Target": "absent", "Mode": "pause"},
         "/swarmd/volumes/{name}/restore": lambda: {"Copy": "0123456789ab", "Node": "node1", "As": "fuzzvol2"},
-        "/swarmd/peers/{id}/token": lambda: {"Expires": "1h", "Gateways": ["127.0.0.1:2378"]},
+        "/swarmd/identity": lambda: {"Issuer": "https://id.example.com"},
+    "/swarmd/peers/{id}/token": lambda: {"Expires": "1h", "Gateways": ["127.0.0.1:2378"]},
         "/swarmd/peers/{id}": lambda: {"Token": "SWMPEER-1-" + base64.b64encode(rng.randbytes(60)).decode(), "Gateways": ["127.0.0.1:2378"]},
     }
     if method not in ("POST", "PUT"):

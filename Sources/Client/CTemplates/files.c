@@ -14,6 +14,9 @@ static const struct {
 BEGIN("cron/stack.yml")
 #embed "../../../Compose/cron/stack.yml"
 END
+BEGIN("forwardauth/stack.yml")
+#embed "../../../Compose/forwardauth/stack.yml"
+END
 BEGIN("git/deploy.sh")
 #embed "../../../Compose/git/deploy.sh"
 END
@@ -38,6 +41,9 @@ END
 BEGIN("monitoring/dashboards/cluster.json")
 #embed "../../../Compose/monitoring/dashboards/cluster.json"
 END
+BEGIN("monitoring/dashboards/requests.json")
+#embed "../../../Compose/monitoring/dashboards/requests.json"
+END
 BEGIN("monitoring/dashboards/services.json")
 #embed "../../../Compose/monitoring/dashboards/services.json"
 END
@@ -49,6 +55,9 @@ BEGIN("monitoring/rules.yml")
 END
 BEGIN("monitoring/stack.yml")
 #embed "../../../Compose/monitoring/stack.yml"
+END
+BEGIN("mesh/stack.yml")
+#embed "../../../Compose/mesh/stack.yml"
 END
 BEGIN("postgres/stack.yml")
 #embed "../../../Compose/postgres/stack.yml"

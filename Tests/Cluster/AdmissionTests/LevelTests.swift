@@ -171,13 +171,14 @@ import Testing
         #expect(values.map { Mirror(reflecting: $0).children.count } == [8, 9, 28, 5, 9, 10])
         let harmless: Set<Substring> = [
             "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
-            "cron", "export", "failover", "health", "persist",
+            "cron", "export", "failover", "peer", "health", "persist",
             "placement", "rebalance", "reschedule", "backup", "volume", "primary", "fence",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }
         #expect(
             others.sorted() == [
-                "api.role", "api.stacks", "container.cdi-devices", "container.devices", "container.privileged",
+                "api.role", "api.scrape-port", "api.stacks", "container.cdi-devices", "container.devices",
+                "container.privileged",
                 "container.runtime", "container.secret-env", "container.shm-size", "external.addresses", "run.of",
             ])
     }

@@ -44,10 +44,26 @@ struct StackTemplate {
                 "ALERT_URL=https://example.com/hook swarmctl stack deploy --wait -c stack.yml monitoring",
             ]),
         StackTemplate(
+            name: "forwardauth", folder: "forwardauth", summary: "An application behind a sign-in at the edge",
+            stack: "private",
+            nextCommands: [
+                "swarmctl edge enable  # once for the swarm",
+                "# Set DOMAIN, ISSUER, CLIENT_ID, CLIENT_SECRET and EMAIL_DOMAIN in .env.",
+                "echo COOKIE_SECRET=$(head -c 24 /dev/urandom | base64) >>.env",
+                "swarmctl stack deploy --wait -c stack.yml private",
+            ]),
+        StackTemplate(
             name: "git", folder: "git", summary: "A job that deploys a stack from a git repository",
             nextCommands: [
                 "STACK=shop GIT_URL=https://example.com/shop.git swarmctl stack deploy --wait -c stack.yml shop-git",
                 "swarmctl service trigger shop-git_sync", "swarmctl service logs --follow shop-git_sync",
+            ]),
+        StackTemplate(
+            name: "mesh", folder: "mesh",
+            summary: "Services that call each other over mutual TLS, with rules and routes",
+            nextCommands: [
+                "swarmctl stack deploy --wait -c stack.yml mesh",
+                "swarmctl service exec mesh_web wget -qO- http://api/",
             ]),
     ]
 

@@ -9,6 +9,7 @@ final class NetworkUpdater {
     weak var standalone: StandaloneDriver?
     weak var imports: ImportRelay?
     weak var edge: EdgeAgent?
+    weak var scraping: ScrapeFeature?
     private let context: NodeContext
     private let driver: NodeDriver
     /// Nil until the agent knows what it needs. Until then the kernel stays as it was found.
@@ -87,6 +88,7 @@ final class NetworkUpdater {
             driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
         }
         await imports?.update(networking)
+        scraping?.update(tasks.networking)
         await edge?.update(tasks.networking, tasks.names)
         endSpans?(ports)
         isApplying = false

@@ -26,7 +26,7 @@ struct SocketProber: NetworkProbing {
     }
 
     /// Tries each address that a task's server may listen on, until one accepts.
-    private func connect(
+    func connect(
         to port: UInt16, at location: ProbeTarget.Location
     ) async throws(ProbeConnection.Failure) -> ProbeConnection {
         switch location {

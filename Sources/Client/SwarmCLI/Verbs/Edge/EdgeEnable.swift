@@ -27,6 +27,7 @@ struct EdgeEnable {
             Flag("dns-skip-check", .bool, "Do not wait until the zone's name servers have a challenge's record"),
             Flag("email", .string, "Contact address of a new ACME account"),
             Flag("image", .string, "Traefik's image", default: "\"\(EdgeSpec.image)\""),
+            Flag("metrics", .bool, "Measure requests for the monitoring stack (default for a new edge)"),
             Flag("plain-http", .bool, "Serve routers that name the entry point http or web (default for a new edge)"),
             Flag("reset", .bool, "After `edge disable`, start with the default service instead of the last one"),
             Flag("replace", .string, "Take the certificates, settings and ports of this service from Compose/edge"),
@@ -156,6 +157,7 @@ struct EdgeEnable {
         _ change: ServiceChange, _ proxies: [String]?, over existing: Service?, _ takeover: EdgeTakeover?
     ) async throws {
         var spec: ServiceSpec = existing?.spec ?? ServiceSpec()
+        var isNew: Bool = false
         if existing == nil, takeover == nil, let last = try await disabledSpec() {
             spec = last
         } else if existing == nil {
@@ -164,8 +166,14 @@ struct EdgeEnable {
             spec = try EdgeSpec.make(network: network, password: Identifier.random(using: &generator))
             spec.taskTemplate.containerSpec?.image = variable("EDGE_IMAGE") ?? EdgeSpec.image
             takeover?.inherit(into: &spec)
+            isNew = true
         }
         if !change.flags.texts.isEmpty { spec = try EdgeSpec.applying(change, to: spec) }
+        if invocation.flags.isSet("metrics") {
+            try EdgeSpec.setMetrics(invocation.isOn("metrics"), in: &spec)
+        } else if isNew, !EdgeSpec.hasOwnMetrics(spec) {
+            try EdgeSpec.setMetrics(true, in: &spec)
+        }
         if let proxies { EdgeSpec.trust(proxies, in: &spec) }
         if let constraints { spec.taskTemplate.placement?.constraints = constraints.isEmpty ? nil : constraints }
         let image: String = spec.taskTemplate.containerSpec?.image ?? ""

@@ -5,6 +5,11 @@ import SwarmModel
 /// The service that `swarmctl edge enable` creates.
 enum EdgeSpec {
     static let image: String = "traefik:v3.7"
+    private static let metricsPrefix: String = "TRAEFIK_METRICS_PROMETHEUS"
+    /// Traefik's own buckets begin at 100 ms.
+    private static let metrics: [String] = [
+        metricsPrefix + "_ENTRYPOINT=ready", metricsPrefix + "_BUCKETS=0.005,0.025,0.1,0.25,0.5,1,2.5,10",
+    ]
 
     static func make(network: ObjectID, password: String) throws(SwarmError) -> ServiceSpec {
         var flags: ParsedFlags = ParsedFlags()
@@ -56,6 +61,28 @@ enum EdgeSpec {
             proxies.isEmpty ? [] : EdgeService.trustVariables.map { "\($0)=\(proxies.joined(separator: ","))" }
         let new: [String] = old.filter { !EdgeService.trustVariables.contains($0.keyAndValue.0) } + added
         if Set(new) != Set(old) { spec.taskTemplate.containerSpec?.env = new.sorted() }
+    }
+
+    /// Whether the user has set up Traefik's metrics in another way.
+    static func hasOwnMetrics(_ spec: ServiceSpec) -> Bool {
+        let variables: [String] = spec.taskTemplate.containerSpec?.env ?? []
+        return !variables.contains(metrics[0]) && variables.contains { $0.hasPrefix(metricsPrefix) }
+    }
+
+    /// Serves the metrics on the task's loopback interface, and asks for them to be scraped.
+    static func setMetrics(_ isOn: Bool, in spec: inout ServiceSpec) throws {
+        guard !hasOwnMetrics(spec) else {
+            throw CommandFailure(
+                "--metrics cannot be used: the edge has its own \(metricsPrefix) variables. To have those metrics "
+                    + "scraped, run `swarmctl service update --label-add \(ScrapeLabels.port)=PORT edge`")
+        }
+        var labels: [String: String] = spec.labels ?? [:]
+        labels[ScrapeLabels.port] = isOn ? String(EdgeService.readyPort) : nil
+        spec.labels = labels
+        let old: [String] = spec.taskTemplate.containerSpec?.env ?? []
+        guard isOn != old.contains(metrics[0]) else { return }
+        spec.taskTemplate.containerSpec?.env =
+            isOn ? (old + metrics).sorted() : old.filter { !$0.hasPrefix(metricsPrefix) }
     }
 
     static func warnings(about spec: ServiceSpec) -> [String] {

@@ -1,11 +1,8 @@
 import APITypes
-import CLinux
 import Edge
 import EngineHTTP
-import Glibc
 import HostSystem
 import LibCrypto
-import LinuxNetwork
 import Logging
 import NIOCore
 import NIOHTTP1
@@ -39,7 +36,11 @@ final class TraefikEndpoint {
     init(container: String, password: String, _ feed: EdgeFeed, _ context: NodeContext) {
         client = TraefikClient(namespace: context.facts.namespaceDirectory + "/" + container)
         (self.feed, self.context) = (feed, context)
-        server = Task { await serve(router(password: password)) }
+        // Traefik keeps its connections for challenges open.
+        let socket: LoopbackServer = LoopbackServer(
+            context: context, namespace: client.namespace, port: EdgeService.providerPort,
+            maximumClients: 4 * EdgeDocuments.maximumChallenges)
+        server = Task { await socket.serve(router(password: password), for: "a task of the edge") }
     }
 
     func close() { server.take()?.cancel() }
@@ -113,33 +114,5 @@ final class TraefikEndpoint {
             unconfirmed = unconfirmed.suffix(Self.maximumUnconfirmed - 1) + [version]
         }
         return .json(.ok, text)
-    }
-
-    // MARK: The socket
-
-    @concurrent private func serve(_ router: Router) async {
-        // It would announce the namespace as a Unix socket.
-        var logger: Logger = context.logger
-        logger.logLevel = max(logger.logLevel, .notice)
-        repeat {
-            do {
-                let descriptor: Int32 = try openInNetworkNamespace(client.namespace, Self.bindLoopback)
-                var listener: Listener = Listener(
-                    .open(path: client.namespace, descriptor: descriptor), router: router, commonHeaders: [],
-                    logger: logger)
-                // Traefik keeps its connections for challenges open.
-                listener.maximumClients = 4 * EdgeDocuments.maximumChallenges
-                return try await listener.run()
-            } catch {
-                context.logger.warning("cannot listen for a task of the edge", metadata: ["error": "\(error)"])
-            }
-        } while await context.clock.sleep(for: .seconds(5))
-    }
-
-    @Sendable private nonisolated static func bindLoopback() throws(SwarmError) -> Int32 {
-        let descriptor: Int32 = clinux_bind_loopback(EdgeService.providerPort)
-        if descriptor >= 0 { return descriptor }
-        let reason: String = ProbeConnection.Failure(errno).reason
-        throw SwarmError(.unavailable, "cannot bind port \(EdgeService.providerPort)", cause: reason)
     }
 }

@@ -17,7 +17,9 @@ enum RemoteTaskRoutes {
     static func add(to router: inout Router, _ api: NodeAPI, _ streams: PeerStreams) {
         TerminalRoute(api) { await (api.runtime as? ContainerdRuntimeService)?.hangUpExec($0) }.add(to: &router)
         PortForwardRoute(api) { try await LoopbackConnection.open(port: $0, in: $1) }.add(to: &router)
-        let server = ForwardedRequestServer(router.keeping(where: RemoteContainerLookup.isForwarded))
+        var forwarded: Router = router.keeping(where: RemoteContainerLookup.isForwarded)
+        api.node.feature(ScrapeFeature.self)?.routes.addForwarded(to: &forwarded)
+        let server = ForwardedRequestServer(forwarded)
         streams.server.serve { try await server.serve($0) }
         let (lookup, client) = (RemoteContainerLookup(api), streams.client)
         router.wrap(where: RemoteContainerLookup.isForwarded) { local in

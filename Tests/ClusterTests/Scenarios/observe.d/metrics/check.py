@@ -1,9 +1,10 @@
 """Checks of the monitoring stack.
 
 check.py webhook ALERT NODE                      waits until the alert fires for the node, and prints it as JSON
-check.py dashboards URL DIRECTORY NAME=VALUE...  every query of every dashboard returns numbers
+check.py dashboards URL PATTERN NAME=VALUE...    every query of the matching files returns numbers
 """
 
+import glob
 import http.server
 import json
 import pathlib
@@ -41,7 +42,7 @@ def webhook(name, node):
     print(json.dumps(found[0]))
 
 
-def dashboards(url, directory, *assignments):
+def dashboards(url, pattern, *assignments):
     chosen = dict(assignment.split("=", 1) for assignment in assignments)
     empty, count = [], 0
 
@@ -51,7 +52,7 @@ def dashboards(url, directory, *assignments):
         with urllib.request.urlopen(f"{url}/api/v1/query?{parameters}", timeout=10) as reply:
             return json.load(reply)["data"]["result"]
 
-    for path in sorted(pathlib.Path(directory).glob("*.json")):
+    for path in sorted(map(pathlib.Path, glob.glob(pattern))):
         dashboard = json.loads(path.read_text())
         variables = [variable for variable in dashboard["templating"]["list"] if variable["type"] == "query"]
         intervals = {"__rate_interval": "2m", "__range": "1h"}
@@ -70,7 +71,7 @@ def dashboards(url, directory, *assignments):
                     if all(series["value"][1] == "NaN" for series in query(target["expr"], values)):
                         empty.append(f"{path.name}: {panel['title']} has no data with {values}")
     if empty or not count:
-        sys.exit("\n".join(empty) or f"no queries in {directory}")
+        sys.exit("\n".join(empty) or f"no queries in {pattern}")
 
 
 {"webhook": webhook, "dashboards": dashboards}[sys.argv[1]](*sys.argv[2:])

@@ -27,6 +27,25 @@ tests:
             exp_annotations: {summary: "Node mute serves no metrics. Check --metrics-addr and the firewall."}
       - {eval_time: 5m, alertname: NoNodesFound}
       - {eval_time: 5m, alertname: NoLeader}
+  - name: a task cannot be scraped, and a node cannot renew identities
+    interval: 1m
+    input_series:
+      - {series: 'up{job="tasks",service="mute",instance="1"}', values: 0x9}
+      - {series: 'up{job="tasks",service="mute",instance="2"}', values: 1x9}
+      - {series: 'up{job="tasks",service="updated"}', values: 1x4 0x4}
+      - {series: 'swarmd_identity_failing_tasks{node="cut"}', values: 2x9}
+      - {series: 'swarmd_identity_failing_tasks{node="fine"}', values: 0x9}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: TaskMetricsMissing
+        exp_alerts:
+          - exp_labels: {severity: warn, service: mute}
+            exp_annotations: {summary: "A task of mute cannot be scraped. The page Targets of Prometheus says why."}
+      - eval_time: 6m
+        alertname: IdentitiesNotRenewed
+        exp_alerts:
+          - exp_labels: {severity: warn, node: cut}
+            exp_annotations: {summary: "Node cut cannot renew its tasks' identities. Run `swarmctl doctor` there."}
   - name: a node is under pressure
     interval: 1m
     input_series:

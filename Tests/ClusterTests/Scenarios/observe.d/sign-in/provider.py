@@ -79,7 +79,7 @@ def start(directory):
     return subprocess.Popen(["glewlwyd", f"--config-file={directory}/settings"], stdin=subprocess.DEVNULL)
 
 
-def configure(directory, redirect):
+def configure(directory, redirect, email_claim="no"):
     def log_in():
         try:
             return Account(directory, "admin")
@@ -98,6 +98,7 @@ def configure(directory, redirect):
         "jwt-key-size": "256",
         "key": (directory / "key.pem").read_text(),
         "cert": subprocess.check_output(["openssl", "pkey", "-pubout", "-in", directory / "key.pem"], text=True),
+        "email-claim": email_claim,
         "jwks-show": True,
         "pkce-allowed": True,
         "device-authorization-interval": 1,
@@ -117,4 +118,5 @@ def configure(directory, redirect):
     admin.send("POST", f"{API}/client/", client)
     for name, groups in GROUPS.items():
         user = {"username": name, "password": PASSWORD, "scope": ["openid"], "groups": groups}
+        user["email"] = f"{name}@example.{'org' if name == 'guest' else 'com'}"
         admin.send("POST", f"{API}/user/", user)
