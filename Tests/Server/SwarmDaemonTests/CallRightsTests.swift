@@ -25,14 +25,14 @@ struct CallRightsTests {
     ]
     private static let forStoredNodes: Set = [
         "access.table", "ca.renew", "gossip.keys", "images.check", "images.policies", "node.announce",
-        "peering.directory", "task.file", "volumes.named", "volumes.report", "edge.table",
+        "peering.directory", "task.file", "identity.issue", "volumes.named", "volumes.report", "edge.table",
     ]
     private static let forManagers = Set(
         ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list", "task.logs.search", "nodes.logs.list"]
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
-                "image-pulls", "disk-usage",
+                "image-pulls", "disk-usage", "identities",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",

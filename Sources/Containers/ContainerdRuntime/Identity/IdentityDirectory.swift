@@ -28,6 +28,7 @@ package struct IdentityDirectory: Sendable {
 
     /// What the container sees.
     package var mounted: String { path + "/files" }
+    package var exists: Bool { unsafe access(mounted, F_OK) == 0 }
     private var draft: String { path + "/draft" }
     private var notePath: String { path + "/note" }
 

@@ -59,7 +59,8 @@ final class TaskIdentities {
 
     /// Returns false if the container has valid files. Otherwise calls `start` later, unless the session closes.
     func holdsBack(_ task: SwarmTask, in container: String, start: @escaping @NodeLoop (String?) -> Void) -> Bool {
-        guard let entry = entry(of: task, in: container) else { return false }
+        // A container that the runtime has refused has no directory, and its start reports why.
+        guard let entry = entry(of: task, in: container), entry.directory.exists else { return false }
         if let lease = entry.report.lease, context.clock.timestamp() < lease.expiresAt { return false }
         entry.start = start
         entry.startDeadline = context.clock.now() + Self.startTimeout
