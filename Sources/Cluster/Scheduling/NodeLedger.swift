@@ -14,7 +14,7 @@ struct NodeLedger {
     let pressures: [Int]
     let offeredNanoCPUs: [Int64]
     let offeredMemory: [Int64]
-    /// The tasks of all services that are meant to run there.
+    /// The tasks of all services that are meant to run there. Sidecars do not count, so that a move changes it by one.
     private(set) var totals: [Int]
     private(set) var freeNanoCPUs: [Int64]
     private(set) var freeMemory: [Int64]
@@ -61,7 +61,7 @@ struct NodeLedger {
         if task.endpoint?.ports?.isEmpty == false || task.endpoint?.spec.ports?.isEmpty == false {
             hostPorts[position].formUnion(task.fixedHostPorts)
         }
-        if task.takesRoom { totals[position] += 1 }
+        if task.takesRoom, task.partnerID == nil { totals[position] += 1 }
         if task.isStandby { standbyNodes.insert(position) }
         return given
     }
@@ -113,7 +113,7 @@ struct NodeLedger {
             freeGeneric[position].release(held.filter { offered.holds([$0]) })
         }
         hostPorts[position].subtract(task.fixedHostPorts)
-        totals[position] -= 1
+        if task.partnerID == nil { totals[position] -= 1 }
     }
 
     /// A task is being moved off the node. It no longer counts there, but keeps its reservations until it has stopped.

@@ -2,7 +2,7 @@ import SwarmModel
 
 /// The sum of what a node's tasks hold, kept up to date by the store so that a plan need not read every task.
 package struct NodeBooking: Sendable, Equatable {
-    /// The tasks that are meant to run there.
+    /// The tasks that are meant to run there, without sidecars.
     package private(set) var tasks: Int = 0
     package private(set) var nanoCPUs: Int64 = 0
     package private(set) var memoryBytes: Int64 = 0
@@ -19,7 +19,7 @@ package struct NodeBooking: Sendable, Equatable {
         let reserved = task.bookedResources
         let (cpus, memory): (Int64, Int64) = (reserved?.nanoCPUs ?? 0, reserved?.memoryBytes ?? 0)
         let ports: [PortConfig] = task.endpoint?.ports ?? task.endpoint?.spec.ports ?? []
-        tasks = task.desiredState <= .complete ? 1 : 0
+        tasks = task.desiredState <= .complete && task.partnerID == nil ? 1 : 0
         if Self.summable.contains(cpus), Self.summable.contains(memory), reserved?.genericResources?.isEmpty != false,
             task.genericResources == nil, !ports.contains(where: \.isHostMode)
         {
