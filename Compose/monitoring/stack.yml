@@ -87,7 +87,7 @@ volumes:
 
 secrets:
   grafana_password:
-    content: "${GRAFANA_PASSWORD:?set it to a password for the user admin of Grafana}"
+    content: "${GRAFANA_PASSWORD:-admin}"
   # For nodes with --metrics-require-token: swarmctl token create --role viewer prometheus
   metrics_token:
     content: "${METRICS_TOKEN:-none}"

@@ -17,10 +17,9 @@ answers() { [ "$(prometheus "$1" | jq -r '.data.result[0].value[1]')" = "$2" ]; 
 sed 's/_interval: 15s/_interval: 2s/' "$shipped/prometheus.yml" >"$CLUSTER_DIR/prometheus.yml"
 loader=/lib64
 [ -d $loader ] || loader=/lib
-refused "GRAFANA_PASSWORD" ctl stack deploy -c "$shipped/stack.yml" --resolve-image never monitoring
 whole=$(ctl token create -q --role viewer prometheus)
 ALERT_URL=http://198.18.0.200:9094/ ALERT_WAIT=1s PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader \
-  PROMETHEUS_CONFIG=$CLUSTER_DIR/prometheus.yml GRAFANA_PASSWORD=test METRICS_TOKEN=$whole \
+  PROMETHEUS_CONFIG=$CLUSTER_DIR/prometheus.yml METRICS_TOKEN=$whole \
   ctl stack deploy -c "$shipped/stack.yml" -c "$parts/metrics/stand-ins.yml" --resolve-image never monitoring >/dev/null
 
 ctl network create -d overlay watched >/dev/null
