@@ -22,6 +22,8 @@ extension MeshStack {
             for (key, text) in options(of: member) {
                 labels[ServiceOptionTable.prefix + key] = Value(.string(text), at: position)
             }
+            let required: (key: String, text: String) = (SidecarRules.requiredLabel, "\(stack)_\(member.proxyKey)")
+            for (key, text) in [required] + edgeLabels(of: member) { labels[key] = Value(.string(text), at: position) }
             deploy["labels"] = labels
             service["deploy"] = deploy
             result["services"]?[member.key] = service

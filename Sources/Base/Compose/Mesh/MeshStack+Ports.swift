@@ -58,6 +58,26 @@ extension MeshStack {
         return hosts
     }
 
+    /// Makes each of the member's routers remove the header in which the application expects its caller's identity.
+    func edgeLabels(of member: Member) -> [(key: String, text: String)] {
+        let labels = member.service["deploy"]?["labels"]?.entries ?? []
+        let routers: [String] = labels.map(\.key).filter {
+            $0.lowercased().hasPrefix("traefik.http.routers.") && $0.lowercased().hasSuffix(".rule")
+        }
+        guard member.mesh.port != nil, !routers.isEmpty else { return [] }
+        let name: String = "\(stack)_\(member.proxyKey)".replacing(".", with: "-")
+        // Many servers read an underscore in a header's name as a dash.
+        let spellings: [String] = ["Forwarded", "Client", "Cert"].reduce(["X"]) { starts, word in
+            starts.flatMap { ["\($0)-\(word)", "\($0)_\(word)"] }
+        }
+        return spellings.map { ("traefik.http.middlewares.\(name).headers.customrequestheaders.\($0)", "") }
+            + routers.map { rule in
+                let key: String = rule.dropLast("rule".count) + "middlewares"
+                let own = labels.first { $0.key.lowercased() == key.lowercased() }
+                return (own?.key ?? key, [name, own?.value.string ?? ""].filter { !$0.isEmpty }.joined(separator: ","))
+            }
+    }
+
     /// The ways around the proxy that the user may not expect.
     func warningsOfOpenings(in member: Member) -> [Diagnostic] {
         guard let port = member.mesh.port, let field = member.mesh.field["port"] else { return [] }

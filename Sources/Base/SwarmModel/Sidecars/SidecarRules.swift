@@ -1,6 +1,8 @@
 /// The rules for sidecars that need nothing but specs.
 package enum SidecarRules {
     package static let label: String = ServiceOptionTable.prefix + "sidecar.of"
+    /// On a service that cannot work without the sidecar that it names, such as its proxy in the mesh.
+    package static let requiredLabel: String = "swarmd.sidecar.required"
     /// Of one service.
     package static let maximumCount: Int = 16
     /// The options that describe a container. All others belong to the partner.

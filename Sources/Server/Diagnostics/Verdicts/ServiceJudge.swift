@@ -41,6 +41,12 @@ package struct ServiceJudge: Sendable {
         guard slots.silent < slots.serving else {
             return ServiceVerdict(.unknown, .nodeSilent, "the nodes of its tasks do not respond")
         }
+        if let name = service.spec.labels?[SidecarRules.requiredLabel],
+            store.services.named(name)?.spec.isSidecar(of: service.spec) != true
+        {
+            return ServiceVerdict(
+                .degraded, .awaitsSidecar, "its sidecar \(name) is missing", remedy: "Deploy its stack again.")
+        }
         if let roles = RoleCensus(of: service, in: store)?.verdict(at: now) { return roles }
         let (tasks, review) = (Self.verdict(ofServing: service, slots), routes.review(service.spec))
         let hasPorts: Bool = service.spec.endpointSpec?.ports?.isEmpty == false || slots.hasListeners

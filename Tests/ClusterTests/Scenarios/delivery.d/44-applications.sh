@@ -14,7 +14,7 @@ monitoring=$(template monitoring)
 sed 's/_interval: 15s/_interval: 1s/' "$monitoring/prometheus.yml" >prometheus.yml
 loader=/lib64
 [ -d $loader ] || loader=/lib
-GRAFANA_PASSWORD=test PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader PROMETHEUS_CONFIG=$work/prometheus.yml \
+PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader PROMETHEUS_CONFIG=$work/prometheus.yml \
   deploy -c "$monitoring/stack.yml" -c "$observe/metrics/stand-ins.yml" monitoring
 import_envoy_image 2
 mesh=$(template mesh)/stack.yml
@@ -37,6 +37,8 @@ services:
     command: [httpd, -f, -p, "8080", -h, /site]
     stop_signal: SIGKILL
     configs: [{source: page, target: /site/cgi-bin/index.cgi, mode: 0755}]
+    x-swarmd: {mesh: {port: 8080}}
+    deploy: {placement: {constraints: [node.hostname==node2]}}
   auth:
     # That image has the loader.
     image: $EDGE_IMAGE
@@ -49,7 +51,7 @@ configs:
   page:
     content: |
       #!/bin/sh
-      printf 'Content-Type: text/plain\r\n\r\nhello %s' "\$\$HTTP_X_AUTH_REQUEST_EMAIL"
+      printf 'Content-Type: text/plain\r\n\r\nhello %s' "\$\$HTTP_X_AUTH_REQUEST_EMAIL\$\$HTTP_X_FORWARDED_CLIENT_CERT"
 YAML
 ctl policy set --level privileged --share network:edge private >/dev/null
 DOMAIN=private.example.com ISSUER=https://198.18.0.200:4593/api/oidc CLIENT_ID=swarm CLIENT_SECRET=secret-of-the-client \
@@ -64,6 +66,7 @@ gets() { answer "$1" $site/ "${@:3}" | finds "^$2"; }
 sign_in() { answer "$1" "$(users "$1" "$(answer "$1" "$site/orders/?page=2" | cut -d' ' -f2)")"; }
 eventually 30 "a stranger is sent to the provider" gets stranger '302 https://198.18.0.200:4593/'
 named=(-H 'X-Auth-Request-Email: olivia@example.com' -H 'X_Auth_Request_Email: olivia@example.com')
+named+=(-H 'X-Forwarded-Client-Cert: forged' -H 'X_Forwarded_client-Cert: forged')
 gets stranger 302 "${named[@]}" -H 'X-Forwarded-Uri: /ping' -A GoogleHC/1.0 || fail "headers replace the sign-in"
 answer stranger $site/ping | finds ^302 || fail "a path of oauth2-proxy is open in the application"
 is "the page after the sign-in" "302 $site/orders/?page=2" "$(sign_in alice)"
