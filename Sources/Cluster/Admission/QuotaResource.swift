@@ -12,8 +12,10 @@ enum QuotaResource: CaseIterable {
     func missingLimit(in spec: ServiceSpec) -> Violation? {
         guard !spec.isExternal, limit(of: spec.taskTemplate) <= 0 else { return nil }
         let (key, flag) = self == .cpu ? ("cpus", "--limit-cpu") : ("memory", "--limit-memory")
+        let proxy: String = spec.isSidecar ? "; for a proxy of the mesh, x-swarmd.mesh.resources.limits.\(key)" : ""
         return Violation(
-            .quota, "has no \(name) limit, which a \(name) quota needs", "set deploy.resources.limits.\(key) or \(flag)"
+            .quota, "has no \(name) limit, which a \(name) quota needs",
+            "set deploy.resources.limits.\(key) or \(flag)" + proxy
         )
     }
 

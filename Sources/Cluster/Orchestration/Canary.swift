@@ -125,8 +125,13 @@ extension Workspace {
     private mutating func failure(among tasks: [SwarmTask], of service: Service, since start: Timestamp) -> String? {
         let deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
         for task in tasks {
+            if let sidecar = failedSidecar(of: task) {
+                return "the canary's sidecar \(sidecar.displayName) \(deadline.blocker(of: sidecar))"
+            }
             var hasFailed: Bool = task.isStopped || task.status.isWithdrawn
-            if let limit = task.notReadySince.map({ $0 + service.spec.update.effectiveMonitor }) {
+            if let limit = task.notReadySince.map({ $0 + service.spec.update.effectiveMonitor }),
+                !isReplacingSidecar(of: task)
+            {
                 if limit <= now { hasFailed = true } else { revisit(at: limit) }
             }
             if hasFailed { return "canary task \(task.displayName) \(deadline.blocker(of: task))" }

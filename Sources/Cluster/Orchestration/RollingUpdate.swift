@@ -222,6 +222,11 @@ extension Workspace {
     ) -> Bool {
         // What the restart policy made after the update's own task is not judged.
         let failed = renewed.compactMap(\.attempts.first).filter { task in
+            if let end = failedSidecar(of: task)?.status.timestamp,
+                end - (task.runningSince ?? end) <= config.effectiveMonitor
+            {
+                return true
+            }
             // It has never been reachable, however long it ran.
             if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
             guard [.failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable else {
@@ -233,7 +238,9 @@ extension Workspace {
         guard !failed.isEmpty, config.action != "continue" else { return false }
         let total = max(slots(of: service).count, 1)
         guard Double(failed.count) / Double(total) > config.maxFailureRatio else { return false }
-        let reason = "task \(failed[0].id)"
+        let reason =
+            failedSidecar(of: failed[0]).map { "task \($0.id), the sidecar \($0.displayName)" }
+            ?? "task \(failed[0].id)"
         if config.action == "rollback" && !isRollback && service.previousSpec != nil {
             service.rollBackAutomatically(
                 .taskFailed, "update rolled back due to failure or early termination of \(reason)", at: now)

@@ -213,7 +213,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// What new constraints of the service ask for is done by its update, slot by slot. A task that could stay in spite
     /// of them must go once its node changes and will no longer do.
     func violatesPlacement(_ task: SwarmTask, _ service: Service) -> Bool {
-        guard let id = task.nodeID, let node = store.nodes[id], node.spec.availability == "active" else {
+        guard task.partnerID == nil, let node = store.nodes[task.nodeID ?? ""], node.spec.availability == "active"
+        else {
             return false
         }
         let template = service.spec.taskTemplate

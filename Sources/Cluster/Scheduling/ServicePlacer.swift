@@ -71,6 +71,10 @@ struct ServicePlacer {
         _ locations: ServiceLocations
     ) -> Decision {
         if task.partnerID != nil, let position = ledger.positions[task.nodeID ?? ""] {
+            if let volume = locations.store.volumeLeftBehind(bySidecar: task) {
+                return .waits(
+                    "no suitable node (volume \(volume.name) has its data on \(volume.hostname))", .volumeNode)
+            }
             // A partner keeps its sidecars on a paused or drained node too.
             let filters: FilterChain = FilterChain(Requirement.all(of: task), locations)
             return filters.refusal(ifAvailable: position, ledger.without(predecessors), tally).map { .refused([$0: 1]) }

@@ -399,6 +399,7 @@ package struct TaskMachine: Sendable, Equatable {
     /// Takes the next step that both what is there and what is wanted allow.
     private mutating func proceed(at time: Timestamp) -> [TaskOperation] {
         let wantsRun = desired <= .running || desired == .complete
+        if let failure = gate.failure, wantsRun, step == .created { return end(failure, at: time) }
         switch step {
         case .preparing:
             guard wantsRun else { return end(.shutdown, at: time) }

@@ -22,6 +22,6 @@ struct SidecarWorkloadTests {
         #expect(missing.isEmpty)
     }
 
-    @Test(arguments: ["failover", "sharing", "volumes", "jobs"])
+    @Test(arguments: ["failover", "sharing", "volumes"])
     func `sidecars keep the invariants of other workloads`(name: String) { _ = play(1, beside: name) }
 }

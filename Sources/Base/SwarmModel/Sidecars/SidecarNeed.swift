@@ -4,13 +4,15 @@ import SwarmCore
 package struct SidecarNeed: Sendable, Hashable, Codable {
     package var serviceID: ObjectID
     package var name: String
-    /// The room that the task holds for the sidecar. It is fixed once the task has a node.
+    /// The room that the task holds for the sidecar. It cannot grow once the task has a node.
     package var room: Resources?
     package var constraints: [String]?
     /// In nanoseconds, with the pre-stop command.
     package var stopTime: Int64
     package var writesStorage: Bool
     package var hasLocalVolume: Bool
+    /// For a job's task that has not started: the sidecar has failed, and is not restarted.
+    package var hasFailed: Bool?
 
     package init(_ sidecar: Service) {
         let template: TaskSpec = sidecar.spec.taskTemplate
@@ -24,6 +26,7 @@ package struct SidecarNeed: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case serviceID = "ServiceID", name = "Name", room = "Room", constraints = "Constraints"
+        case hasFailed = "Failed"
         case stopTime = "StopTime", writesStorage = "WritesStorage", hasLocalVolume = "HasLocalVolume"
     }
 }

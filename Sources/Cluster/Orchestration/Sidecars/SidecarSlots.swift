@@ -1,3 +1,4 @@
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -40,6 +41,21 @@ extension Workspace {
         }
     }
 
+    /// The first sidecar that has failed beside the task. An update or a canary counts that against the task's version.
+    func failedSidecar(of task: SwarmTask) -> SwarmTask? {
+        guard task.sidecars != nil else { return nil }
+        return store.sidecars(ofTask: task.id).filter {
+            // A sidecar's own update answers for its replacements.
+            $0.hasFailed && $0.status.isInterrupted != true && $0.replacement == nil && task.needsSidecar($0.serviceID)
+                && $0.startAfter == nil
+        }.min { $0.createdAt < $1.createdAt }
+    }
+
+    /// Whether the task is out of traffic for the update of a sidecar.
+    func isReplacingSidecar(of task: SwarmTask) -> Bool {
+        store.sidecars(ofTask: task.id).contains { $0.isLive && $0.handoverAt != nil && $0.runningSince == nil }
+    }
+
     /// Whether the slot is that of a sidecar whose partner may not start yet.
     func awaitsPartner(_ key: SlotKey) -> Bool {
         if case .partner(let id) = key { store.tasks[id]?.desiredState == .ready } else { false }
@@ -76,6 +92,19 @@ extension Workspace {
         guard !isFinished, known != nil || isDue else { return nil }
         var need: SidecarNeed = offered
         need.room = known?.room
+        // The room shrinks once no task of the sidecar needs it.
+        let uses: [Resources?] = [offered.room] + own.filter { !$0.isStopped }.map(\.spec.resources?.reservations)
+        for key in [\Resources.nanoCPUs, \Resources.memoryBytes] {
+            let most: Int64 = uses.compactMap { $0?[keyPath: key] }.max() ?? 0
+            if most < need.room?[keyPath: key] ?? 0 { need.room?[keyPath: key] = most }
+        }
+        // Such a run would never end, and would keep all later ones from starting.
+        if task.jobIteration != nil, task.status.state < .starting, let spec = store.services[offered.serviceID]?.spec,
+            let slot = Slot.group(own, isGlobal: false).values.first, RestartDecision.isRetired(slot, spec: spec),
+            slot.newest?.runsVersion(of: spec) == true
+        {
+            need.hasFailed = true
+        }
         return need
     }
 }

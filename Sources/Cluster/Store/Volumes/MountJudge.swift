@@ -89,8 +89,12 @@ package struct MountJudge {
                 return following(verdict, record)
             }
             verdict.fateReason = "a sidecar has no tracked volumes"
-            // A stack creates the partner later, and that may mount the volume too.
-            if mount.isWritable, let partner = store.partner(of: service.spec), !partner.spec.isGlobal,
+            if let record, record.hasData, followers.isEmpty {
+                warn(
+                    &verdict,
+                    "has its data on \(record.hostname), and the sidecar waits on any other node. Mount it in the "
+                        + "partner too, which moves it and can back it up")
+            } else if mount.isWritable, let partner = store.partner(of: service.spec), !partner.spec.isGlobal,
                 store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1
             {
                 warn(

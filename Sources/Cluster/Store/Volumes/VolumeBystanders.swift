@@ -33,6 +33,18 @@ extension ObjectStore {
         }?.name(inSlot: task.slot ?? 0)
     }
 
+    /// A volume from before the service was a sidecar, whose data is not on the node of this task.
+    package func volumeLeftBehind(bySidecar task: SwarmTask) -> TrackedVolume? {
+        guard let partner = task.partnerID.flatMap({ tasks[$0] }) else { return nil }
+        return volumes.mounts(of: task.serviceID ?? "").compactMap { volumes[$0.name(inSlot: task.slot ?? 0)] }.first {
+            record in
+            record.hasData && !record.isExternal && record.node != task.nodeID
+                && partner.volumeClaims?.contains { $0.name == record.name } != true
+                && volumes.users(of: record.name).allSatisfy { $0.service != partner.serviceID || $0.mount.hasOneSlot }
+                && followers(ofVolume: record.name).allSatisfy { $0.service == partner.serviceID }
+        }
+    }
+
     /// A sidecar mounts its partner's volume only after the partner has, and stops with it.
     private func followsPartner(_ task: SwarmTask, to name: String) -> Bool {
         guard let partner = task.partnerID.flatMap({ tasks[$0] }) else { return false }

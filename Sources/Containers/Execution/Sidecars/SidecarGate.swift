@@ -15,6 +15,8 @@ package struct SidecarGate: Sendable, Equatable {
     var unprepared: String?
     var unstarted: String?
     var unready: String?
+    /// How the partner ends if it has not started yet.
+    var failure: TaskEnd?
     var holdsSignal: Bool = false
     var holdsEnd: Bool = false
 

@@ -47,6 +47,9 @@ package struct SidecarGroup {
         gate.unprepared = missing { $0.machine.status.state >= .ready }
         gate.unstarted = missing { $0.isFirst ? $0.machine.status.isReady : $0.machine.desired >= .running }
         gate.unready = missing(\.machine.status.isReady)
+        if let name = partner.task.sidecars?.first(where: { $0.hasFailed == true })?.name {
+            gate.failure = TaskEnd(.failed, "starting", error: "sidecar \(name) has failed, and is not restarted")
+        }
         (gate.holdsSignal, gate.holdsEnd) = (hasLaterProcess, sidecars.contains { !$0.machine.hasEnded })
         return gate
     }

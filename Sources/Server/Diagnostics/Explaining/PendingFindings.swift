@@ -10,6 +10,15 @@ struct PendingFindings {
 
     /// All of the tasks have these requirements.
     func scheduling(_ tasks: [SwarmTask], _ requirements: [Requirement]) -> ExplainFinding {
+        if let volume = context.store.volumeLeftBehind(bySidecar: tasks[0]) {
+            let message: String =
+                context.sentence(tasks, "waits", "wait") + " for volume \(volume.name), which is on \(volume.hostname)"
+            var finding = context.finding(.problem, .scheduling, "no-suitable-node", message, tasks: tasks)
+            finding.remedies = [
+                "Mount the volume in the sidecar's partner too, or constrain that to the volume's node."
+            ]
+            return finding
+        }
         let reasons: Set<StatusReason> = Set(tasks.compactMap(\.status.reason))
         var finding: ExplainFinding
         if let reason = [StatusReason.preempting, .queued].first(where: reasons.contains) {
@@ -57,7 +66,7 @@ struct PendingFindings {
             finding.details = ["\(context.labelWithNode(stopping)) keeps its reservations and ports until it stops."]
             return finding
         }
-        if !blockers.isEmpty {
+        if !blockers.isEmpty, !tasks[0].isStandby {
             finding.details = [
                 "The new task must start beside the task that it replaces, which may hold what it needs."
             ]
@@ -70,6 +79,14 @@ struct PendingFindings {
         // The nodes that fail the fewest filters need the smallest change.
         let nearest = groups.filter { $0.unmet.count == groups[0].unmet.count }.flatMap(\.unmet)
         finding.remedies += requirements.filter(nearest.contains).map { $0.remedy(for: service, context) }
+        if let partner = context.store.tasks[tasks[0].partnerID ?? ""]?.serviceName {
+            finding.details.append(
+                "A sidecar stays on its partner's node, and needs what that has not reserved for it.")
+            finding.remedies.append("Place both again with \(context.update(partner, "--force")).")
+        } else if let sidecars = tasks[0].sidecars {
+            let names: String = sidecars.map(\.name).joined(separator: ", ")
+            finding.details.append("Its needs include the reservations and constraints of its sidecars: \(names).")
+        }
         return finding
     }
 

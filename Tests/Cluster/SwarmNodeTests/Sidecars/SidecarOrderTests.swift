@@ -88,6 +88,17 @@ struct SidecarOrderTests {
         #expect(["web", "proxy", "shipper"].flatMap(tasks).map(\.status.state) == [.complete, .shutdown, .shutdown])
     }
 
+    @Test mutating func `a job fails if its sidecar never starts`() throws {
+        (web.mode, web.endpointSpec) = (ServiceMode(replicatedJob: ReplicatedJobMode()), nil)
+        web.taskTemplate.restartPolicy = RestartPolicy(condition: "none")
+        node.start()
+        node.missingImages["typo"] = "No such image"
+        try add("typo", restart: "none")
+        _ = try node.createService(web)
+        node.advance(.seconds(1))
+        #expect(tasks("web").map(\.status.err) == ["sidecar typo has failed, and is not restarted"])
+    }
+
     @Test mutating func `a failed sidecar restarts in place, and a new partner gets new ones`() throws {
         try start()
         try exit("proxy", code: 1)
@@ -119,7 +130,21 @@ struct SidecarOrderTests {
         try update("web") { $0.taskTemplate.forceUpdate = 1 }
         node.advance(.seconds(30))
         #expect(backends == 1 && node.gracePeriods.isEmpty)
-        #expect(tasks("web").compactMap(\.status.err) == ["waiting for sidecar typo"])
+        let status = try #require(node.store.services.named("web")?.updateStatus)
+        #expect(status.isPaused && status.message?.hasSuffix("the sidecar typo.1") == true)
+    }
+
+    @Test(arguments: [[:], ["canary.steps": "50%:1m"]])
+    mutating func `a version that makes a sidecar fail is rolled back`(options: [String: String]) throws {
+        web.updateConfig = UpdateConfig(failureAction: "rollback")
+        for (key, value) in options { web.set(key, value) }
+        try start()
+        node.advance(.seconds(1))
+        try update("web") { $0.taskTemplate.forceUpdate = 1 }
+        node.advance(.seconds(1))
+        node.exit(try #require(tasks("shipper").last?.status.containerStatus?.containerID), code: 1)
+        node.advance(.seconds(20))
+        #expect(node.store.services.named("web")?.updateStatus?.state == "rollback_completed" && backends == 1)
     }
 
     @Test mutating func `sidecars that were created before a restart follow their partner to a new namespace`() throws {

@@ -36,6 +36,40 @@ struct SidecarPlacementTests {
         #expect(try swarm.counts("proxy") == [1, 1] && swarm.service("web").updateStatus?.state == "completed")
     }
 
+    @Test mutating func `sidecars are no reason to rebalance their partner`() throws {
+        try swarm.create("proxy", 1, ofWeb)
+        try swarm.create("web", 3, ["rebalance": "true"])
+        swarm.advance(300)
+        #expect(swarm.events.isEmpty && swarm.counts("proxy") == [2, 1])
+    }
+
+    @Test mutating func `a smaller sidecar frees room, and a constraint that its node lacks pauses the update`() throws
+    {
+        try swarm.create("proxy", 1, ofWeb, cpus: 3)
+        try swarm.create("web", 2, cpus: 1)
+        try swarm.update("proxy") { $0.taskTemplate.resources = nil }
+        swarm.advance(20)
+        try swarm.create("db", 2, cpus: 3)
+        #expect(swarm.counts("db") == [1, 1])
+        try swarm.update("proxy") { $0.taskTemplate.placement = Placement(constraints: ["node.hostname==n1"]) }
+        swarm.advance(700)
+        #expect(try swarm.service("proxy").updateStatus?.isPaused == true && swarm.counts("proxy") == [1, 1])
+    }
+
+    @Test mutating func `a service that becomes a sidecar does not start apart from its data`() throws {
+        func mount(_ spec: inout ServiceSpec) {
+            spec.taskTemplate.containerSpec?.mounts = [Mount(type: "volume", source: "data", target: "/data")]
+        }
+        try swarm.create("db", 1, [:], mount)
+        try swarm.create("web", 1)
+        try swarm.submit(.removeService(id: try swarm.service("db").id))
+        let warnings = try swarm.create("db", 1, ofWeb, mount)
+        #expect(warnings.contains("has its data on n1") && swarm.counts("db") == [0, 0])
+        try swarm.update("web", mount)
+        swarm.advance(20)
+        #expect(swarm.counts("db") == [1, 0])
+    }
+
     @Test mutating func `a preemption frees the room of both`() throws {
         try swarm.create("proxy", 1, ofWeb, cpus: 2)
         try swarm.create("web", 2, ["placement.priority": "-1"], cpus: 2)

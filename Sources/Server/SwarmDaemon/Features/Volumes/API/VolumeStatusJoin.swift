@@ -186,7 +186,9 @@ struct VolumeStatusJoin {
                 if task.desiredState != .remove, mount.slot == nil || task.slot == mount.slot { tasks.append(task) }
             }
             var user = VolumeStatus.User(service: spec.name, serviceID: mount.service, slot: mount.slot)
-            (user.isReadOnly, user.follows) = (!mount.mount.isWritable, followers.contains(mount.service))
+            (user.isReadOnly, user.follows) = (
+                !mount.mount.isWritable, followers.contains(store.partner(of: spec)?.id ?? mount.service)
+            )
             user.isWanted = !spec.isJob && (mount.slot == nil ? spec.isGlobal || spec.replicas > 0 : !tasks.isEmpty)
             user.isRunning = tasks.contains { task in
                 task.status.state == .running && task.desiredState != .shutdown && !store.isNodeDown(task.nodeID ?? "")
