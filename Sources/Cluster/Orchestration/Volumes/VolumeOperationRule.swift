@@ -56,6 +56,7 @@ struct VolumeOperationRule {
             }
             guard operation.result != nil else { return .wait() }
             guard operation.nextPhase == .stopping else { return .advance }
+            if let end = endOfWaitForOtherSlot, end > now, unprepared == nil { return .wait(until: end) }
             let member: String? = waitingMembers(in: store).first.map {
                 "the turn or the hand-over of task \($0.displayName)"
             }
@@ -70,6 +71,21 @@ struct VolumeOperationRule {
         case .finishing, .uploading: return operation.result == nil ? .wait() : .advance
         case .completed, .failed: return .wait()
         }
+    }
+
+    /// A task that did not serve when its automatic move began may now be the only one that does.
+    private var endOfWaitForOtherSlot: Timestamp? {
+        guard operation.action == .move, !operation.isRequested else { return nil }
+        let own: Set<ObjectID> = Set((group.tasks + holders).map(\.id))
+        let starting: [SwarmTask] = holders.filter(\.isServing).flatMap { task -> [SwarmTask] in
+            let others: [SwarmTask] = store.tasks(ofService: task.serviceID ?? "").filter { !own.contains($0.id) }
+            guard !others.contains(where: \.isServing) else { return [] }
+            return others.filter {
+                $0.desiredState == .running && $0.status.state < .running && $0.startAfter == nil
+                    && $0.volumeClaims != nil && $0.volumeWait == nil
+            }
+        }
+        return starting.map(\.createdAt).filter { $0 <= now }.max().map { $0 + VolumePacing.startTimeout }
     }
 
     /// The time counts from the operation's last change.
