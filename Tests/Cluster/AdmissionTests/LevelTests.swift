@@ -178,8 +178,9 @@ import Testing
         #expect(
             others.sorted() == [
                 "api.role", "api.scrape-port", "api.stacks", "container.cdi-devices", "container.devices",
-                "container.privileged",
-                "container.runtime", "container.secret-env", "container.shm-size", "external.addresses", "run.of",
+                "container.identity", "container.privileged", "container.runtime", "container.secret-env",
+                "container.shm-size", "external.addresses", "identity.audience", "run.of", "sidecar.of",
+                "sidecar.order",
             ])
     }
 }

@@ -47,7 +47,8 @@ struct SidecarCheck {
             throw SwarmError(
                 .invalidArgument,
                 "cannot change sidecar.of or the stack of service \(spec.name): they are fixed at its creation. Remove "
-                    + "the service and create it again, or deploy its stack with swarmctl: Docker's client drops x-swarmd"
+                    + "the service and create it again, or deploy its stack with swarmctl: Docker's client drops "
+                    + "x-swarmd"
             )
         }
         if let lost = store.sidecars(of: old).first(where: { !$0.spec.isSidecar(of: spec) }) {
