@@ -102,7 +102,7 @@ extension EngineRoutes {
         options.registryAuth = request.head.headers.first(name: "x-registry-auth")
         options.registryAuthFrom = request.value("registryAuthFrom")
         switch request.value("rollback") ?? "" {
-        case "": break
+        case "", "none": break
         case "previous": options.rollback = true
         case let other: throw SwarmError(.unknown, "unrecognized rollback option \(other)")
         }

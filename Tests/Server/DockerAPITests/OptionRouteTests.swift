@@ -22,6 +22,18 @@ import Testing
         #expect(api.node.snapshot().services.sorted.map(\.spec.labels) == [[:]])
     }
 
+    @Test(arguments: [("none", true), ("", true), ("None", false), ("foo", false)])
+    func `an update that asks for no rollback applies its spec`(value: String, isAccepted: Bool) async {
+        let api: TestAPI = TestAPI()
+        #expect(await api.call(.POST, "/services/create", TestAPI.service()).status == 201)
+        let body: String = TestAPI.service(labels: #""tier":"front""#)
+        let status: UInt = await update(api, body, query: "&registryAuthFrom=spec&rollback=\(value)")
+        let tier: String? = api.node.snapshot().services.named("web")?.spec.labels?["tier"]
+        let expected: (status: UInt, tier: String?) = isAccepted ? (200, "front") : (500, nil)
+        #expect(status == expected.status)
+        #expect(tier == expected.tier)
+    }
+
     @Test func `a stored service with unknown and invalid labels can be scaled, updated and rolled back`() async {
         let stored = ["com.swarmd.mine": "1", "com.swarmd.container.shm-size": "big"]
         let labels = stored.map { "\"\($0)\":\"\($1)\"" }.joined(separator: ",")

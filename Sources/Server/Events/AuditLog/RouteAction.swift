@@ -82,7 +82,9 @@ package struct RouteAction: Sendable, Equatable {
     package mutating func refine(query: [(name: String, value: String)]) {
         func has(_ name: String) -> Bool { query.contains { $0.name == name && !$0.value.isEmpty } }
         if name == "image.pull", has("fromSrc") { verb = "import" }
-        if name == "service.update", has("rollback") { verb = "rollback" }
+        // Docker's client sends `rollback=none` with an ordinary update.
+        let rollback: String? = query.first { $0.name == "rollback" }?.value
+        if name == "service.update", rollback == "previous" { verb = "rollback" }
         if kind == "volume", verb == "confirm-retention" || verb == "restore", has("dry-run") { verb += "-preview" }
     }
 

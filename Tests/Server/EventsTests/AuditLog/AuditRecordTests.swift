@@ -109,6 +109,13 @@ import Testing
         #expect(action.name == name && action.isRecorded == isRecorded)
     }
 
+    @Test(arguments: [("previous", "service.rollback"), ("none", "service.update"), ("", "service.update")])
+    func `only an update to the previous spec is a rollback`(value: String, name: String) {
+        var action: RouteAction = RouteAction(method: "POST", pattern: "/services/{id}/update")
+        action.refine(query: [(name: "rollback", value: value)])
+        #expect(action.name == name)
+    }
+
     @Test func `an import's URL is not kept`() {
         var action = RouteAction(method: "POST", pattern: "/images/create")
         let query = [("fromSrc", "https://me:secret@files.test/a.tar"), ("repo", "app"), ("tag", "1")]
