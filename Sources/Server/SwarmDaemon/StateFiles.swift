@@ -1,5 +1,6 @@
 import HostSystem
 import Persistence
+import SwarmCore
 import Synchronization
 
 /// Writes small files on a thread of its own, and of each the newest content alone.
@@ -19,10 +20,9 @@ actor StateFiles {
         Task { await self.finish() }
     }
 
-    /// The same, but returns when the disk has taken or refused it: for what other writes must follow.
-    nonisolated func saveNow(_ path: String, _ write: @escaping @Sendable () -> Void) {
-        waiting.put(path, write)
-        waiting.writeNext(path)
+    /// Writes on the caller's thread: after a write that is under way, and in place of one that waits for `path`.
+    nonisolated func saveNow(_ path: String, _ write: () throws(SwarmError) -> Void) throws(SwarmError) {
+        try waiting.writeNow(path, write)
     }
 
     /// Returns once the disk has taken, or refused, all that was saved before.
@@ -36,14 +36,17 @@ private final class WaitingFiles: Sendable {
 
     func put(_ path: String, _ write: @escaping @Sendable () -> Void) { writes.withLock { $0[path] = write } }
 
-    /// - Parameter path: any when nil.
+    func writeNow(_ path: String, _ write: () throws(SwarmError) -> Void) throws(SwarmError) {
+        try writing.withLock { _ throws(SwarmError) in
+            writes.withLock { $0[path] = nil }
+            try write()
+        }
+    }
+
     /// - Returns: false when nothing waits.
-    @discardableResult
-    func writeNext(_ path: String? = nil) -> Bool {
+    func writeNext() -> Bool {
         writing.withLock { _ in
-            let write = writes.withLock { writes in
-                path.map { writes.removeValue(forKey: $0) } ?? writes.popFirst()?.value
-            }
+            let write = writes.withLock { $0.popFirst()?.value }
             write?()
             return write != nil
         }

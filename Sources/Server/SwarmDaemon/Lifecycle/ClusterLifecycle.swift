@@ -251,13 +251,10 @@ final class ClusterLifecycle {
         }
     }
 
-    /// The record goes last: it is what makes the node a member after a restart.
+    /// An open session has newer credentials than the plan.
     private func save() throws(SwarmError) {
-        try StateDirectory.make(context.paths.directory)
-        let credentials = try prepared.credentials
-        let identity = credentials.identity
-        try IdentityStore(directory: context.paths.certificates).save(identity, unlockKey: credentials.unlockKey)
-        try credentials.record.save(to: context.paths.record, with: identity.storageRing(.secret))
+        if let session = driver.session { return try session.save() }
+        try CredentialFiles(context).save(prepared.credentials)
     }
 
     private func open(_ credentials: SwarmCredentials, _ mode: SessionOpener.Mode) async throws(SwarmError) {
@@ -299,9 +296,9 @@ final class ClusterLifecycle {
     /// `--force-new-cluster`: the log keeps its objects, with this node as the only manager.
     private func rewriteLog() async throws(SwarmError) {
         var next = try prepared.credentials
-        let (paths, ring) = (context.paths, next.identity.storageRing(.secret))
+        let (paths, files): (StatePaths, CredentialFiles) = (context.paths, CredentialFiles(context))
         // The epoch goes first. Managers that return must never reach a quorum in the epoch in which this one is alone.
-        try next.record.save(to: paths.record, with: ring)
+        try files.saveRecord(next.record, of: next.identity)
         let log = try context.ports.storage.open(paths.log, for: next.identity) { _ in }
         do throws(SwarmError) {
             _ = try await log.forceNewCluster(of: NodeMachine.memberID(of: next.record.nodeID))
@@ -316,6 +313,6 @@ final class ClusterLifecycle {
         closed?.record.isForced = true
         closed?.record.isFounder = true
         closed?.record.epoch = next.record.epoch
-        try next.record.save(to: paths.record, with: ring)
+        try files.saveRecord(next.record, of: next.identity)
     }
 }

@@ -44,7 +44,7 @@ struct SessionOpener {
         if mode == .new { try StateDirectory.make(context.paths.directory) }
         let former: String? =
             mode == .stored ? (try? NodeRecord.load(from: context.paths.record))?.advertiseAddress : nil
-        if mode == .stored { try refresh(&credentials.record, ring) }
+        if mode == .stored { try refresh(&credentials.record, identity) }
         try await clones.admit(credentials, former: former)
         let gossipKeys = try GossipKeys.ring(
             GossipKeys.opened(credentials.record.sealedGossipKeys, with: ring, of: context.paths.record))
@@ -84,14 +84,12 @@ struct SessionOpener {
     }
 
     /// Brings a stored record up to date with the machine.
-    private func refresh(_ record: inout NodeRecord, _ ring: KeyRing) throws(SwarmError) {
-        try record.openPeers(with: ring, of: context.paths.record)
+    private func refresh(_ record: inout NodeRecord, _ identity: NodeIdentity) throws(SwarmError) {
+        try record.openPeers(with: identity.storageRing(.secret), of: context.paths.record)
         followAddresses(&record)
         record.raiseIncarnation(at: context.clock.timestamp())
-        do throws(SwarmError) { try record.save(to: context.paths.record, with: ring) } catch {
-            // On a full disk, the clock alone makes this incarnation greater than the last.
-            context.logger.error("failed to save this node's swarm membership", metadata: ["error": "\(error)"])
-        }
+        // On a full disk, the clock alone makes this incarnation greater than the last.
+        CredentialFiles(context).updateRecord(record, of: identity, waitsForDisk: true)
     }
 
     /// A node's identity is its key, so it can continue at other addresses.
@@ -154,7 +152,7 @@ struct SessionOpener {
                 metadata: ["error": "\(error)"])
             // Saved first: a founder with an empty log would start another swarm.
             (record.isFounder, record.isForced) = (false, false)
-            try record.save(to: context.paths.record, with: identity.storageRing(.secret))
+            try CredentialFiles(context).saveRecord(record, of: identity)
             storage.remove(path)
             return try await readLog(identity, of: generation)
         }

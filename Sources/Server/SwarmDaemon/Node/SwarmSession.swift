@@ -1,5 +1,4 @@
 import ClusterSecurity
-import Logging
 import Membership
 import Persistence
 import SwarmCore
@@ -30,6 +29,9 @@ final class SwarmSession {
     let agentState: AgentStateStore
     let links: any PeerLinks
     private let context: NodeContext
+    private let files: CredentialFiles
+    /// False while `swarm init` runs. A record on disk would make a restart resume a swarm without keys or objects.
+    private var isSaved: Bool
 
     init(
         _ credentials: SwarmCredentials, log: (any OpenLog)?, damage: SwarmError?, agentState: AgentStateStore,
@@ -37,6 +39,7 @@ final class SwarmSession {
     ) {
         (record, identity, unlockKey) = (credentials.record, credentials.identity, credentials.unlockKey)
         (self.log, self.damage, self.agentState, self.links, self.context) = (log, damage, agentState, links, context)
+        (files, isSaved) = (CredentialFiles(context), context.paths.hasRecord)
     }
 
     var credentials: SwarmCredentials { SwarmCredentials(record: record, identity: identity, unlockKey: unlockKey) }
@@ -46,28 +49,27 @@ final class SwarmSession {
     /// keep answering the others then.
     func updateRecord(waitsForDisk: Bool = false, _ change: (inout NodeRecord) -> Void) {
         change(&record)
-        let (record, ring) = (record, identity.storageRing(.secret))
-        let (path, logger) = (context.paths.record, context.logger)
-        let write: @Sendable () -> Void = {
-            do throws(SwarmError) { try record.save(to: path, with: ring) } catch {
-                logger.error("failed to save this node's swarm membership", metadata: ["error": "\(error)"])
-            }
-        }
-        if waitsForDisk { context.files.saveNow(path, write) } else { context.files.save(path, write) }
+        if isSaved { files.updateRecord(record, of: identity, waitsForDisk: waitsForDisk) }
+    }
+
+    /// Saves a new swarm's credentials, with all changes since the session opened.
+    func save() throws(SwarmError) {
+        try files.save(credentials)
+        isSaved = true
     }
 
     /// Saves the identity before any peer sees it, although that blocks the loop.
     func replaceIdentity(_ identity: NodeIdentity) throws(SwarmError) {
         // In the same write as its certificate, so that no crash leaves a locked worker.
         let key: UnlockKey? = identity.principal.role == .manager ? unlockKey : nil
-        try IdentityStore(directory: context.paths.certificates).save(identity, unlockKey: key)
+        try files.saveKeys(identity, unlockKey: key)
         (self.identity, unlockKey) = (identity, key)
         links.replaceIdentity(identity)
     }
 
     /// Saves the identity encrypted with `key`, or unencrypted.
     func lock(with key: UnlockKey?) throws(SwarmError) {
-        try IdentityStore(directory: context.paths.certificates).save(identity, unlockKey: key)
+        try files.saveKeys(identity, unlockKey: key)
         unlockKey = key
     }
 

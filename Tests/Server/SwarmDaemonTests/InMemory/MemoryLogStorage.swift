@@ -10,6 +10,8 @@ import Synchronization
 final class MemoryLogStorage: LogStorage {
     private let state = Mutex<RecoveredState?>(nil)
     private let erasures = Atomic(0)
+    /// Runs before the node learns that a batch is on disk.
+    @NodeLoop var willReport: (@NodeLoop () -> Void)?
 
     func exists(_ path: String) -> Bool { state.withLock { $0 != nil } }
     func remove(_ path: String) { state.withLock { $0 = nil } }
@@ -56,7 +58,10 @@ final class MemoryLogStorage: LogStorage {
         func append(_ batch: LogBatch) {
             storage.write(batch)
             let generation = generation
-            NodeLoop.enqueue { if generation == self.generation { report(.persisted(batch.sequence)) } }
+            NodeLoop.enqueue {
+                storage.willReport?()
+                if generation == self.generation { report(.persisted(batch.sequence)) }
+            }
         }
 
         func erase() {
