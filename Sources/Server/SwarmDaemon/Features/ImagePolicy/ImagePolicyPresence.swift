@@ -88,8 +88,10 @@ final class ImagePolicyPresence {
     }
 
     private func record(_ exists: Bool) async {
-        guard driver.session != nil, exists != FileManager.default.fileExists(atPath: path) else { return }
+        guard driver.session != nil else { return }
         context.files.save(path) { [path, logger = context.logger] in
+            // Only the writer can compare: until its turn, an earlier answer may still be on its way to the disk.
+            guard exists != FileManager.default.fileExists(atPath: path) else { return }
             do {
                 if exists {
                     try Data().write(to: URL(filePath: path))
