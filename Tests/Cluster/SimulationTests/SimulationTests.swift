@@ -1,4 +1,5 @@
 import Dispatching
+import Glibc
 import Simulation
 import SwarmNode
 import Testing
@@ -79,13 +80,17 @@ import Testing
     }
 
     /// Every process orders its sets and dictionaries otherwise; none of it may show.
-    @Test func `a seed replays exactly in another process`() async throws {
-        let other = try await #require(processExitsWith: .success, observing: [\.standardOutputContent]) {
-            let digest = try SimulationTests.digest(of: 6)
-            print("digest \(digest).")
-        }
-        let here = try Self.digest(of: 6)
-        #expect(String(decoding: other.standardOutputContent, as: UTF8.self).contains("digest \(here)."))
+    ///
+    /// The other process runs this test too. An exit test would never end once any test has left a zombie child.
+    @Test func `a seed replays exactly in another process`() throws {
+        let digest: String = "digest \(try Self.digest(of: 6))."
+        guard getenv("SWARM_PRINT_DIGEST") == nil else { return print(digest) }
+        let options: String = "--testing-library swift-testing --filter 'a seed replays exactly in another process'"
+        let pipe = try #require(popen("SWARM_PRINT_DIGEST=1 /proc/\(getpid())/exe \(options) 2>&1", "r"))
+        var output: [UInt8] = []
+        while let byte = UInt8(exactly: fgetc(pipe)) { output.append(byte) }
+        #expect(pclose(pipe) == 0)
+        #expect(String(decoding: output, as: UTF8.self).contains(digest))
     }
 }
 
