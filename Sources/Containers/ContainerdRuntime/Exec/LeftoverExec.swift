@@ -27,11 +27,19 @@ struct LeftoverExec: Sendable, Hashable {
                 // Opening wakes a shim that waits already. One that comes later fails on the missing file.
                 let reader: Int32 = unsafe open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
                 unsafe unlink(path)
-                if reader >= 0 { close(reader) }
+                if reader >= 0 { closeLater(reader) }
                 if parts[0] == checkPrefix { checks.insert(LeftoverExec(containerID: container, execID: parts[1])) }
             }
         }
         return checks
+    }
+
+    /// A shim opens a FIFO in two steps. One that is between them no longer needs the name, but still needs a reader.
+    private static func closeLater(_ reader: Int32) {
+        Task {
+            try? await Task.sleep(for: gracePeriod)
+            close(reader)
+        }
     }
 
     /// Lets the check finish or kills it, and deletes it from its shim. What fails here goes with the container.
