@@ -21,23 +21,48 @@ struct ConnectionReset {
         var reversed: Ends { Ends(source: target, sourcePort: targetPort, target: source, targetPort: sourcePort) }
     }
 
+    /// The clients that got a segment from one namespace.
+    ///
+    /// Each segment leaves a flow without NAT there. It gets new connections from the client's port refused, and each
+    /// attempt renews it. So it must be deleted once the client has had time to answer.
+    struct Prompts {
+        static let answerTime: Duration = .seconds(1)
+
+        var clients: Set<Ends>
+        var namespace: String?
+    }
+
     let hostNamespace: String?
     let ipv6: Flow.StandIn?
 
-    /// `flows` have been deleted in the network's namespace. Those of published ports have a second flow on the host.
-    func reset(_ flows: [Flow], in namespace: String?) throws(SwarmError) {
+    /// Deletes `flows` through `socket`, which is in the network's `namespace`, and resets their clients.
+    ///
+    /// Those of published ports have a second flow on the host, which goes first. Otherwise a new connection from the
+    /// same client port could reach a living task through it, and would then be taken for the old one.
+    func reset(_ flows: [Flow], in namespace: String?, through socket: NetlinkSocket) throws(SwarmError) -> [Prompts] {
         let inner: Set<Ends> = Set(flows.filter { !$0.isClosed }.map(\.sent))
-        guard !inner.isEmpty else { return }
+        let onHost: Result<[Flow], SwarmError> = Result { () throws(SwarmError) in try forgetOnHost(inner) }
+        try socket.delete(flows, ipv6: ipv6)
+        let outer: [Flow] = try onHost.get()
+        let prompts: [Prompts] = [
+            Prompts(clients: inner.subtracting(outer.map(\.answered.reversed)), namespace: namespace),
+            Prompts(clients: Set(outer.map(\.sent)), namespace: hostNamespace),
+        ].filter { !$0.clients.isEmpty }
+        for sent in prompts { try prompt(sent.clients, in: sent.namespace) }
+        return prompts
+    }
+
+    private func forgetOnHost(_ inner: Set<Ends>) throws(SwarmError) -> [Flow] {
+        guard !inner.isEmpty else { return [] }
         let host: NetlinkSocket = try openInNetworkNamespace(hostNamespace) { () throws(SwarmError) in
             try NetlinkSocket(NETLINK_NETFILTER)
         }
-        let outer: [Flow] = try host.forget(.tcp, ipv6: ipv6) { inner.contains($0.answered.reversed) }
-        try prompt(Array(inner.subtracting(outer.map(\.answered.reversed))), in: namespace)
-        try prompt(outer.map(\.sent), in: hostNamespace)
+        let outer: [Flow] = try host.flows(.tcp, ipv6: ipv6) { inner.contains($0.answered.reversed) }
+        try host.delete(outer, ipv6: ipv6)
+        return outer
     }
 
-    private func prompt(_ clients: [Ends], in namespace: String?) throws(SwarmError) {
-        guard !clients.isEmpty else { return }
+    private func prompt(_ clients: Set<Ends>, in namespace: String?) throws(SwarmError) {
         let length: Int = ipv6 == nil ? 4 : 16
         let socket: Int32 = try openInNetworkNamespace(namespace) { () throws(SwarmError) in
             let descriptor: Int32 = clinux_open_raw(length == 4 ? 0 : 1)

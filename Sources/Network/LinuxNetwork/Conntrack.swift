@@ -116,8 +116,17 @@ actor FlowSweeper {
                 let count = Sysctl.readFile("/proc/sys/net/netfilter/nf_conntrack_count")
                 return count?.first == "0" ? nil : try NetlinkSocket(NETLINK_NETFILTER)
             }
-            let deleted: [Flow] = try socket?.forget(transport, ipv6: ipv6, where: isStale) ?? []
-            try reset?.reset(deleted, in: namespace)
+            guard let socket else { return }
+            // One walk through the kernel's table for all of them: a service of a hundred tasks that ended would cost
+            // every node four seconds otherwise.
+            let stale: [Flow] = try socket.flows(transport, ipv6: ipv6, where: isStale)
+            guard let reset else { return try socket.delete(stale, ipv6: ipv6) }
+            for prompts in try reset.reset(stale, in: namespace, through: socket) {
+                Task {
+                    try? await Task.sleep(for: ConnectionReset.Prompts.answerTime)
+                    forget(.tcp, in: prompts.namespace, ipv6: ipv6) { prompts.clients.contains($0.answered) }
+                }
+            }
         } catch {
             logger.warning("failed to delete stale conntrack entries", metadata: ["error": "\(error)"])
         }
@@ -129,19 +138,14 @@ extension NetlinkSocket {
         Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(type.rawValue)
     }
 
-    /// conntrack -D --proto …, with one walk through the kernel's table for all of them: a service of a hundred
-    /// tasks that ended would cost every node four seconds otherwise.
-    func forget(
-        _ transport: TransportProtocol, ipv6: Flow.StandIn?, where isStale: @escaping (Flow) -> Bool
-    ) throws(SwarmError) -> [Flow] {
-        let stale: [Flow] = try flows(transport, ipv6: ipv6, where: isStale)
-        for flow in stale {
+    /// conntrack -D
+    func delete(_ flows: [Flow], ipv6: Flow.StandIn?) throws(SwarmError) {
+        for flow in flows {
             var payload = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
             payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "delete a conntrack entry", ignoring: [NLE_OBJ_NOTFOUND])
         }
-        return stale
     }
 
     func flows(

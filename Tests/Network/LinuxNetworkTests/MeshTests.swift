@@ -246,6 +246,28 @@ import Testing
         }
     }
 
+    @Test func `a client that was reset can connect again from the same port`() async throws {
+        var (a, b) = (Self.a, Self.b)
+        a.isServing = false
+        try await withCluster(2, [a, b]) { cluster in
+            let log: String = "\(cluster.directory)/waiting"
+            let client: String = """
+                open(L, ">", "\(log)"); socket(S, PF_INET, SOCK_STREAM, 6);
+                bind(S, sockaddr_in(41000, INADDR_ANY));
+                connect(S, sockaddr_in(8080, inet_aton("198.18.0.1"))) && syswrite(L, "connected");
+                defined(sysread(S, $data, 1)) || syswrite(L, " reset");
+                """
+            cluster.background("nsenter --net=/run/netns/\(cluster.name)x perl -MSocket -e '\(client)'")
+            await wait(for: "connected", in: log)
+            _ = cluster.host(2, "ip link set lan0 down")
+            (a.isServing, b.isServing, b.isLost) = (true, false, true)
+            await cluster.apply([a, b])
+            await wait(for: "reset", in: log)
+            let ask: String = "curl -s -m 0.5 --local-port 41000 http://198.18.0.1:8080/cgi-bin/who"
+            await waitWhile { !cluster.client(ask).hasPrefix("a ") }
+        }
+    }
+
     @Test func `frames from nodes that are no members are dropped`() async throws {
         try await withCluster(2, [Self.a, Self.b]) { cluster in
             let log = await listen(7000, in: cluster.path(Self.a), of: cluster)
