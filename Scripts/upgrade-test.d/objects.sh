@@ -2,12 +2,13 @@
 # Source it after Tests/ClusterTests/Scenarios/common.sh.
 objects_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # The feature level of each release, and of this tree.
-declare -A release_levels=([0.1]=1 [0.2]=5 [0.3]=11)
+declare -A release_levels=([0.1]=1 [0.2]=5 [0.3]=11 [0.4]=16)
 # shellcheck disable=SC2034
 tree_level=16
-# Whether `release` has the objects of extensions.sh, and those of volumes.sh and credentials.sh.
+# Whether `release` has the objects of extensions.sh, those of volumes.sh and credentials.sh, and those of applications.sh.
 has_extensions() { [ "${release_levels[$release]}" -ge 5 ]; }
 has_volumes() { [ "${release_levels[$release]}" -ge 11 ]; }
+has_applications() { [ "${release_levels[$release]}" -ge 16 ]; }
 
 # create_objects NODES: one of every kind of object, in a cluster of NODES nodes.
 create_objects() {

@@ -1,12 +1,29 @@
 # The second half of `Scripts/upgrade-test --write-fixture`: records what the only manager of a swarm stores.
 # shellcheck disable=SC2154
 source Scripts/upgrade-test.d/fixture.sh
-# Every kind of custom resource that is stored. The other kinds are requests to the leader.
-resource_kinds=(token certificate-role stack-policy image-policy persisted-file peer peer-cross-signature removed-slots
-  feature-level)
-# `volume-survey` exists only during a restore.
-! has_volumes || resource_kinds+=(volume: volume-operation backup-target AccountKey edge-certificate edge-service
-  identity-provider RetiredValues)
+# The kind of each `ResourcePayload`. A dash marks requests to the leader, and `VolumeSurvey`, which lasts for a restore.
+declare -A payload_kinds=([AccessToken]=token [BackupTarget]=backup-target [ClientCertificateRole]=certificate-role
+  [DisabledEdge]=edge-service [EdgeCertificate]=edge-certificate [EdgeSettings]=edge [FeatureUse]=feature-level
+  [IdentityKeys]=identity-keys [IdentityProvider]=identity-provider [ImagePolicy]=image-policy
+  [PeerCrossSignature]=peer-cross-signature [PeerRecord]=peer [PersistedFile]=persisted-file [Provider]=identity-provider
+  [Record]=removed-slots [RouteRefusals]=edge-refusals [StackPolicy]=stack-policy [TrackedVolume]=volume
+  [VolumeOperation]=volume-operation
+  [JobCommand]=- [PlacementRequest]=- [QuarantineRequest]=- [ScalingStep]=- [VolumeCommand]=- [VolumeSurvey]=-)
+# The kinds that the release's source declares, and that its fixture must therefore hold.
+resource_kinds=()
+if has_extensions; then
+  require_commit "$commit"
+  payloads=$(git grep -ohP '(struct|enum|class|extension) \K[\w.]+(?=:[^{]*\bResourcePayload\b)' "$commit" -- 'Sources/*.swift')
+  for payload in $payloads; do
+    [ -n "${payload_kinds[$payload]:-}" ] ||
+      die "release $release has the payload $payload. Create one in Scripts/upgrade-test.d, and add it to payload_kinds."
+    [ "${payload_kinds[$payload]}" = - ] || resource_kinds+=("${payload_kinds[$payload]}")
+  done
+fi
+# Optional fields that only some steps set.
+stored_fields=()
+! has_volumes || stored_fields+=(AccountKey RetiredValues)
+! has_applications || stored_fields+=(RestoreID ImposedRules PartnerID AssignedRole IngressLast usesStaging batch confirmed)
 
 # containerd's own files, with the image, are left out for their size.
 archive() { tar -C "$data" --exclude ./containerd --exclude ./restic-cache --sort name -c . | gzip -9n; }
@@ -24,9 +41,30 @@ record_first_release() {
 
 back_up() { ctl swarm backup "$output/swarm.backup" --passphrase-file "$credentials/passphrase"; }
 backup_holds() { backup_content "$output/swarm.backup" | finds -aF "$1"; }
-has_cross_signature() { back_up && backup_holds peer-cross-signature; }
+# In the packed encoding, a tag and a length precede the kind, and the next key's length follows it.
+backup_holds_kind() { backup_content "$output/swarm.backup" | LC_ALL=C finds -azP "(?s)\\x04Kind\\x06.$1\\x04Name"; }
+has_cross_signature() { back_up && backup_holds_kind peer-cross-signature; }
 snapshots() { find "$data/swarm" -name 'raft.db-snapshot-*' | sort; }
 has_one_new_snapshot() { [[ $(snapshots) != "$1" && $(snapshots | wc -l) = 1 ]]; }
+
+# A swarm that has been restored has an ID for that.
+restore_swarm() {
+  local former
+  former=$(ctl node ls --quiet)
+  ctl swarm backup "$CLUSTER_DIR/empty.backup" --passphrase-file "$credentials/passphrase"
+  ctl swarm leave --force
+  ctl swarm restore "$CLUSTER_DIR/empty.backup" --passphrase-file "$credentials/passphrase" --advertise-addr 198.18.0.11
+  eventually 30 "the removal of the former node" ctl node rm --force "$former"
+}
+
+# For the fields of levels 12 to 16 in a worker's assignments.
+create_member() {
+  create_service member --constraint node.hostname==node3 --publish 8085:80 --primary-http 80/index.html --fence-after 1h \
+    --container-identity --allow-to internet:443 --placement-priority -1
+  program='exec sleep 1000000' create_service member-proxy --sidecar-of member
+  eventually 60 "the worker's sidecar" runs member-proxy 1
+  eventually 60 "the worker's primary" reports /tasks 'any(.Status.Role == "primary")'
+}
 
 # Node 2 is the peer `east`, and node 3 a worker that holds sticky slots. Both are gone at the end.
 create_remote_objects() {
@@ -51,9 +89,11 @@ create_remote_objects() {
   ctl service scale --detach sticky=1
   eventually 60 "the worker's task" runs sticky 1
   if has_volumes; then link_repository 1; create_volumes; fi
+  if has_applications; then create_member; fi
   # The only manager of a swarm saves no assignments, so agent.db is recorded on the worker.
   cluster stop 3 TERM
   data=$CLUSTER_DIR/n3/data archive >"$output/worker.tar.gz"
+  if has_applications; then ctl service rm member-proxy member; fi
   ctl node update --availability drain node3
 
   # The cross signature is stored during a rotation, which lasts while node 3 is away.
@@ -97,11 +137,12 @@ create_run_history() {
 
 # Records one state three times: as log entries after a crash, as a snapshot under autolock, and as a backup.
 record_with_extensions() {
-  local first_snapshots kind
+  local first_snapshots kind field
   credentials=$output
   echo throw-away >"$credentials/passphrase"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=alice -days 3650 -keyout - \
     >"$credentials/alice.pem" 2>/dev/null
+  if has_applications; then restore_swarm; fi
   cluster stop 1 TERM
   DAEMON_ARGS=$dashboard_flags cluster start 1
   eventually 30 "the dashboard's certificate" test -s "$data/dashboard.pem"
@@ -116,12 +157,14 @@ record_with_extensions() {
   create_local_objects
   if has_volumes; then
     create_credentials
+    if has_applications; then create_applications; fi
     create_run_history
     tar -C "$repository" --sort name -c . | gzip -9n >"$output/repository.tar.gz"
   fi
   describe_fixture | gzip -9n >"$output/objects.json.gz"
   back_up
-  for kind in "${resource_kinds[@]}"; do backup_holds "$kind" || fail "the state has no $kind"; done
+  for kind in "${resource_kinds[@]}"; do backup_holds_kind "$kind" || fail "the state has no resource of the kind $kind"; done
+  for field in "${stored_fields[@]}"; do backup_holds "$field" || fail "the state has no field $field"; done
 
   cluster stop 1 STOP
   is "the snapshots while all objects must be in the log" "$first_snapshots" "$(snapshots)"

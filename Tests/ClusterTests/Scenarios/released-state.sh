@@ -1,5 +1,6 @@
 # A daemon of this tree starts on the data directory of each release, as after an upgrade and a reboot, and restores a
 # release's backup. `Scripts/upgrade-test --write-fixture` recorded them. Their keys and tokens protect nothing.
+# RELEASES selects among those after 0.1.
 source "$(dirname "$0")/common.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/objects.sh
 source "$root/Scripts/upgrade-test.d/objects.sh"
@@ -9,6 +10,8 @@ source "$root/Scripts/upgrade-test.d/extensions.sh"
 source "$root/Scripts/upgrade-test.d/volumes.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/credentials.sh
 source "$root/Scripts/upgrade-test.d/credentials.sh"
+# shellcheck source=../../../Scripts/upgrade-test.d/applications.sh
+source "$root/Scripts/upgrade-test.d/applications.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/fixture.sh
 source "$root/Scripts/upgrade-test.d/fixture.sh"
 recorded=$CLUSTER_DIR/recorded.json
@@ -85,6 +88,9 @@ open_log() {
   check_copies
   check_credentials
   await_volume stranded '.State == "lost"'
+  has_applications || return 0
+  check_applications
+  check_application_data
 }
 
 open_snapshot() {
@@ -101,6 +107,8 @@ open_snapshot() {
   has_volumes || return 0
   check_session
   ctl service logs departed 2>&1 | finds "last words" || fail "the removed task's log is missing"
+  has_applications || return 0
+  is "the current, the next and the retired identity key" 3 "$(api 1 /swarmd/identity | jq '.Keys | length')"
 }
 
 restore_backup() {
@@ -118,6 +126,7 @@ restore_backup() {
   check_services row
   check_extensions
   check_peers_and_slots
+  if has_applications; then check_applications; fi
 }
 
 open_worker() {
@@ -131,14 +140,15 @@ open_worker() {
 }
 
 cluster up 1 >/dev/null
+import_idle_tunnel
 cluster kill 1
 mv "$data/containerd" "$CLUSTER_DIR"
 "$(command -v clang || command -v cc)" -shared -fPIC -o "$CLUSTER_DIR/clock.so" "$root/Scripts/trials.d/shifted-clock.c"
 
-for release in 0.3 0.2; do
+for release in ${RELEASES:-0.4 0.3 0.2}; do
   fixture=$fixtures/$release credentials=$fixtures/$release
   zcat "$fixture/objects.json.gz" >"$recorded"
-  if has_volumes; then mkdir "$repository" && tar -C "$repository" -xf "$fixture/repository.tar.gz"; fi
+  if has_volumes; then rm -rf "$repository" && mkdir "$repository" && tar -C "$repository" -xf "$fixture/repository.tar.gz"; fi
   open_log
   open_snapshot
   restore_backup
