@@ -1,39 +1,41 @@
+import SwarmCore
+
 /// What to run in each task's container; the container half of a task's template.
-package struct ContainerSpec: Sendable, Hashable, Codable {
-    package var image: String?
-    package var labels: [String: String]?
+package struct ContainerSpec: Sendable, Hashable, Codable, CustomReflectable {
+    package var image: String? { get { fields.image } _modify { yield &fields.image } }
+    package var labels: [String: String]? { get { fields.labels } _modify { yield &fields.labels } }
     /// Docker's entrypoint.
-    package var command: [String]?
+    package var command: [String]? { get { fields.command } _modify { yield &fields.command } }
     /// Docker's command.
-    package var args: [String]?
-    package var hostname: String?
+    package var args: [String]? { get { fields.args } _modify { yield &fields.args } }
+    package var hostname: String? { get { fields.hostname } _modify { yield &fields.hostname } }
     /// `NAME=value` each; the later of two equal names wins.
-    package var env: [String]?
-    package var dir: String?
+    package var env: [String]? { get { fields.env } _modify { yield &fields.env } }
+    package var dir: String? { get { fields.dir } _modify { yield &fields.dir } }
     /// `user[:group]`, by name or number.
-    package var user: String?
-    package var groups: [String]?
-    package var privileges: Privileges?
-    package var initProcess: Bool?
-    package var tty: Bool?
-    package var openStdin: Bool?
-    package var readOnly: Bool?
-    package var stopSignal: String?
+    package var user: String? { get { fields.user } _modify { yield &fields.user } }
+    package var groups: [String]? { get { fields.groups } _modify { yield &fields.groups } }
+    package var privileges: Privileges? { get { fields.privileges } _modify { yield &fields.privileges } }
+    package var initProcess: Bool? { get { fields.initProcess } _modify { yield &fields.initProcess } }
+    package var tty: Bool? { get { fields.tty } _modify { yield &fields.tty } }
+    package var openStdin: Bool? { get { fields.openStdin } _modify { yield &fields.openStdin } }
+    package var readOnly: Bool? { get { fields.readOnly } _modify { yield &fields.readOnly } }
+    package var stopSignal: String? { get { fields.stopSignal } _modify { yield &fields.stopSignal } }
     /// Nanoseconds; 10 s when absent.
-    package var stopGracePeriod: Int64?
-    package var healthcheck: HealthConfig?
-    package var mounts: [Mount]?
+    package var stopGracePeriod: Int64? { get { fields.stopGracePeriod } _modify { yield &fields.stopGracePeriod } }
+    package var healthcheck: HealthConfig? { get { fields.healthcheck } _modify { yield &fields.healthcheck } }
+    package var mounts: [Mount]? { get { fields.mounts } _modify { yield &fields.mounts } }
     /// `address name` each, for /etc/hosts.
-    package var hosts: [String]?
-    package var dnsConfig: DNSConfig?
-    package var secrets: [SecretReference]?
-    package var configs: [ConfigReference]?
-    package var isolation: String?
-    package var sysctls: [String: String]?
-    package var capabilityAdd: [String]?
-    package var capabilityDrop: [String]?
-    package var ulimits: [Ulimit]?
-    package var oomScoreAdj: Int64?
+    package var hosts: [String]? { get { fields.hosts } _modify { yield &fields.hosts } }
+    package var dnsConfig: DNSConfig? { get { fields.dnsConfig } _modify { yield &fields.dnsConfig } }
+    package var secrets: [SecretReference]? { get { fields.secrets } _modify { yield &fields.secrets } }
+    package var configs: [ConfigReference]? { get { fields.configs } _modify { yield &fields.configs } }
+    package var isolation: String? { get { fields.isolation } _modify { yield &fields.isolation } }
+    package var sysctls: [String: String]? { get { fields.sysctls } _modify { yield &fields.sysctls } }
+    package var capabilityAdd: [String]? { get { fields.capabilityAdd } _modify { yield &fields.capabilityAdd } }
+    package var capabilityDrop: [String]? { get { fields.capabilityDrop } _modify { yield &fields.capabilityDrop } }
+    package var ulimits: [Ulimit]? { get { fields.ulimits } _modify { yield &fields.ulimits } }
+    package var oomScoreAdj: Int64? { get { fields.oomScoreAdj } _modify { yield &fields.oomScoreAdj } }
 
     package init(
         image: String? = nil, labels: [String: String]? = nil, command: [String]? = nil,
@@ -46,46 +48,61 @@ package struct ContainerSpec: Sendable, Hashable, Codable {
         sysctls: [String: String]? = nil, capabilityAdd: [String]? = nil,
         capabilityDrop: [String]? = nil, ulimits: [Ulimit]? = nil, oomScoreAdj: Int64? = nil
     ) {
-        self.image = image
-        self.labels = labels
-        self.command = command
-        self.args = args
-        self.hostname = hostname
-        self.env = env
-        self.dir = dir
-        self.user = user
-        self.groups = groups
-        self.privileges = privileges
-        self.initProcess = initProcess
-        self.tty = tty
-        self.openStdin = openStdin
-        self.readOnly = readOnly
-        self.stopSignal = stopSignal
-        self.stopGracePeriod = stopGracePeriod
-        self.healthcheck = healthcheck
-        self.mounts = mounts
-        self.hosts = hosts
-        self.dnsConfig = dnsConfig
-        self.secrets = secrets
-        self.configs = configs
-        self.isolation = isolation
-        self.sysctls = sysctls
-        self.capabilityAdd = capabilityAdd
-        self.capabilityDrop = capabilityDrop
-        self.ulimits = ulimits
-        self.oomScoreAdj = oomScoreAdj
+        fields = Fields(
+            image: image, labels: labels, command: command, args: args, hostname: hostname, env: env, dir: dir,
+            user: user, groups: groups, privileges: privileges, initProcess: initProcess, tty: tty,
+            openStdin: openStdin, readOnly: readOnly, stopSignal: stopSignal, stopGracePeriod: stopGracePeriod,
+            healthcheck: healthcheck, mounts: mounts, hosts: hosts, dnsConfig: dnsConfig, secrets: secrets,
+            configs: configs, isolation: isolation, sysctls: sysctls, capabilityAdd: capabilityAdd,
+            capabilityDrop: capabilityDrop, ulimits: ulimits, oomScoreAdj: oomScoreAdj)
     }
 
-    enum CodingKeys: String, CodingKey {
-        case image = "Image", labels = "Labels", command = "Command", args = "Args",
-            hostname = "Hostname", env = "Env", dir = "Dir", user = "User", groups = "Groups",
-            privileges = "Privileges", initProcess = "Init", stopSignal = "StopSignal", tty = "TTY",
-            openStdin = "OpenStdin", readOnly = "ReadOnly", mounts = "Mounts",
-            stopGracePeriod = "StopGracePeriod", healthcheck = "Healthcheck", hosts = "Hosts", dnsConfig = "DNSConfig",
-            secrets = "Secrets", configs = "Configs", isolation = "Isolation", sysctls = "Sysctls",
-            capabilityAdd = "CapabilityAdd", capabilityDrop = "CapabilityDrop", ulimits = "Ulimits",
-            oomScoreAdj = "OomScoreAdj"
+    @CopyOnWrite private var fields: Fields
+
+    private struct Fields: Sendable, Hashable, Codable {
+        var image: String?
+        var labels: [String: String]?
+        var command: [String]?
+        var args: [String]?
+        var hostname: String?
+        var env: [String]?
+        var dir: String?
+        var user: String?
+        var groups: [String]?
+        var privileges: Privileges?
+        var initProcess: Bool?
+        var tty: Bool?
+        var openStdin: Bool?
+        var readOnly: Bool?
+        var stopSignal: String?
+        var stopGracePeriod: Int64?
+        var healthcheck: HealthConfig?
+        var mounts: [Mount]?
+        var hosts: [String]?
+        var dnsConfig: DNSConfig?
+        var secrets: [SecretReference]?
+        var configs: [ConfigReference]?
+        var isolation: String?
+        var sysctls: [String: String]?
+        var capabilityAdd: [String]?
+        var capabilityDrop: [String]?
+        var ulimits: [Ulimit]?
+        var oomScoreAdj: Int64?
+
+        enum CodingKeys: String, CodingKey {
+            case image = "Image", labels = "Labels", command = "Command", args = "Args", hostname = "Hostname",
+                env = "Env", dir = "Dir", user = "User", groups = "Groups", privileges = "Privileges",
+                initProcess = "Init", stopSignal = "StopSignal", tty = "TTY", openStdin = "OpenStdin",
+                readOnly = "ReadOnly", mounts = "Mounts", stopGracePeriod = "StopGracePeriod",
+                healthcheck = "Healthcheck", hosts = "Hosts", dnsConfig = "DNSConfig", secrets = "Secrets",
+                configs = "Configs", isolation = "Isolation", sysctls = "Sysctls", capabilityAdd = "CapabilityAdd",
+                capabilityDrop = "CapabilityDrop", ulimits = "Ulimits", oomScoreAdj = "OomScoreAdj"
+        }
     }
+
+    package init(from decoder: any Decoder) throws { fields = try Fields(from: decoder) }
+    package func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    package var customMirror: Mirror { Mirror(reflecting: fields) }
 }
 
 /// Security options beyond capabilities; settable by the API only, as in Docker.

@@ -1,16 +1,16 @@
 package import SwarmCore
 
 /// What a user asked for.
-package struct ServiceSpec: Sendable, Hashable, Codable {
-    package var name: String
-    package var labels: [String: String]?
-    package var taskTemplate: TaskSpec
-    package var mode: ServiceMode
-    package var updateConfig: UpdateConfig?
-    package var rollbackConfig: UpdateConfig?
+package struct ServiceSpec: Sendable, Hashable, Codable, CustomReflectable {
+    package var name: String { get { fields.name } _modify { yield &fields.name } }
+    package var labels: [String: String]? { get { fields.labels } _modify { yield &fields.labels } }
+    package var taskTemplate: TaskSpec { get { fields.taskTemplate } _modify { yield &fields.taskTemplate } }
+    package var mode: ServiceMode { get { fields.mode } _modify { yield &fields.mode } }
+    package var updateConfig: UpdateConfig? { get { fields.updateConfig } _modify { yield &fields.updateConfig } }
+    package var rollbackConfig: UpdateConfig? { get { fields.rollbackConfig } _modify { yield &fields.rollbackConfig } }
     /// Deprecated in Docker; used when the template names none.
-    package var networks: [NetworkAttachmentConfig]?
-    package var endpointSpec: EndpointSpec?
+    package var networks: [NetworkAttachmentConfig]? { get { fields.networks } _modify { yield &fields.networks } }
+    package var endpointSpec: EndpointSpec? { get { fields.endpointSpec } _modify { yield &fields.endpointSpec } }
 
     package init(
         name: String = "", labels: [String: String]? = nil, taskTemplate: TaskSpec = TaskSpec(),
@@ -18,21 +18,33 @@ package struct ServiceSpec: Sendable, Hashable, Codable {
         rollbackConfig: UpdateConfig? = nil, networks: [NetworkAttachmentConfig]? = nil,
         endpointSpec: EndpointSpec? = nil
     ) {
-        self.name = name
-        self.labels = labels
-        self.taskTemplate = taskTemplate
-        self.mode = mode
-        self.updateConfig = updateConfig
-        self.rollbackConfig = rollbackConfig
-        self.networks = networks
-        self.endpointSpec = endpointSpec
+        fields = Fields(
+            name: name, labels: labels, taskTemplate: taskTemplate, mode: mode, updateConfig: updateConfig,
+            rollbackConfig: rollbackConfig, networks: networks, endpointSpec: endpointSpec)
     }
 
-    enum CodingKeys: String, CodingKey {
-        case name = "Name", labels = "Labels", taskTemplate = "TaskTemplate", mode = "Mode",
-            updateConfig = "UpdateConfig", rollbackConfig = "RollbackConfig", networks = "Networks",
-            endpointSpec = "EndpointSpec"
+    @CopyOnWrite private var fields: Fields
+
+    private struct Fields: Sendable, Hashable, Codable {
+        var name: String
+        var labels: [String: String]?
+        var taskTemplate: TaskSpec
+        var mode: ServiceMode
+        var updateConfig: UpdateConfig?
+        var rollbackConfig: UpdateConfig?
+        var networks: [NetworkAttachmentConfig]?
+        var endpointSpec: EndpointSpec?
+
+        enum CodingKeys: String, CodingKey {
+            case name = "Name", labels = "Labels", taskTemplate = "TaskTemplate", mode = "Mode",
+                updateConfig = "UpdateConfig", rollbackConfig = "RollbackConfig", networks = "Networks",
+                endpointSpec = "EndpointSpec"
+        }
     }
+
+    package init(from decoder: any Decoder) throws { fields = try Fields(from: decoder) }
+    package func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    package var customMirror: Mirror { Mirror(reflecting: fields) }
 }
 
 /// Exactly one mode; all absent means one replica.
@@ -268,51 +280,61 @@ package struct JobStatus: Sendable, Hashable, Codable {
 }
 
 /// A service: the unit of deployment.
-package struct Service: Sendable, Codable, Equatable, SwarmObject {
-    package var id: ObjectID
-    package var version: ObjectVersion
-    package var createdAt: Timestamp
-    package var updatedAt: Timestamp
-    package var unknownFields = UnknownFields()
-    package var spec: ServiceSpec
-    package var previousSpec: ServiceSpec?
-    package var endpoint: Endpoint
-    package var updateStatus: UpdateStatus?
-    package var serviceStatus: ServiceStatus?
-    package var jobStatus: JobStatus?
+package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflectable {
+    package var id: ObjectID { get { fields.id } _modify { yield &fields.id } }
+    package var version: ObjectVersion { get { fields.version } _modify { yield &fields.version } }
+    package var createdAt: Timestamp { get { fields.createdAt } _modify { yield &fields.createdAt } }
+    package var updatedAt: Timestamp { get { fields.updatedAt } _modify { yield &fields.updatedAt } }
+    package var unknownFields: UnknownFields { get { fields.unknownFields } _modify { yield &fields.unknownFields } }
+    package var spec: ServiceSpec { get { fields.spec } _modify { yield &fields.spec } }
+    package var previousSpec: ServiceSpec? { get { fields.previousSpec } _modify { yield &fields.previousSpec } }
+    package var endpoint: Endpoint { get { fields.endpoint } _modify { yield &fields.endpoint } }
+    package var updateStatus: UpdateStatus? { get { fields.updateStatus } _modify { yield &fields.updateStatus } }
+    package var serviceStatus: ServiceStatus? { get { fields.serviceStatus } _modify { yield &fields.serviceStatus } }
+    package var jobStatus: JobStatus? { get { fields.jobStatus } _modify { yield &fields.jobStatus } }
     /// The version that last changed the task template; ours, hidden from clients.
-    package var specVersion: ObjectVersion?
-    package var previousSpecVersion: ObjectVersion?
+    package var specVersion: ObjectVersion? { get { fields.specVersion } _modify { yield &fields.specVersion } }
+    package var previousSpecVersion: ObjectVersion? {
+        get { fields.previousSpecVersion } _modify { yield &fields.previousSpecVersion }
+    }
     /// The registry credential for the image, as `X-Registry-Auth` carried it; ours, hidden from clients.
-    package var registryAuth: String?
+    package var registryAuth: String? { get { fields.registryAuth } _modify { yield &fields.registryAuth } }
     /// The one that went with the previous spec; ours, hidden from clients.
-    package var previousRegistryAuth: String?
+    package var previousRegistryAuth: String? {
+        get { fields.previousRegistryAuth } _modify { yield &fields.previousRegistryAuth }
+    }
     /// When the faults of the `fault.*` labels end.
-    package var faultExpiry: Timestamp?
-    package var canary: CanaryProgress?
+    package var faultExpiry: Timestamp? { get { fields.faultExpiry } _modify { yield &fields.faultExpiry } }
+    package var canary: CanaryProgress? { get { fields.canary } _modify { yield &fields.canary } }
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
-    package var revisionLog: PackedValue?
+    package var revisionLog: PackedValue? { get { fields.revisionLog } _modify { yield &fields.revisionLog } }
     /// The `RunLog` of a scheduled job, which also stays packed.
-    package var runLog: PackedValue?
+    package var runLog: PackedValue? { get { fields.runLog } _modify { yield &fields.runLog } }
     /// The autoscaler's latest changes of the replicas, oldest first.
-    package var scalingDecisions: [ScalingDecision]?
-    package var quarantine: Quarantine?
-    package var placementState: PlacementState?
+    package var scalingDecisions: [ScalingDecision]? {
+        get { fields.scalingDecisions } _modify { yield &fields.scalingDecisions }
+    }
+    package var quarantine: Quarantine? { get { fields.quarantine } _modify { yield &fields.quarantine } }
+    package var placementState: PlacementState? {
+        get { fields.placementState } _modify { yield &fields.placementState }
+    }
     /// Set by admission at each update, and copied into new tasks.
-    package var volumeRule: VolumeRule?
+    package var volumeRule: VolumeRule? { get { fields.volumeRule } _modify { yield &fields.volumeRule } }
     /// Set by admission once a limited caller has written the service, and copied into new tasks.
-    package var imageRule: ImageRule?
+    package var imageRule: ImageRule? { get { fields.imageRule } _modify { yield &fields.imageRule } }
     /// The author of the first revision, which needs no ``revisionLog``.
-    package var creator: String?
+    package var creator: String? { get { fields.creator } _modify { yield &fields.creator } }
     /// True if admission has found the level `restricted` in force. New tasks then run with `no_new_privs`.
-    package var isRestricted: Bool?
+    package var isRestricted: Bool? { get { fields.isRestricted } _modify { yield &fields.isRestricted } }
     /// Counts the rotations of its secrets. Tasks from before the last one are outdated, whatever the spec says.
-    package var secretGeneration: UInt64?
+    package var secretGeneration: UInt64? { get { fields.secretGeneration } _modify { yield &fields.secretGeneration } }
     /// True if a rotation, and no change of the spec, started the latest update.
-    package var isRotationUpdate: Bool?
+    package var isRotationUpdate: Bool? { get { fields.isRotationUpdate } _modify { yield &fields.isRotationUpdate } }
     /// Its tasks have `ingress` as their last interface, unless this is nil or lists exactly their networks.
-    package var ingressFirstNetworks: [String]?
-    package var imposedRules: ImposedRules?
+    package var ingressFirstNetworks: [String]? {
+        get { fields.ingressFirstNetworks } _modify { yield &fields.ingressFirstNetworks }
+    }
+    package var imposedRules: ImposedRules? { get { fields.imposedRules } _modify { yield &fields.imposedRules } }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -322,37 +344,67 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject {
         jobStatus: JobStatus? = nil, specVersion: ObjectVersion? = nil,
         previousSpecVersion: ObjectVersion? = nil, registryAuth: String? = nil
     ) {
-        self.id = id
-        self.version = version
-        self.createdAt = createdAt
-        self.updatedAt = updatedAt
-        self.spec = spec
-        self.previousSpec = previousSpec
-        self.endpoint = endpoint
-        self.updateStatus = updateStatus
-        self.serviceStatus = serviceStatus
-        self.jobStatus = jobStatus
-        self.specVersion = specVersion
-        self.previousSpecVersion = previousSpecVersion
-        self.registryAuth = registryAuth
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
-            spec = "Spec", previousSpec = "PreviousSpec", endpoint = "Endpoint",
-            updateStatus = "UpdateStatus", serviceStatus = "ServiceStatus", jobStatus = "JobStatus",
-            specVersion = "SpecVersion", previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
-            previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
-            revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog",
-            placementState = "PlacementState",
-            scalingDecisions = "ScalingDecisions",
-            volumeRule = "VolumeRule", isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
-            secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
-            ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules"
+        fields = Fields(
+            id: id, version: version, createdAt: createdAt, updatedAt: updatedAt, spec: spec,
+            previousSpec: previousSpec, endpoint: endpoint, updateStatus: updateStatus, serviceStatus: serviceStatus,
+            jobStatus: jobStatus, specVersion: specVersion, previousSpecVersion: previousSpecVersion,
+            registryAuth: registryAuth)
     }
 
     package var uniqueName: String? { spec.name }
 
     /// The file is also kept for the spec that a rollback restores.
     package var keepsPersistedFile: Bool { spec.options.persistFile != nil || previousSpec?.options.persistFile != nil }
+
+    @CopyOnWrite private var fields: Fields
+
+    private struct Fields: Sendable, Equatable, Codable {
+        var id: ObjectID
+        var version: ObjectVersion
+        var createdAt: Timestamp
+        var updatedAt: Timestamp
+        var unknownFields: UnknownFields = UnknownFields()
+        var spec: ServiceSpec
+        var previousSpec: ServiceSpec?
+        var endpoint: Endpoint
+        var updateStatus: UpdateStatus?
+        var serviceStatus: ServiceStatus?
+        var jobStatus: JobStatus?
+        var specVersion: ObjectVersion?
+        var previousSpecVersion: ObjectVersion?
+        var registryAuth: String?
+        var previousRegistryAuth: String?
+        var faultExpiry: Timestamp?
+        var canary: CanaryProgress?
+        var revisionLog: PackedValue?
+        var runLog: PackedValue?
+        var scalingDecisions: [ScalingDecision]?
+        var quarantine: Quarantine?
+        var placementState: PlacementState?
+        var volumeRule: VolumeRule?
+        var imageRule: ImageRule?
+        var creator: String?
+        var isRestricted: Bool?
+        var secretGeneration: UInt64?
+        var isRotationUpdate: Bool?
+        var ingressFirstNetworks: [String]?
+        var imposedRules: ImposedRules?
+
+        enum CodingKeys: String, CodingKey {
+            case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", spec = "Spec",
+                previousSpec = "PreviousSpec", endpoint = "Endpoint", updateStatus = "UpdateStatus",
+                serviceStatus = "ServiceStatus", jobStatus = "JobStatus", specVersion = "SpecVersion",
+                previousSpecVersion = "PreviousSpecVersion", registryAuth = "RegistryAuth",
+                previousRegistryAuth = "PreviousRegistryAuth", faultExpiry = "FaultExpiry", canary = "Canary",
+                revisionLog = "RevisionLog", quarantine = "Quarantine", runLog = "RunLog",
+                placementState = "PlacementState", scalingDecisions = "ScalingDecisions", volumeRule = "VolumeRule",
+                isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
+                secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
+                ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules"
+        }
+    }
+
+    package init(from decoder: any Decoder) throws { fields = try Fields(from: decoder) }
+    package func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    package var customMirror: Mirror { Mirror(reflecting: fields) }
 }

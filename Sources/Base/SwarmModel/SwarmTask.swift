@@ -143,94 +143,102 @@ package struct NetworkAttachment: Sendable, Hashable, Codable {
 }
 
 /// One attempt to run a service's container; never restarted, only replaced.
-package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
-    package var id: ObjectID
-    package var version: ObjectVersion
-    package var createdAt: Timestamp
-    package var updatedAt: Timestamp
-    package var unknownFields = UnknownFields()
-    package var name: String?
-    package var labels: [String: String]
-    package var spec: TaskSpec
-    package var serviceID: ObjectID?
-    package var slot: Int?
-    package var nodeID: ObjectID?
-    package var status: TaskStatus
-    package var desiredState: TaskState
-    package var networksAttachments: [NetworkAttachment]?
-    package var genericResources: [GenericResource]?
-    package var jobIteration: ObjectVersion?
+package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomReflectable {
+    package var id: ObjectID { get { fields.id } _modify { yield &fields.id } }
+    package var version: ObjectVersion { get { fields.version } _modify { yield &fields.version } }
+    package var createdAt: Timestamp { get { fields.createdAt } _modify { yield &fields.createdAt } }
+    package var updatedAt: Timestamp { get { fields.updatedAt } _modify { yield &fields.updatedAt } }
+    package var unknownFields: UnknownFields { get { fields.unknownFields } _modify { yield &fields.unknownFields } }
+    package var name: String? { get { fields.name } _modify { yield &fields.name } }
+    package var labels: [String: String] { get { fields.labels } _modify { yield &fields.labels } }
+    package var spec: TaskSpec { get { fields.spec } _modify { yield &fields.spec } }
+    package var serviceID: ObjectID? { get { fields.serviceID } _modify { yield &fields.serviceID } }
+    package var slot: Int? { get { fields.slot } _modify { yield &fields.slot } }
+    package var nodeID: ObjectID? { get { fields.nodeID } _modify { yield &fields.nodeID } }
+    package var status: TaskStatus { get { fields.status } _modify { yield &fields.status } }
+    package var desiredState: TaskState { get { fields.desiredState } _modify { yield &fields.desiredState } }
+    package var networksAttachments: [NetworkAttachment]? {
+        get { fields.networksAttachments } _modify { yield &fields.networksAttachments }
+    }
+    package var genericResources: [GenericResource]? {
+        get { fields.genericResources } _modify { yield &fields.genericResources }
+    }
+    package var jobIteration: ObjectVersion? { get { fields.jobIteration } _modify { yield &fields.jobIteration } }
     /// The service's template version this task was made from; ours, hidden from clients.
-    package var specVersion: ObjectVersion?
+    package var specVersion: ObjectVersion? { get { fields.specVersion } _modify { yield &fields.specVersion } }
     /// The service's name when the task was made; ours.
-    package var serviceName: String?
+    package var serviceName: String? { get { fields.serviceName } _modify { yield &fields.serviceName } }
     /// The service's labels when the task was made, apart from what ``options`` describes; ours.
-    package var serviceLabels: [String: String]?
+    package var serviceLabels: [String: String]? {
+        get { fields.serviceLabels } _modify { yield &fields.serviceLabels }
+    }
     /// The service's endpoint when the task was made; ours.
-    package var endpoint: Endpoint?
+    package var endpoint: Endpoint? { get { fields.endpoint } _modify { yield &fields.endpoint } }
     /// A delayed restart: desired state turns running then; ours.
-    package var startAfter: Timestamp?
+    package var startAfter: Timestamp? { get { fields.startAfter } _modify { yield &fields.startAfter } }
     /// When its agent first told that it runs; ours, hidden from clients. Updates watch new tasks from here.
-    package var runningSince: Timestamp?
+    package var runningSince: Timestamp? { get { fields.runningSince } _modify { yield &fields.runningSince } }
     /// The registry credential of the service when the task was made; ours, hidden from clients.
-    package var registryAuth: String?
+    package var registryAuth: String? { get { fields.registryAuth } _modify { yield &fields.registryAuth } }
     /// The cluster's default when the task was made, for a spec that names none; ours, hidden from clients.
-    package var defaultLogDriver: Driver?
+    package var defaultLogDriver: Driver? { get { fields.defaultLogDriver } _modify { yield &fields.defaultLogDriver } }
     /// True when it was to stop while its node was down: no other node sends it anything, and its successor does not
     /// wait for its end; ours, hidden from clients.
-    package var isAbandoned: Bool?
+    package var isAbandoned: Bool? { get { fields.isAbandoned } _modify { yield &fields.isAbandoned } }
     /// The restart delay that this task was given under `restart.max-delay`, in nanoseconds.
-    package var restartBackoff: Int64?
+    package var restartBackoff: Int64? { get { fields.restartBackoff } _modify { yield &fields.restartBackoff } }
     /// True from when a replacement starts to run until every live node has confirmed that it routes to it.
-    package var awaitsRouting: Bool?
+    package var awaitsRouting: Bool? { get { fields.awaitsRouting } _modify { yield &fields.awaitsRouting } }
     /// True once every live node has confirmed that it no longer routes to the task, or the leader has stopped waiting.
-    package var isUnrouted: Bool?
+    package var isUnrouted: Bool? { get { fields.isUnrouted } _modify { yield &fields.isUnrouted } }
     /// The task's node is being drained, and it runs on until it is replaced. At this time the task stops in any case.
-    package var evictionDeadline: Timestamp?
+    package var evictionDeadline: Timestamp? {
+        get { fields.evictionDeadline } _modify { yield &fields.evictionDeadline }
+    }
     /// True while the task runs a new version beside the stable task of its slot, and has not been promoted.
-    package var isCanary: Bool?
+    package var isCanary: Bool? { get { fields.isCanary } _modify { yield &fields.isCanary } }
     /// True if an update stopped waiting for this task.
-    package var missedDeadline: Bool?
+    package var missedDeadline: Bool? { get { fields.missedDeadline } _modify { yield &fields.missedDeadline } }
     /// When the leader learned that the running task is not ready; nil while it is ready.
-    package var notReadySince: Timestamp?
-    package var quarantine: Quarantine?
-    package var move: TaskMove?
+    package var notReadySince: Timestamp? { get { fields.notReadySince } _modify { yield &fields.notReadySince } }
+    package var quarantine: Quarantine? { get { fields.quarantine } _modify { yield &fields.quarantine } }
+    package var move: TaskMove? { get { fields.move } _modify { yield &fields.move } }
     /// The service's rule when the task was created.
-    package var volumeRule: VolumeRule?
-    package var imageRule: ImageRule?
+    package var volumeRule: VolumeRule? { get { fields.volumeRule } _modify { yield &fields.volumeRule } }
+    package var imageRule: ImageRule? { get { fields.imageRule } _modify { yield &fields.imageRule } }
     /// As ``Service/isRestricted`` when the task was created.
-    package var isRestricted: Bool?
+    package var isRestricted: Bool? { get { fields.isRestricted } _modify { yield &fields.isRestricted } }
     /// See ``Service/isIngressLast``.
-    package var isIngressLast: Bool?
+    package var isIngressLast: Bool? { get { fields.isIngressLast } _modify { yield &fields.isIngressLast } }
     /// As ``Service/secretGeneration`` when the task was created.
-    package var secretGeneration: UInt64?
+    package var secretGeneration: UInt64? { get { fields.secretGeneration } _modify { yield &fields.secretGeneration } }
     /// The node that had the slot's named local volumes when the task was created.
-    package var volumeNode: ObjectID?
-    package var replacement: TaskReplacement?
+    package var volumeNode: ObjectID? { get { fields.volumeNode } _modify { yield &fields.volumeNode } }
+    package var replacement: TaskReplacement? { get { fields.replacement } _modify { yield &fields.replacement } }
     /// The container's paths whose storage other tasks of the service may write to at the same time.
-    package var sharedPaths: [String]?
+    package var sharedPaths: [String]? { get { fields.sharedPaths } _modify { yield &fields.sharedPaths } }
     /// The CDI devices among its generic resources, as `vendor.com/class=name`.
-    package var devices: [String]?
+    package var devices: [String]? { get { fields.devices } _modify { yield &fields.devices } }
     /// The copies of its tracked volumes that the task must find on its node.
-    package var volumeClaims: [VolumeClaim]?
-    package var volumeWait: VolumeWait?
+    package var volumeClaims: [VolumeClaim]? { get { fields.volumeClaims } _modify { yield &fields.volumeClaims } }
+    package var volumeWait: VolumeWait? { get { fields.volumeWait } _modify { yield &fields.volumeWait } }
     /// A move, a backup or a restore has asked it to stop, and nothing serves in its place meanwhile.
-    package var stopsForVolume: Bool?
+    package var stopsForVolume: Bool? { get { fields.stopsForVolume } _modify { yield &fields.stopsForVolume } }
     /// The ports that the service's Traefik labels name. The leader keeps them current.
-    package var edgePorts: [TaskPort]?
+    package var edgePorts: [TaskPort]? { get { fields.edgePorts } _modify { yield &fields.edgePorts } }
     /// The ports that lead to a listener in the version that the task replaces.
-    package var requiredPorts: [TaskPort]?
+    package var requiredPorts: [TaskPort]? { get { fields.requiredPorts } _modify { yield &fields.requiredPorts } }
     /// Use ``role``.
-    package var assignedRole: TaskRole?
+    package var assignedRole: TaskRole? { get { fields.assignedRole } _modify { yield &fields.assignedRole } }
     /// The task is to stop once another one is the primary. Its node runs `primary.hand-over` meanwhile.
-    package var isHandingOver: Bool?
-    package var imposedRules: ImposedRules?
+    package var isHandingOver: Bool? { get { fields.isHandingOver } _modify { yield &fields.isHandingOver } }
+    package var imposedRules: ImposedRules? { get { fields.imposedRules } _modify { yield &fields.imposedRules } }
     /// The task that this one has been told to make room for.
-    package var preemptor: ObjectID?
+    package var preemptor: ObjectID? { get { fields.preemptor } _modify { yield &fields.preemptor } }
     /// Of a sidecar: the task whose network namespace it joins, and the room that this one holds for it.
-    package var partnerID: ObjectID?
-    package var partnerRoom: Resources?
-    package var sidecars: [SidecarNeed]?
+    package var partnerID: ObjectID? { get { fields.partnerID } _modify { yield &fields.partnerID } }
+    package var partnerRoom: Resources? { get { fields.partnerRoom } _modify { yield &fields.partnerRoom } }
+    package var sidecars: [SidecarNeed]? { get { fields.sidecars } _modify { yield &fields.sidecars } }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -242,51 +250,98 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject {
         serviceName: String? = nil, serviceLabels: [String: String]? = nil, endpoint: Endpoint? = nil,
         startAfter: Timestamp? = nil, registryAuth: String? = nil
     ) {
-        self.id = id
-        self.version = version
-        self.createdAt = createdAt
-        self.updatedAt = updatedAt
-        self.name = name
-        self.labels = labels
-        self.spec = spec
-        self.serviceID = serviceID
-        self.slot = slot
-        self.nodeID = nodeID
-        self.status = status
-        self.desiredState = desiredState
-        self.networksAttachments = networksAttachments
-        self.genericResources = genericResources
-        self.jobIteration = jobIteration
-        self.specVersion = specVersion
-        self.serviceName = serviceName
-        self.serviceLabels = serviceLabels
-        self.endpoint = endpoint
-        self.startAfter = startAfter
-        self.registryAuth = registryAuth
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
-            name = "Name", labels = "Labels", spec = "Spec", serviceID = "ServiceID", slot = "Slot",
-            nodeID = "NodeID", status = "Status", desiredState = "DesiredState",
-            networksAttachments = "NetworksAttachments", genericResources = "GenericResources",
-            jobIteration = "JobIteration", specVersion = "SpecVersion", serviceName = "ServiceName",
-            serviceLabels = "ServiceLabels", endpoint = "Endpoint", startAfter = "StartAfter",
-            runningSince = "RunningSince", registryAuth = "RegistryAuth", defaultLogDriver = "DefaultLogDriver",
-            isAbandoned = "Abandoned", restartBackoff = "RestartBackoff", awaitsRouting = "AwaitsRouting",
-            isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline", isCanary = "Canary",
-            missedDeadline = "MissedDeadline", notReadySince = "NotReadySince", quarantine = "Quarantine",
-            move = "Move", volumeNode = "VolumeNode", replacement = "Replacement", sharedPaths = "SharedPaths",
-            imageRule = "ImageRule", isIngressLast = "IngressLast",
-            volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
-            secretGeneration = "SecretGeneration",
-            volumeWait = "VolumeWait", devices = "Devices", edgePorts = "EdgePorts", requiredPorts = "RequiredPorts",
-            stopsForVolume = "StopsForVolume", assignedRole = "AssignedRole", isHandingOver = "HandingOver",
-            imposedRules = "ImposedRules", preemptor = "Preemptor", partnerID = "PartnerID",
-            partnerRoom = "PartnerRoom", sidecars = "Sidecars"
+        fields = Fields(
+            id: id, version: version, createdAt: createdAt, updatedAt: updatedAt, name: name, labels: labels,
+            spec: spec, serviceID: serviceID, slot: slot, nodeID: nodeID, status: status, desiredState: desiredState,
+            networksAttachments: networksAttachments, genericResources: genericResources, jobIteration: jobIteration,
+            specVersion: specVersion, serviceName: serviceName, serviceLabels: serviceLabels, endpoint: endpoint,
+            startAfter: startAfter, registryAuth: registryAuth)
     }
 
     package var uniqueName: String? { nil }
+
+    @CopyOnWrite private var fields: Fields
+
+    private struct Fields: Sendable, Equatable, Codable {
+        var id: ObjectID
+        var version: ObjectVersion
+        var createdAt: Timestamp
+        var updatedAt: Timestamp
+        var unknownFields: UnknownFields = UnknownFields()
+        var name: String?
+        var labels: [String: String]
+        var spec: TaskSpec
+        var serviceID: ObjectID?
+        var slot: Int?
+        var nodeID: ObjectID?
+        var status: TaskStatus
+        var desiredState: TaskState
+        var networksAttachments: [NetworkAttachment]?
+        var genericResources: [GenericResource]?
+        var jobIteration: ObjectVersion?
+        var specVersion: ObjectVersion?
+        var serviceName: String?
+        var serviceLabels: [String: String]?
+        var endpoint: Endpoint?
+        var startAfter: Timestamp?
+        var runningSince: Timestamp?
+        var registryAuth: String?
+        var defaultLogDriver: Driver?
+        var isAbandoned: Bool?
+        var restartBackoff: Int64?
+        var awaitsRouting: Bool?
+        var isUnrouted: Bool?
+        var evictionDeadline: Timestamp?
+        var isCanary: Bool?
+        var missedDeadline: Bool?
+        var notReadySince: Timestamp?
+        var quarantine: Quarantine?
+        var move: TaskMove?
+        var volumeRule: VolumeRule?
+        var imageRule: ImageRule?
+        var isRestricted: Bool?
+        var isIngressLast: Bool?
+        var secretGeneration: UInt64?
+        var volumeNode: ObjectID?
+        var replacement: TaskReplacement?
+        var sharedPaths: [String]?
+        var devices: [String]?
+        var volumeClaims: [VolumeClaim]?
+        var volumeWait: VolumeWait?
+        var stopsForVolume: Bool?
+        var edgePorts: [TaskPort]?
+        var requiredPorts: [TaskPort]?
+        var assignedRole: TaskRole?
+        var isHandingOver: Bool?
+        var imposedRules: ImposedRules?
+        var preemptor: ObjectID?
+        var partnerID: ObjectID?
+        var partnerRoom: Resources?
+        var sidecars: [SidecarNeed]?
+
+        enum CodingKeys: String, CodingKey {
+            case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", name = "Name",
+                labels = "Labels", spec = "Spec", serviceID = "ServiceID", slot = "Slot", nodeID = "NodeID",
+                status = "Status", desiredState = "DesiredState", networksAttachments = "NetworksAttachments",
+                genericResources = "GenericResources", jobIteration = "JobIteration", specVersion = "SpecVersion",
+                serviceName = "ServiceName", serviceLabels = "ServiceLabels", endpoint = "Endpoint",
+                startAfter = "StartAfter", runningSince = "RunningSince", registryAuth = "RegistryAuth",
+                defaultLogDriver = "DefaultLogDriver", isAbandoned = "Abandoned", restartBackoff = "RestartBackoff",
+                awaitsRouting = "AwaitsRouting", isUnrouted = "Unrouted", evictionDeadline = "EvictionDeadline",
+                isCanary = "Canary", missedDeadline = "MissedDeadline", notReadySince = "NotReadySince",
+                quarantine = "Quarantine", move = "Move", volumeNode = "VolumeNode", replacement = "Replacement",
+                sharedPaths = "SharedPaths", imageRule = "ImageRule", isIngressLast = "IngressLast",
+                volumeRule = "VolumeRule", isRestricted = "Restricted", volumeClaims = "VolumeClaims",
+                secretGeneration = "SecretGeneration", volumeWait = "VolumeWait", devices = "Devices",
+                edgePorts = "EdgePorts", requiredPorts = "RequiredPorts", stopsForVolume = "StopsForVolume",
+                assignedRole = "AssignedRole", isHandingOver = "HandingOver", imposedRules = "ImposedRules",
+                preemptor = "Preemptor", partnerID = "PartnerID", partnerRoom = "PartnerRoom", sidecars = "Sidecars"
+        }
+    }
+
+    package init(from decoder: any Decoder) throws { fields = try Fields(from: decoder) }
+    package func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    package var customMirror: Mirror { Mirror(reflecting: fields) }
 }
 
 extension SwarmTask {

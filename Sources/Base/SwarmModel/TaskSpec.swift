@@ -1,14 +1,18 @@
+import SwarmCore
+
 /// The template of a service's tasks: any change of it replaces the tasks.
-package struct TaskSpec: Sendable, Hashable, Codable {
-    package var containerSpec: ContainerSpec?
-    package var networkAttachmentSpec: NetworkAttachmentSpec?
-    package var resources: ResourceRequirements?
-    package var restartPolicy: RestartPolicy?
-    package var placement: Placement?
-    package var networks: [NetworkAttachmentConfig]?
-    package var logDriver: Driver?
-    package var forceUpdate: UInt64?
-    package var runtime: String?
+package struct TaskSpec: Sendable, Hashable, Codable, CustomReflectable {
+    package var containerSpec: ContainerSpec? { get { fields.containerSpec } _modify { yield &fields.containerSpec } }
+    package var networkAttachmentSpec: NetworkAttachmentSpec? {
+        get { fields.networkAttachmentSpec } _modify { yield &fields.networkAttachmentSpec }
+    }
+    package var resources: ResourceRequirements? { get { fields.resources } _modify { yield &fields.resources } }
+    package var restartPolicy: RestartPolicy? { get { fields.restartPolicy } _modify { yield &fields.restartPolicy } }
+    package var placement: Placement? { get { fields.placement } _modify { yield &fields.placement } }
+    package var networks: [NetworkAttachmentConfig]? { get { fields.networks } _modify { yield &fields.networks } }
+    package var logDriver: Driver? { get { fields.logDriver } _modify { yield &fields.logDriver } }
+    package var forceUpdate: UInt64? { get { fields.forceUpdate } _modify { yield &fields.forceUpdate } }
+    package var runtime: String? { get { fields.runtime } _modify { yield &fields.runtime } }
 
     package init(
         containerSpec: ContainerSpec? = nil, networkAttachmentSpec: NetworkAttachmentSpec? = nil,
@@ -16,23 +20,35 @@ package struct TaskSpec: Sendable, Hashable, Codable {
         placement: Placement? = nil, networks: [NetworkAttachmentConfig]? = nil,
         logDriver: Driver? = nil, forceUpdate: UInt64? = nil, runtime: String? = nil
     ) {
-        self.containerSpec = containerSpec
-        self.networkAttachmentSpec = networkAttachmentSpec
-        self.resources = resources
-        self.restartPolicy = restartPolicy
-        self.placement = placement
-        self.networks = networks
-        self.logDriver = logDriver
-        self.forceUpdate = forceUpdate
-        self.runtime = runtime
+        fields = Fields(
+            containerSpec: containerSpec, networkAttachmentSpec: networkAttachmentSpec, resources: resources,
+            restartPolicy: restartPolicy, placement: placement, networks: networks, logDriver: logDriver,
+            forceUpdate: forceUpdate, runtime: runtime)
     }
 
-    enum CodingKeys: String, CodingKey {
-        case containerSpec = "ContainerSpec", networkAttachmentSpec = "NetworkAttachmentSpec",
-            resources = "Resources", restartPolicy = "RestartPolicy", placement = "Placement",
-            networks = "Networks", logDriver = "LogDriver", forceUpdate = "ForceUpdate",
-            runtime = "Runtime"
+    @CopyOnWrite private var fields: Fields
+
+    private struct Fields: Sendable, Hashable, Codable {
+        var containerSpec: ContainerSpec?
+        var networkAttachmentSpec: NetworkAttachmentSpec?
+        var resources: ResourceRequirements?
+        var restartPolicy: RestartPolicy?
+        var placement: Placement?
+        var networks: [NetworkAttachmentConfig]?
+        var logDriver: Driver?
+        var forceUpdate: UInt64?
+        var runtime: String?
+
+        enum CodingKeys: String, CodingKey {
+            case containerSpec = "ContainerSpec", networkAttachmentSpec = "NetworkAttachmentSpec",
+                resources = "Resources", restartPolicy = "RestartPolicy", placement = "Placement",
+                networks = "Networks", logDriver = "LogDriver", forceUpdate = "ForceUpdate", runtime = "Runtime"
+        }
     }
+
+    package init(from decoder: any Decoder) throws { fields = try Fields(from: decoder) }
+    package func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    package var customMirror: Mirror { Mirror(reflecting: fields) }
 }
 
 /// A task that is only an attachment of a standalone container to a network.

@@ -5,47 +5,61 @@ package import SwarmModel
 /// All replicated objects at one log index. Copying it is a snapshot (persistent tables, decision 2).
 package struct ObjectStore: Sendable {
     /// The log index of the last applied transaction.
-    package internal(set) var index: UInt64 = 0
-    package internal(set) var cluster: Cluster?
-    package internal(set) var nodes = Table<Node>()
-    package internal(set) var services = Table<Service>()
-    package internal(set) var networks = Table<Network>()
-    package internal(set) var secrets = Table<Secret>(isOrdered: false)
-    package internal(set) var configs = Table<Config>(isOrdered: false)
-    package internal(set) var tasks = Table<SwarmTask>(isOrdered: false)
-    package internal(set) var resources = Table<CustomResource>()
+    package internal(set) var index: UInt64 { get { fields.index } _modify { yield &fields.index } }
+    package internal(set) var cluster: Cluster? { get { fields.cluster } _modify { yield &fields.cluster } }
+    package internal(set) var nodes: Table<Node> { get { fields.nodes } _modify { yield &fields.nodes } }
+    package internal(set) var services: Table<Service> { get { fields.services } _modify { yield &fields.services } }
+    package internal(set) var networks: Table<Network> { get { fields.networks } _modify { yield &fields.networks } }
+    package internal(set) var secrets: Table<Secret> { get { fields.secrets } _modify { yield &fields.secrets } }
+    package internal(set) var configs: Table<Config> { get { fields.configs } _modify { yield &fields.configs } }
+    package internal(set) var tasks: Table<SwarmTask> { get { fields.tasks } _modify { yield &fields.tasks } }
+    package internal(set) var resources: Table<CustomResource> {
+        get { fields.resources } _modify { yield &fields.resources }
+    }
     /// The highest level of any feature that a request has used. It never falls.
-    package internal(set) var featureLevelInUse = FeatureLevel.base
+    package internal(set) var featureLevelInUse: FeatureLevel {
+        get { fields.featureLevelInUse } _modify { yield &fields.featureLevelInUse }
+    }
     /// Parts of the snapshot outside any object that this build does not know.
-    package internal(set) var unknownFields = UnknownFields()
+    package internal(set) var unknownFields: UnknownFields {
+        get { fields.unknownFields } _modify { yield &fields.unknownFields }
+    }
     /// Tasks that wait for the planner: for their addresses, for a node, to be forgotten.
-    var newTasks: TreeSet<ObjectID> = []
-    var pendingTasks: TreeSet<ObjectID> = []
-    var removableTasks: TreeSet<ObjectID> = []
-    var downNodes: TreeSet<ObjectID> = []
+    var newTasks: TreeSet<ObjectID> { get { fields.newTasks } _modify { yield &fields.newTasks } }
+    var pendingTasks: TreeSet<ObjectID> { get { fields.pendingTasks } _modify { yield &fields.pendingTasks } }
+    var removableTasks: TreeSet<ObjectID> { get { fields.removableTasks } _modify { yield &fields.removableTasks } }
+    var downNodes: TreeSet<ObjectID> { get { fields.downNodes } _modify { yield &fields.downNodes } }
     /// What the planner found out about this history; travels with snapshots, is no part of images.
-    package var settled = SettledServices()
+    package var settled: SettledServices { get { fields.settled } _modify { yield &fields.settled } }
     /// The index at which a service or one of its tasks last changed.
-    var changedAt: TreeDictionary<ObjectID, UInt64> = [:]
+    var changedAt: TreeDictionary<ObjectID, UInt64> { get { fields.changedAt } _modify { yield &fields.changedAt } }
     /// The entries of `changedAt` as a set, which can be compared quickly with an earlier version of itself.
-    var serviceChanges: TreeSet<ServiceChange> = []
+    var serviceChanges: TreeSet<ServiceChange> {
+        get { fields.serviceChanges } _modify { yield &fields.serviceChanges }
+    }
     /// The same of nodes, as far as they matter for tasks, of networks and of the cluster.
-    var surroundingsChangedAt: UInt64 = 0
-    var tasksByService = MultiIndex()
-    var tasksByNode = MultiIndex()
-    var bookings: TreeDictionary<ObjectID, NodeBooking> = [:]
-    var tasksByNetwork = MultiIndex()
-    var servicesByNetwork = MultiIndex()
-    var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> = [:]
+    var surroundingsChangedAt: UInt64 {
+        get { fields.surroundingsChangedAt } _modify { yield &fields.surroundingsChangedAt }
+    }
+    var tasksByService: MultiIndex { get { fields.tasksByService } _modify { yield &fields.tasksByService } }
+    var tasksByNode: MultiIndex { get { fields.tasksByNode } _modify { yield &fields.tasksByNode } }
+    var bookings: TreeDictionary<ObjectID, NodeBooking> { get { fields.bookings } _modify { yield &fields.bookings } }
+    var tasksByNetwork: MultiIndex { get { fields.tasksByNetwork } _modify { yield &fields.tasksByNetwork } }
+    var servicesByNetwork: MultiIndex { get { fields.servicesByNetwork } _modify { yield &fields.servicesByNetwork } }
+    var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> {
+        get { fields.virtualIPsByNetwork } _modify { yield &fields.virtualIPsByNetwork }
+    }
     /// Removed services that still have tasks.
-    var removedServices: TreeSet<ObjectID> = []
-    var resourcesByKind = MultiIndex()
+    var removedServices: TreeSet<ObjectID> { get { fields.removedServices } _modify { yield &fields.removedServices } }
+    var resourcesByKind: MultiIndex { get { fields.resourcesByKind } _modify { yield &fields.resourcesByKind } }
     /// Jobs by the lower-cased names in their `cron.after`.
-    var jobsByParent = MultiIndex()
-    var sidecarIndex = SidecarIndex()
-    package internal(set) var wantedTasks = WantedTaskCounts()
-    package internal(set) var usage = SwarmUsage()
-    package internal(set) var volumes = VolumeIndex()
+    var jobsByParent: MultiIndex { get { fields.jobsByParent } _modify { yield &fields.jobsByParent } }
+    var sidecarIndex: SidecarIndex { get { fields.sidecarIndex } _modify { yield &fields.sidecarIndex } }
+    package internal(set) var wantedTasks: WantedTaskCounts {
+        get { fields.wantedTasks } _modify { yield &fields.wantedTasks }
+    }
+    package internal(set) var usage: SwarmUsage { get { fields.usage } _modify { yield &fields.usage } }
+    package internal(set) var volumes: VolumeIndex { get { fields.volumes } _modify { yield &fields.volumes } }
 
     package init() {}
 
@@ -99,6 +113,43 @@ package struct ObjectStore: Sendable {
     }
     package func resource(ofKind kind: String, named name: String) -> CustomResource? {
         resources.named(CustomResourceSpec.uniqueName(kind: kind, name: name))
+    }
+
+    @CopyOnWrite private var fields: Fields = Fields()
+
+    private struct Fields: Sendable {
+        var index: UInt64 = 0
+        var cluster: Cluster?
+        var nodes: Table<Node> = Table<Node>()
+        var services: Table<Service> = Table<Service>()
+        var networks: Table<Network> = Table<Network>()
+        var secrets: Table<Secret> = Table<Secret>(isOrdered: false)
+        var configs: Table<Config> = Table<Config>(isOrdered: false)
+        var tasks: Table<SwarmTask> = Table<SwarmTask>(isOrdered: false)
+        var resources: Table<CustomResource> = Table<CustomResource>()
+        var featureLevelInUse: FeatureLevel = FeatureLevel.base
+        var unknownFields: UnknownFields = UnknownFields()
+        var newTasks: TreeSet<ObjectID> = []
+        var pendingTasks: TreeSet<ObjectID> = []
+        var removableTasks: TreeSet<ObjectID> = []
+        var downNodes: TreeSet<ObjectID> = []
+        var settled: SettledServices = SettledServices()
+        var changedAt: TreeDictionary<ObjectID, UInt64> = [:]
+        var serviceChanges: TreeSet<ServiceChange> = []
+        var surroundingsChangedAt: UInt64 = 0
+        var tasksByService: MultiIndex = MultiIndex()
+        var tasksByNode: MultiIndex = MultiIndex()
+        var bookings: TreeDictionary<ObjectID, NodeBooking> = [:]
+        var tasksByNetwork: MultiIndex = MultiIndex()
+        var servicesByNetwork: MultiIndex = MultiIndex()
+        var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> = [:]
+        var removedServices: TreeSet<ObjectID> = []
+        var resourcesByKind: MultiIndex = MultiIndex()
+        var jobsByParent: MultiIndex = MultiIndex()
+        var sidecarIndex: SidecarIndex = SidecarIndex()
+        var wantedTasks: WantedTaskCounts = WantedTaskCounts()
+        var usage: SwarmUsage = SwarmUsage()
+        var volumes: VolumeIndex = VolumeIndex()
     }
 }
 
