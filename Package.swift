@@ -210,8 +210,9 @@ let tests: [(name: String, path: String, targets: [String], products: [Target.De
     // These test the whole tree and the whole product.
     + ["TidyTests", "ClusterTests"].map { ($0, $0, ["SwarmCore"], []) }
 
+/// A newer compiler's warnings must not end a user's build. CI fails on them, with `Scripts/test --no-warnings`.
 let lenient: [SwiftSetting] = [
-    .swiftLanguageMode(.v6), .treatAllWarnings(as: .error),
+    .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("InternalImportsByDefault"),
 ]
 let checked = lenient + [.enableUpcomingFeature("MemberImportVisibility")]
@@ -221,7 +222,7 @@ let unguarded = SwiftSetting.unsafeFlags(["-enforce-exclusivity=unchecked"], .wh
 /// under which Foundation is used imports all of it, since only that tells the linker which parts there are.
 let selfContained = SwiftSetting.unsafeFlags(["-static-stdlib"], .when(configuration: .release))
 let strict: [SwiftSetting] = [.strictMemorySafety(), unguarded]
-/// The tests simulate hundreds of clusters, so what the simulator runs is optimized in their build too.
+/// The higher tiers simulate hundreds of clusters, so what the simulator runs is optimized in their build too.
 let quick = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 /// Generated code: Swift 6 mode, but its generator's habits are not ours to police.
 let generated: [SwiftSetting] = [.swiftLanguageMode(.v6)]
@@ -267,9 +268,25 @@ func allDependencies(_ names: [String]) -> [Target.Dependency] {
     withImports(Set(names)).sorted().map { Target.Dependency(stringLiteral: $0) }
 }
 
+/// What the packages at the end of this file depend on, each with one of its products.
+let indirect: [(name: String, version: Version, product: String)] = [
+    ("swift-algorithms", "1.2.1", "Algorithms"), ("swift-asn1", "1.7.4", "SwiftASN1"),
+    ("swift-async-algorithms", "1.1.4", "AsyncAlgorithms"), ("swift-atomics", "1.3.0", "Atomics"),
+    ("swift-certificates", "1.21.1", "X509"), ("swift-configuration", "1.4.0", "Configuration"),
+    ("swift-crypto", "4.5.2", "Crypto"), ("swift-http-structured-headers", "1.7.0", "RawStructuredFieldValues"),
+    ("swift-http-types", "1.8.0", "HTTPTypes"), ("swift-nio-extras", "1.35.2", "NIOExtras"),
+    ("swift-nio-http2", "1.46.0", "NIOHTTP2"), ("swift-nio-transport-services", "1.28.0", "NIOTransportServices"),
+    ("swift-numerics", "1.1.1", "RealModule"), ("swift-service-context", "1.5.1", "ServiceContextModule"),
+    ("swift-system", "1.8.1", "SystemPackage"),
+]
+/// SwiftPM warns of a package that no target uses. A use on another platform satisfies it, and compiles nothing.
+let nominalUses: [Target.Dependency] = indirect.map {
+    .product(name: $0.product, package: $0.name, condition: .when(platforms: [.wasi]))
+}
+
 let sourceTargets: [Target] = selected.map { module in
     let (path, library) = ("Sources/" + module.path, systemLibraries[module.name])
-    let dependencies = allDependencies(module.targets) + module.products
+    let dependencies = allDependencies(module.targets) + module.products + (module.name == "swarmd" ? nominalUses : [])
     let settings =
         switch module.name {
         case "ContainerdAPI", "OTLPMessages": generated
@@ -308,25 +325,31 @@ let testTargets: [Target] = tests.filter { test in
         exclude: excluded[test.name] ?? [], swiftSettings: checked + testIndex)
 }
 
+// Every version is exact, so that a user builds what was tested.
 let corePackages: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0")
+    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0")
 ]
 let adapterPackages: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
-    .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
-    .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
-    .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.3"),
-    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.2"),
-    .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.1"),
+    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
+    .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
+    .package(url: "https://github.com/apple/swift-distributed-tracing", exact: "1.7.3"),
+    .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0"),
+    .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
+    .package(url: "https://github.com/grpc/grpc-swift-2", exact: "2.4.3"),
+    .package(url: "https://github.com/grpc/grpc-swift-nio-transport", exact: "2.9.2"),
+    .package(url: "https://github.com/grpc/grpc-swift-protobuf", exact: "2.4.1"),
 ]
+let indirectPackages: [Package.Dependency] = indirect.map {
+    // Its default trait links all of Foundation, so the package that imports it turns that off too.
+    let traits: Set<Package.Dependency.Trait> = $0.name == "swift-configuration" ? [] : [.defaults]
+    return .package(url: "https://github.com/apple/" + $0.name, exact: $0.version, traits: traits)
+}
 
 let package = Package(
     name: "swarm",
-    dependencies: coreOnly ? corePackages : corePackages + adapterPackages,
+    dependencies: coreOnly ? corePackages : corePackages + adapterPackages + indirectPackages,
     targets: sourceTargets + testTargets
 )
