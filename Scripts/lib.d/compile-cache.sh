@@ -33,13 +33,21 @@ open_compile_cache() {
     --exclude /.git --exclude '/.build*' --exclude /Package.resolved ./ "$cached_tree"
 }
 
+is_planned() { grep -qs "^  \"C\.$1-" "$cached_tree/.build/debug.yaml"; }
+
 # SwiftPM leaves a module importable after it is deleted from the manifest.
 remove_deleted_modules() {
   local planned file name
   planned=$(grep -o '^  "C\.[^"]*' "$cached_tree/.build/debug.yaml" 2>/dev/null) || return 0
   for file in "$cached_tree"/.build/*/debug/Modules/*.swiftmodule; do
     name=${file##*/} name=${name%.swiftmodule}
-    [[ $planned == *"\"C.$name-"* ]] || rm -rf "${file%.swiftmodule}".* "${file%/Modules/*}/${name:?}"{,.build,.product}
+    [[ $planned != *"\"C.$name-"* ]] || continue
+    # A selection also leaves out modules that still exist.
+    if [ -n "${SWARM_ONLY:-}" ]; then
+      grep -qsF "$cached_tree/Sources/" "${file%/Modules/*}/$name.build/sources" || continue
+      ! grep -qF "\"$name\"" Package.swift || continue
+    fi
+    rm -rf "${file%.swiftmodule}".* "${file%/Modules/*}/${name:?}"{,.build,.product}
   done
 }
 
@@ -77,12 +85,12 @@ compile_in_cache() {
       swift_build --package-path "$cached_tree" "${flags[@]}" "${more[@]}" "$@" 2>&1 9>&- |
       sed -uE "/^remark: Incremental compilation|^warning: ignoring '-enable-batch-mode'|\] (Wrapping AST|Write) /d" ||
       status=$?
-    [[ $status != 0 || -n ${SWARM_ONLY:-} ]] || remove_deleted_modules
+    [ $status != 0 ] || remove_deleted_modules
     [ -z "$(remove_outdated_code)" ] || continue
     [ $status = 0 ] || return $status
     # A program that this build does not select is left from other sources.
     for program in swarmd swarmctl swarmPackageTests.xctest; do
-      grep -q "^  \"C\.${program%.*}-" "$cached_tree/.build/debug.yaml" || rm -f "$cached_products/$program"
+      is_planned "${program%.*}" || rm -f "$cached_products/$program"
     done
     for program in swarmd swarmctl; do
       [ -e "$cached_products/$program" ] || continue
@@ -93,20 +101,36 @@ compile_in_cache() {
   die "the compile cache is still outdated after 20 builds. Check the system's clock, and delete $cache/build."
 }
 
-# compile_optimized ARGS...: the same, with optimization for the code in which the tests spend their time.
-compile_optimized() {
-  local libraries wrapper=Scripts/lib.d/swift-frontend copy
+# compile ARGS...: `compile_in_cache` through the compiler's wrapper. Quickstart and the first tier share a build in which
+# our modules are not optimized. A cache that a higher tier has used stays optimized, as a change would compile them again.
+compile() {
+  local libraries wrapper=Scripts/lib.d/swift-frontend copy unoptimized=1
+  [ ! -e "$cached_tree/.build-optimized" ] || unoptimized=
   libraries=$(swiftc -print-target-info | sed -nE 's/ *"runtimeResourcePath": "(.*)".*/\1/p')
   # The checksum in its path makes SwiftPM notice a change.
-  copy=$cached_tree/.build-optimized/$(cksum <$wrapper | tr ' ' -)/swift-frontend
+  copy=$cached_tree/.build-tools/$(cksum <$wrapper | tr ' ' -)/swift-frontend
   install -D --compare $wrapper "$copy"
-  SWARM_FRONTEND=${libraries%/lib/swift}/bin/swift-frontend \
+  SWARM_UNOPTIMIZED=$unoptimized SWARM_FRONTEND=${libraries%/lib/swift}/bin/swift-frontend \
     compile_in_cache -Xswiftc -driver-use-frontend-path -Xswiftc "$copy" -Xswiftc -resource-dir -Xswiftc "$libraries" "$@"
 }
+optimize_from_now_on() { mkdir -p "$cached_tree/.build-optimized"; }
 
-build_programs() {
-  # A cache that the tests use stays optimized, because a change would compile most modules again.
-  if [ -e "$cached_tree/.build-optimized" ]; then compile_optimized; else SWARM_UNOPTIMIZED=1 compile_in_cache; fi
+build_programs() { SWARM_ONLY=swarmd,swarmctl compile; }
+build_tests() { compile --build-tests; }
+
+# Fails if the compiler has warned about one of our modules, in this build or in the one that the cache has it from.
+# A flag that turns warnings into errors would compile everything again whenever it changes.
+require_no_warnings() {
+  local directory name found status=0
+  for directory in "$cached_products"/*.build; do
+    name=${directory##*/} name=${name%.build}
+    is_planned "$name" || continue
+    grep -qsF -e "$cached_tree/Sources/" -e "$cached_tree/Tests/" "$directory/sources" || continue
+    # The file of diagnostics names a source only if it has something to say about it.
+    found=$(grep -aoP '[[:print:]]{12,}' "$directory/$name.dia" | grep -v /Generated/) || continue
+    [[ $found == *"$cached_tree/"* ]] || continue
+    printf 'error: the compiler warns about %s:\n%s\n' "$name" "$(head -n 20 <<<"${found//"$cached_tree/"/}")"
+    status=1
+  done
+  return $status
 }
-
-build_tests() { compile_optimized --build-tests; }

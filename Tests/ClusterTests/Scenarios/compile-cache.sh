@@ -40,6 +40,17 @@ build || fail "a build after a change: $output"
 is "the changed program's output" 8 "$(.build/debug/swarmd)"
 is "the first checkout's program" 2 "$(../first/.build/debug/swarmd)"
 
+echo "== a warning fails only the check for warnings, also when its module comes from the cache"
+has_no_warnings() { output=$(bash -c 'source Scripts/lib.d/common.sh; source Scripts/lib.d/compile-cache.sh; require_no_warnings'); }
+has_no_warnings || fail "a build without warnings: $output"
+echo '@available(*, deprecated) func old() {}; func new() { old() }' >Sources/Outer/Old.swift
+for _ in compiled cached; do build || fail "a build with a warning: $output"; done
+! has_no_warnings || fail "the warning was not noticed"
+[[ $output == *Sources/Outer/Old.swift*"'old()' is deprecated"* ]] || fail "the warning was not shown: $output"
+rm Sources/Outer/Old.swift
+build || fail "a build without the warning: $output"
+has_no_warnings || fail "the warning outlived its cause: $output"
+
 echo "== a deleted module, and a deleted file"
 sed -i /Unused/d Package.swift
 ! build || fail "a deleted module can still be imported"
