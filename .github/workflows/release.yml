@@ -11,6 +11,24 @@ defaults:
   run:
     shell: bash
 jobs:
+  test:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3-bookworm
+      # The tests make namespaces and cgroups. Their containers' files cannot be on this container's overlay.
+      options: --privileged --cgroupns host --init --volume /tmp --volume /var/tmp
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          # Lint compares the files with those of the first release.
+          fetch-depth: 0
+      - name: Run the first tier of tests
+        run: |
+          git config --global --add safe.directory "$PWD"
+          Scripts/test
+
   build:
     strategy:
       fail-fast: false
@@ -70,7 +88,7 @@ jobs:
 
   publish:
     if: github.event_name == 'push'
-    needs: install
+    needs: [test, install]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
