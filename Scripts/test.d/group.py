@@ -1,7 +1,8 @@
 """group.py NAME RUNNER ARGS... runs Swift Testing's runner, and records each test's CPU time and each skip.
 
-The tests run one at a time, so that the time can be attributed. After a crash, a new runner takes the suites that have
-not begun. No test runs twice. The exit status is 0 only if the runner reported its end, and no test failed.
+The tests run one at a time, so that the time can be attributed. A test that misses its deadline ends the runner.
+After that or a crash, a new runner takes the suites that have not begun. No test runs twice. The exit status is 0 only
+if the runner reported its end, and no test failed.
 """
 
 import contextlib
@@ -18,13 +19,14 @@ from pathlib import Path
 from typing import Any
 
 import records
+from deadline import LIMIT_SECONDS, Deadline
 
 END: bytes = b"end\n"
 INTERRUPTS: list[int] = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 MAX_CRASHES: int = 5
 PR_SET_PDEATHSIG: int = 1
 PR_SET_CHILD_SUBREAPER: int = 36
-# The scenarios run side by side, and record their own times and skips.
+# The scenarios run side by side, record their own times and skips, and have their own deadlines.
 SCENARIOS: str = "ClusterTests.ClusterTests"
 
 
@@ -70,6 +72,9 @@ class Run:
         self.has_tests: bool = False
         self.has_ended: bool = False
         self.counted_seconds: float = 0
+        self.current: str = ""
+        self.deadline: Deadline = Deadline()
+        self.is_over: threading.Event = threading.Event()
         self.events, writer = os.pipe()
         stream = ["--event-stream-version", "6.3", "--event-stream-output-path", f"/proc/{os.getpid()}/fd/{writer}"]
         self.writer: int = writer
@@ -78,12 +83,28 @@ class Run:
     def follow(self) -> int:
         """Returns the runner's exit status."""
         threading.Thread(target=self.reap, daemon=True).start()
+        threading.Thread(target=self.watch, daemon=True).start()
         with open(self.events, "rb") as events:
             for line in iter(events.readline, END):
                 # A crash can cut an event short.
                 with contextlib.suppress(ValueError):
                     self.handle(json.loads(line)["payload"])
+        self.is_over.set()
         return self.process.wait()
+
+    def watch(self) -> None:
+        """Ends a runner that is stuck, and shows what its threads and children wait for."""
+        while not self.is_over.wait(1):
+            if suite_of(self.current) == SCENARIOS or not self.deadline.has_passed():
+                continue
+            name = self.unfinished.get(self.current, "the test runner, outside any test,")
+            print(f"error: {name} missed its deadline of {LIMIT_SECONDS:.0f} s", flush=True)
+            runner = str(self.process.pid)
+            subprocess.run(["ps", "-L", "-p", runner, "--ppid", runner, "-o", "pid,stat,time,wchan:24,comm"])
+            # `Popen.kill` could collect the status for which `reap` waits.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self.process.pid, signal.SIGKILL)
+            return
 
     def reap(self) -> None:
         """Waits for orphans, such as containerd's shims, until the runner ends. One of them may keep the pipe open."""
@@ -109,7 +130,9 @@ class Run:
                 self.has_ended = True
             case "testStarted":
                 self.begun_suites.add(suite_of(test))
+                self.deadline, self.current = Deadline(), test
             case "testEnded" if test in self.unfinished:
+                self.deadline, self.current = Deadline(), ""
                 name, seconds = self.unfinished.pop(test), self.lap()
                 if suite_of(test) != SCENARIOS:
                     records.add("test", name, f"{seconds:.2f}")
@@ -128,7 +151,7 @@ def run_all(command: list[str]) -> bool:
         if run.has_ended and status in (0, 1) and run.has_tests:
             return status == 0 and crashes == 0
         if run.has_ended and not run.has_tests:
-            print("error: no test matches the pattern", flush=True)
+            print("error: no test of this tier matches the pattern. --all has more.", flush=True)
             return False
         hint = "" if run.has_tests else ", before it had listed a test. Is the pattern a valid regular expression?"
         print(f"error: the test runner ended early, with status {status}{hint}", flush=True)

@@ -15,13 +15,20 @@ import Testing
         "dockerfiles.sh", "containers.sh", "released-state.sh", "mesh.sh", "rotation.sh", "small.sh",
     ]
 
+    /// The scripts for the rows of `Tests/tiers.txt` that `Scripts/test` has selected, or else all of them.
     static let scenarios: [String] = {
-        // one-node.sh runs the scenarios that share its cluster.
-        let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).filter { name in
-            (try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8))?.contains("\nshare_one_node\n") != true
-        }
-        return longest + names.filter { $0.hasSuffix(".sh") && $0 != "common.sh" && !longest.contains($0) }.sorted()
+        let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).filter { $0.hasSuffix(".sh") }
+        let selected = ProcessInfo.processInfo.environment["TEST_SCENARIOS"]?.split(separator: " ").map(String.init)
+        let names = Set((selected ?? all).map(script)).subtracting(["common.sh"])
+        return longest.filter(names.contains) + names.subtracting(longest).sorted()
     }()
+
+    /// The script that starts the row's cluster.
+    private static func script(for row: String) -> String {
+        let name = String(row.prefix { $0 != "." }) + ".sh"
+        let text = try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
+        return text?.contains("\nshare_one_node\n") == true ? "one-node.sh" : name
+    }
 
     /// All scenarios are queued in order on first use. Each is reported as it ends, in case the run is cut off.
     private static let results: [String: AsyncStream<Scenario.Result>] = {
@@ -58,5 +65,5 @@ import Testing
         if result.passed, !result.skips.isEmpty { try Test.cancel("\(name) skipped \(result.skips)") }
     }
 
-    @Test func `there are scenarios`() { #expect(Self.scenarios.count > Self.longest.count) }
+    @Test func `there are scenarios`() { #expect(!Self.scenarios.isEmpty) }
 }

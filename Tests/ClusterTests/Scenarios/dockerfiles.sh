@@ -13,6 +13,7 @@ echo "-- Debian 12's buildah (at $SECONDS s)"
 cluster up 1 >/dev/null
 corpus 1 || fail "Dockerfiles with Debian 12's buildah"
 
+is_selected dockerfiles.sh:debian-13 || exit 0
 echo "-- Debian 13's buildah (at $SECONDS s)"
 newer=$(debian13_buildah)
 cluster add 2

@@ -2,7 +2,9 @@
 source "$(dirname "$0")/common.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/lib/sequence.sh
 source "$(dirname "$0")/lib/sequence.sh"
-mapfile -t sharing < <(grep -lx share_one_node "$(dirname "$0")"/*.sh)
+sharing=()
+while read -r file; do ! is_selected "${file##*/}" || sharing+=("$file"); done < <(
+  grep -lx share_one_node "$(dirname "$0")"/*.sh)
 [ ${#sharing[@]} != 0 ] || fail "no scenario shares the node"
 
 # remove_all KIND [FILTER...]

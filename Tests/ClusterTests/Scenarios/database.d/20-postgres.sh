@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # PostgreSQL under a client's writes, through a drain, a backup to S3, the loss of its node and a restore.
 shared=$root/Scripts/trials.d acknowledged=$CLUSTER_DIR/acknowledged
-if has_program micromamba "the backup to S3"; then
+if is_selected database.d/20-postgres.sh:s3 && has_program micromamba "the backup to S3"; then
   weed=$(conda_program weed seaweedfs) address=s3:http://198.18.0.200:8333/backups
   mkdir "$CLUSTER_DIR/s3"
   serve_in_background client "$weed" server -s3 -ip=198.18.0.200 -dir="$CLUSTER_DIR/s3" -master.telemetry=false \

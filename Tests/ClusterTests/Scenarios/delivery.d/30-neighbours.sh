@@ -4,7 +4,6 @@ work=$CLUSTER_DIR/habits udp=(python3 -B "$parts/outside/udp.py")
 mkdir -p "$work/context"
 musl-gcc -static -o "$work/musl" "$parts/outside/resolve.c"
 gcc -o "$work/glibc" "$parts/outside/resolve.c"
-javac -d "$work" "$parts/outside/Addresses.java"
 echo host >"$work/index.html"
 printf 'nameserver 198.18.0.200\nsearch empty.example corp.example\n' >"$work/resolv.conf"
 on_host 1 mount --bind "$work/resolv.conf" /etc/resolv.conf
@@ -41,7 +40,10 @@ eventually 10 "UDP from the node itself" cluster run 1 "${udp[@]}" call 127.0.0.
 
 echo "== search domains work, and a service's name wins"
 for library in musl glibc; do is $library "198.18.0.200 $peer" "$(inside "$work/$library" nas peer | xargs)"; done
-is Java "$own 198.18.0.200 $peer" "$(inside "$(realpath /usr/bin/java)" -cp "$work" Addresses nas peer | xargs)"
+if is_selected delivery.d/30-neighbours.sh:java; then
+  javac -d "$work" "$parts/outside/Addresses.java"
+  is Java "$own 198.18.0.200 $peer" "$(inside "$(realpath /usr/bin/java)" -cp "$work" Addresses nas peer | xargs)"
+fi
 refused "dial tcp 198.18.0.200:1:" inside env GODEBUG=netdns=go /usr/bin/skopeo inspect docker://nas:1/a
 refused "dial tcp $peer:1:" inside env GODEBUG=netdns=go /usr/bin/skopeo inspect docker://peer:1/a
 is "a container's own domain" 198.18.0.201 "$(ctl run --rm --dns-search lab.example -v "$work:/w" busybox:latest /w/musl nas)"

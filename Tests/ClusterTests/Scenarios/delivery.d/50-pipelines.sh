@@ -72,8 +72,8 @@ done
 ((kept > 0)) || fail "no node keeps the image of the stack's revision"
 ctl stack rm --wait shop >/dev/null
 
-echo "-- Terraform"
-if has_program micromamba "the Terraform module"; then
+if is_selected delivery.d/50-pipelines.sh:terraform && has_program micromamba "the Terraform module"; then
+  echo "-- Terraform"
   program=$(conda_program tofu opentofu)
   cp -r "$root/Compose/terraform/stack" "$files/stack"
   cat >"$files/shop.yml" <<'END'

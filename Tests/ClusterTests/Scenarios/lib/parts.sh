@@ -56,8 +56,12 @@ template() (
 # run_parts FOLDER NODES [CHECK]: starts a cluster in which nodes 1 to 3 are managers, and runs the parts in FOLDER.
 run_parts() {
   parts=$(cd "$(dirname "$0")" && pwd)/$1 node_count=$2
-  local names files=("$parts"/*.sh)
-  if [ -n "${PARTS:-}" ]; then
+  local names file files=("$parts"/*.sh)
+  if [[ -z ${PARTS:-} && -n ${TEST_SCENARIOS:-} ]]; then
+    files=()
+    while read -r file; do ! is_selected "$1/$file" || files+=("$parts/$file"); done < <(
+      find "$parts" -name '*.sh' -printf '%P\n' | LC_ALL=C sort)
+  elif [ -n "${PARTS:-}" ]; then
     read -ra names <<<"${PARTS//.sh/}"
     names=("${names[@]/%/.sh}") files=("${names[@]/#/$parts/}")
   fi

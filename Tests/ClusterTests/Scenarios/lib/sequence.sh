@@ -1,6 +1,24 @@
 # Runs scripts one after another on one cluster. Source it after common.sh.
 # shellcheck disable=SC2034,SC2154  # common.sh shares these variables
 
+# kill_tree PID
+kill_tree() {
+  local children child
+  children=$(pgrep -P "$1" || true)
+  kill -KILL "$1" 2>/dev/null || true
+  for child in $children; do kill_tree "$child"; done
+}
+# limit_part: ends the calling subshell at the part's deadline. The watcher is no job of it, so `wait` ignores it.
+limit_part() {
+  local pid=$BASHPID seconds=${PART_DEADLINE:-900}
+  ({
+    timeout "$seconds" tail --pid=$pid -f /dev/null || [ $? != 124 ] || {
+      echo "FAILED: the part ${part##*/} missed its deadline of $seconds s, in: $(ps -o args= --ppid $pid | head -3 | xargs -d '\n')"
+      kill_tree $pid
+    }
+  } &)
+}
+
 # run_in_sequence START CHECK FILE...: sources each file in a subshell, and then calls CHECK. START makes the cluster.
 # A part that fails leaves the cluster in an unknown state, so the later parts get a new one.
 run_in_sequence() {
@@ -17,7 +35,7 @@ run_in_sequence() {
     # As the condition of `if` or `||`, the part would go on after its errors.
     set +e
     # shellcheck source=/dev/null
-    (set -e; source "$part")
+    (set -e; limit_part; source "$part")
     part_status=$?
     if [ $part_status = 0 ]; then
       (set -e; "$check_cluster")

@@ -30,7 +30,7 @@ is "the certificate's key" "$(openssl pkey -pubout <first/svid_key.pem)" "$(open
 is "a one-off command's name" "spiffe://$domain/service/named" "$(ctl service run named cat /run/identity/token </dev/null |
   jq -Rr 'split(".")[1] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson.sub')"
 
-if has_program micromamba "the recipe for Vault"; then
+if is_selected mesh.d/identity.sh:vault && has_program micromamba "the recipe for Vault"; then
   echo "Vault gives each stack only its own secrets"
   program=$(conda_program vault)
   export VAULT_ADDR=http://198.18.0.200:8200 VAULT_TOKEN=test
