@@ -7,6 +7,8 @@ build_release() {
   echo "== building ${1:0:7} into $2"
   mkdir -p "$2.source" "$2.new"
   git archive "$1" | tar -x -C "$2.source"
+  # A newer package or compiler must not end the build of a release that made warnings errors.
+  sed -i -E 's/\.treatAllWarnings\(as: \.error\),?//' "$2.source/Package.swift"
   SWIFT_DETERMINISTIC_HASHING=1 SWARM_ONLY=swarmd,swarmctl swift build -debug-info-format none --package-path "$2.source"
   cp "$2.source"/.build/debug/{swarmd,swarmctl} "$2.new"
   mv "$2.new" "$2"

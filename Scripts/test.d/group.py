@@ -151,7 +151,7 @@ def run_all(command: list[str]) -> bool:
         if run.has_ended and status in (0, 1) and run.has_tests:
             return status == 0 and crashes == 0
         if run.has_ended and not run.has_tests:
-            print("error: no test of this tier matches the pattern. --all has more.", flush=True)
+            print("error: no test of this tier matches the pattern", flush=True)
             return False
         hint = "" if run.has_tests else ", before it had listed a test. Is the pattern a valid regular expression?"
         print(f"error: the test runner ended early, with status {status}{hint}", flush=True)

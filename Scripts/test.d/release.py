@@ -6,6 +6,7 @@ Without words, it runs those that have not passed on these sources. With words, 
 import hashlib
 import os
 import shlex
+import signal
 import subprocess
 import sys
 import time
@@ -29,10 +30,11 @@ def commands() -> dict[str, list[str]]:
 
 def checksum_of_sources() -> str:
     listing = subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-    checksum = hashlib.sha256()
+    checksum = hashlib.sha256(subprocess.check_output(["swift", "--version"], stderr=subprocess.STDOUT))
     for name in sorted(set(listing.split(b"\0"))):
         if os.path.isfile(name):
-            checksum.update(name + b"\0" + hashlib.sha256(Path(os.fsdecode(name)).read_bytes()).digest())
+            checksum.update(name + bytes([0, os.access(name, os.X_OK)]))
+            checksum.update(hashlib.sha256(Path(os.fsdecode(name)).read_bytes()).digest())
     return checksum.hexdigest()[:16]
 
 
@@ -52,7 +54,7 @@ def note(record: Path, result: str, name: str) -> None:
 def run(name: str, command: list[str]) -> bool:
     print(f"\n==== {name}", flush=True)
     started = time.monotonic()
-    # `timeout` ends the part's whole process group, which Ctrl-C does not reach.
+    # `timeout` ends the part's whole process group, which no signal to this process reaches.
     with subprocess.Popen(["timeout", "--kill-after=60", PART_LIMIT, *command], stdin=subprocess.DEVNULL) as part:
         try:
             status = part.wait()
@@ -66,6 +68,9 @@ def run(name: str, command: list[str]) -> bool:
 
 
 def main() -> None:
+    for number in signal.SIGTERM, signal.SIGHUP:
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, signal.default_int_handler)
     parts, sources = commands(), checksum_of_sources()
     record = Path(os.environ["RELEASE_RECORDS"]) / sources
     words = [word for word in sys.argv[1:] if word != "--list"]

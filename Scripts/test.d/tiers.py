@@ -4,8 +4,10 @@ tiers.py scenarios TIER       the scenarios of that tier and of the lower ones
 tiers.py skips TIER           a pattern for each row of unit tests in a higher tier
 tiers.py tier ROW...          the highest tier of these scenarios
 tiers.py higher TIER <TESTS   counts what the higher tiers hold, given the runner's list of tests
+tiers.py matches TIER PATTERN <TESTS   says how many tests that match are in a higher tier
 """
 
+import contextlib
 import re
 import sys
 from collections import Counter
@@ -72,10 +74,17 @@ def main() -> None:
                     print(row.pattern)
         case ["tier", *names]:
             for name in set(names) - set(scenarios):
-                sys.exit(f"test: '{name}' is not a scenario. Write it as Tests/tiers.txt does.")
+                sys.exit(f"test: '{name}' is not a scenario. Name it, or its parts, as Tests/tiers.txt does.")
             print(max((scenarios[name].tier for name in names), key=TIERS.index))
         case ["higher", tier]:
             print_higher(rows, tier, sys.stdin.read().splitlines())
+        case ["matches", tier, pattern]:
+            higher = [row.pattern for row in rows if row.kind == "unit test" and row.is_above(tier)]
+            # Swift accepts patterns that Python does not.
+            with contextlib.suppress(re.error):
+                matches = [test for test in sys.stdin.read().splitlines() if re.search(pattern, test)]
+                if count := sum(any(re.search(row, test) for row in higher) for test in matches):
+                    print(f"Not run: {count} of the tests that match need --all.")
         case _:
             sys.exit(__doc__)
 

@@ -114,11 +114,12 @@ import Testing
             source '\(root)/Tests/ClusterTests/Scenarios/common.sh'
             source "$root/Tests/ClusterTests/Scenarios/lib/sequence.sh"
             cd "$scenario_dir"
-            echo 'sleep 100000; echo +unreachable' >a; echo 'true & wait; echo +b' >b
+            echo 'trap "echo +tidied" EXIT; sleep 100000; echo +unreachable' >a
+            echo 'true & wait; echo +b' >b
             PART_DEADLINE=3 run_in_sequence true true ./a ./b
             """)
         #expect(result.excerpt.hasPrefix("FAILED: the part a missed its deadline of 3 s, in: sleep 100000\n"))
-        #expect(result.output.split(separator: "\n").filter { $0.hasPrefix("+") } == ["+b"])
+        #expect(result.output.split(separator: "\n").filter { $0.hasPrefix("+") } == ["+tidied", "+b"])
     }
 
     @Test func `the CPU time includes a process that has detached`() throws {

@@ -19,11 +19,12 @@ import Testing
         let texts = try paths.map { try String(contentsOfFile: folder + $0, encoding: .utf8) }
         var found: Set<String> = []
         for (path, text) in zip(paths, texts) {
-            found.formUnion(text.matches(of: /is_selected ([\w.\/-]+:[\w-]+)/).map { String($0.1) })
+            found.formUnion(text.matches(of: /is_selected ["']?([\w.\/-]+:[\w-]+)/).map { String($0.1) })
             let steps = path.split(separator: "/")
             let hasParts = paths.contains { $0.hasPrefix("\(path.dropLast(2))d/") }
             // Scripts in deeper folders are parts too, unless another script uses them.
-            let isHelper = steps.count > 2 && texts.contains { $0.contains("/" + steps[steps.count - 1]) && $0 != text }
+            let tail = steps.suffix(2).joined(separator: "/")
+            let isHelper = steps.count > 2 && texts.contains { $0.contains(tail) }
             if steps.count == 1 ? !hasParts : steps[0].hasSuffix(".d") && !isHelper {
                 found.insert(path)
             }

@@ -24,7 +24,7 @@ operator=$(ctl token create -q --role operator --stack ours roles-operator)
 
 ctl stack deploy --detach --resolve-image never -c "$CLUSTER_DIR/roles.yml" theirs >/dev/null
 as "$deployer" ctl stack deploy --detach --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours >/dev/null
-as "$deployer" docker stack deploy --detach --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours2 >/dev/null
+as "$deployer" docker stack deploy --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours2 >/dev/null
 for stack in theirs ours ours2; do eventually 60 "stack $stack runs" runs "${stack}_web" 1; done
 ours=$(docker ps -q -f name=ours_web)
 theirs=$(docker ps -q -f name=theirs_web)
@@ -53,7 +53,7 @@ refused 'the right "administer"' as "$operator" docker run --rm busybox:latest t
 refused 'the right "all stacks"' as "$operator" docker volume create ours_extra
 refused 'the right "environment"' as "$viewer" ctl stack history ours
 as "$deployer" ctl stack history ours | finds deploy || fail "the deployer sees no revision"
-as "$deployer" docker stack deploy --detach --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours2 >/dev/null
+as "$deployer" docker stack deploy --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours2 >/dev/null
 
 events=$(as "$operator" docker events --since "$since" --until "$(date +%s.%N)" \
   --format '{{.Type}} {{.Action}} {{.Actor.Attributes.name}}')

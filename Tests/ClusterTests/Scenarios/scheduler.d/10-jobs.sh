@@ -17,13 +17,15 @@ via=1
 test_python "$parts/compare-croniter.py" "$CLUSTER_DIR/n1/swarmd.sock" 400 || fail "croniter disagrees"
 
 # Neither client waits for a run, and a deployment starts none.
-for _ in 1 2; do
-  stock stack deploy --detach=false --resolve-image never -c "$root/Compose/pipeline.yml" nightly
-done
+if is_selected scheduler.d/10-jobs.sh:newer-client; then
+  for _ in 1 2; do
+    stock stack deploy --detach=false --resolve-image never -c "$root/Compose/pipeline.yml" nightly
+  done
+fi
 ctl stack deploy --wait --timeout 30s --resolve-image never -c "$root/Compose/pipeline.yml" nightly >/dev/null
 ctl service runs nightly_extract | finds 'Next run: .*T0[01]:30:00Z.*Europe/Berlin' || fail "no next run"
 ctl explain nightly_report | finds 'after each success of nightly_transform' || fail "explain omits the parents"
-is "runs after three deployments" 0 "$(job_runs nightly_extract 'map(select(.ScheduledAt | test(":30:00Z") | not)) | length')"
+is "runs after the deployments" 0 "$(job_runs nightly_extract 'map(select(.ScheduledAt | test(":30:00Z") | not)) | length')"
 ctl service trigger --wait nightly_extract >/dev/null
 eventually 40 "the pipeline's last job" has_runs nightly_report '.State == "succeeded"' 1
 ctl service runs --logs last nightly_report | finds -F "nightly_report for $(job_runs nightly_report '.[0].ScheduledAt')" ||
@@ -49,6 +51,7 @@ is "services after the refusals" "" "$(ctl service ls -q)"
 
 # The tasks run on the worker. `second` fails while its variable says so.
 cat >"$file" <<'YAML'
+version: "3.8"
 x-job: &job {mode: replicated-job, restart_policy: {condition: none}, placement: {constraints: [node.role == worker]}}
 x-step: &step {image: "busybox:latest", command: [sh, -c, "echo $$SWARMD_RUN_TIME; exit $${CODE:-0}"]}
 services:
@@ -57,7 +60,7 @@ services:
   third: {<<: *step, deploy: {<<: *job, labels: {com.swarmd.cron.after: second, com.swarmd.cron.history: 50}}}
 YAML
 since=$(date +%s) victim=$(leader) via=$(follower)
-docker stack deploy --detach --resolve-image never -c "$file" g >/dev/null
+docker stack deploy --resolve-image never -c "$file" g >/dev/null
 eventually 40 "the graph's first run" has_runs g_third '.State == "succeeded"' 1
 tick=$((($(date +%s) / 5 + 1) * 5))
 sleep "$(jq -n "[$tick - now, 0] | max")"
