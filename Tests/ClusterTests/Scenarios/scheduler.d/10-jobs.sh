@@ -17,7 +17,10 @@ via=1
 test_python "$parts/compare-croniter.py" "$CLUSTER_DIR/n1/swarmd.sock" 400 || fail "croniter disagrees"
 
 # Neither client waits for a run, and a deployment starts none.
+# Debian 12's client cannot deploy a stack with jobs.
+client=ctl
 if is_selected scheduler.d/10-jobs.sh:newer-client; then
+  client=docker
   for _ in 1 2; do
     stock stack deploy --detach=false --resolve-image never -c "$root/Compose/pipeline.yml" nightly
   done
@@ -51,7 +54,6 @@ is "services after the refusals" "" "$(ctl service ls -q)"
 
 # The tasks run on the worker. `second` fails while its variable says so.
 cat >"$file" <<'YAML'
-version: "3.8"
 x-job: &job {mode: replicated-job, restart_policy: {condition: none}, placement: {constraints: [node.role == worker]}}
 x-step: &step {image: "busybox:latest", command: [sh, -c, "echo $$SWARMD_RUN_TIME; exit $${CODE:-0}"]}
 services:
@@ -60,7 +62,7 @@ services:
   third: {<<: *step, deploy: {<<: *job, labels: {com.swarmd.cron.after: second, com.swarmd.cron.history: 50}}}
 YAML
 since=$(date +%s) victim=$(leader) via=$(follower)
-docker stack deploy --resolve-image never -c "$file" g >/dev/null
+"$client" stack deploy --detach --resolve-image never -c "$file" g >/dev/null
 eventually 40 "the graph's first run" has_runs g_third '.State == "succeeded"' 1
 tick=$((($(date +%s) / 5 + 1) * 5))
 sleep "$(jq -n "[$tick - now, 0] | max")"
