@@ -22,7 +22,7 @@ install_packages() {
       pull) wanted+=(python3 docker-registry skopeo) ;;
       scale | capacity) wanted+=(python3 bind9-dnsutils) ;; esac
   done
-  [ $with_docker = 0 ] || wanted+=(docker.io)
+  [ $with_docker = 0 ] || wanted+=(iptables)
   for package in "${wanted[@]}"; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
   done
@@ -71,6 +71,7 @@ demand() {
     die "$1 refuses $2: $answer"
 }
 answers() { api "$1" GET /_ping | grep -q OK; }
+title_of() { if [ "$1" = ours ]; then echo swarmd; else echo "Docker $(api docker GET /version | jq -r .Version)"; fi; }
 pid_of() { cat "$dir/$1/pid"; }
 keeper_pid() { cat "/proc/$(pid_of ours)/root/run/swarmd/keeper.pid"; }
 resolver_pid() { if [ "$1" = ours ]; then keeper_pid; else pid_of "$1"; fi; }
@@ -112,6 +113,7 @@ start_engine() {
   # nsenter instead of `ip netns exec`, which would hide the cgroups behind a fresh /sys.
   ( exec setsid nsenter --net="/run/netns/bench-$engine" unshare -m -u -- bash -c "
       hostname bench-$engine; mount --make-rprivate /; mount -t tmpfs -o mode=755 tmpfs /run; mkdir /run/docker
+      '$here/lib.d/node-runtime' mount '$NODE_RUNTIME' || exit
       echo \$\$ >'$d/holder'; exec sleep infinity" ) </dev/null >/dev/null 2>&1 9>&- &
   disown
   wait_for 5 "the namespaces of $engine" test -s "$d/holder"

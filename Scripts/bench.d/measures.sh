@@ -23,7 +23,8 @@ row() {
 }
 round() { [ "$1" = - ] && echo - || awk -v x="$1" 'BEGIN { printf (x < 10 ? "%.3g\n" : "%.0f\n"), x }'; }
 print_table() {
-  { echo "metric|ours|Docker 20.10|floor|ratio|bar|verdict"; printf '%s\n' "${table[@]}"; } | column -t -s '|'
+  local rival=Docker; [ "$with_docker" = 0 ] || rival=$(title_of docker)
+  { echo "metric|ours|$rival|floor|ratio|bar|verdict"; printf '%s\n' "${table[@]}"; } | column -t -s '|'
 }
 
 now_us() { echo "${EPOCHREALTIME/[.,]/}"; }

@@ -11,14 +11,16 @@ newest_programs() {
     flock 9 || exit
     [ ! -d "$prefix/bin" ] || exit 0
     rm -rf "$prefix"
+    usr=$prefix/root/usr
     # shellcheck disable=SC2086  # a list of words
     debian_unpack forky "$prefix/root" $packages patchelf && mkdir "$prefix/new" || exit
     for program; do
-      file=$(PATH=$prefix/root/usr/sbin:$prefix/root/usr/bin type -P "$program") && cp -L "$file" "$prefix/new" || exit
+      file=$(PATH=$usr/sbin:$usr/bin:$usr/libexec/docker/cli-plugins type -P "$program") || exit
+      cp -L "$file" "$prefix/new" || exit
       # docker-init is static, and has no loader to replace.
-      [ "$program" = docker-init ] || debian_relink "$prefix/root" "$prefix/new/$program" || exit
-      # The shim knows only the short flag.
-      { "$prefix/new/$program" --version || "$prefix/new/$program" -v; } >/dev/null 2>&1 || exit
+      [ "$program" != docker-init ] || continue
+      debian_relink "$prefix/root" "$prefix/new/$program" || exit
+      "$prefix/new/$program" --help >/dev/null 2>&1 || { echo "$program does not run"; exit 1; }
     done
     rm -r "${prefix:?}"/root/usr/{bin,sbin,share} && mv "$prefix/new" "$prefix/bin"
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian testing's $name" >&2; return 1; }
@@ -29,3 +31,11 @@ newest_runtime() { newest_programs runtime 'containerd runc' containerd containe
 
 # This dockerd takes containerd and runc from PATH: put newest_runtime there too.
 newest_docker() { newest_programs docker 'docker.io docker-cli' dockerd docker docker-proxy docker-init; }
+
+# use_newest_docker: from now on, `docker` and `dockerd` are the newest, and every node of either engine has the same
+# containerd and runc.
+use_newest_docker() {
+  local docker
+  NODE_RUNTIME=$(newest_runtime) && docker=$(newest_docker) || return
+  export NODE_RUNTIME PATH=$docker:$NODE_RUNTIME:$PATH SWARMD_DEFAULT_RUNTIME=runc
+}

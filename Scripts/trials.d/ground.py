@@ -168,6 +168,11 @@ class Ground:
                         f"cp $d/log {target}/${{d##*/}}.log; done"], stderr=subprocess.DEVNULL)
         print(f"the daemons' logs: {target}", file=sys.stderr)
 
+    def versions(self) -> str:
+        """Of the running engine and of its runtime."""
+        engine = "swarmd" if self.engine == "ours" else "Docker " + self.api(1).get("/version")["Version"]
+        return f"{engine} with {self.word('runtime', 1)}"
+
     def socket_of(self, node):
         return f"{self.folder}/n{node}/swarmd.sock"
 

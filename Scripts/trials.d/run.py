@@ -39,6 +39,7 @@ def play(options):
     try:
         with Ground(options.engine, nodes, min(managers, nodes)) as ground:
             try:
+                report.note(ground.versions())
                 function(report, ground, options)
             finally:
                 ground.keep_logs()

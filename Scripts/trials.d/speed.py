@@ -80,6 +80,8 @@ def start_100(report, ground, options):
     with contextlib.ExitStack() as stack:
         sides = [ground] if ground.engine == "docker" else [ground, stack.enter_context(rival(ground))]
         figures = {side.engine: [] for side in sides}
+        for side in sides[1:]:
+            report.note(side.versions())
         for side in sides:
             side.network()
             side.create("warm", replicas=3, mode="dnsrr", command=["sleep", "1000000"])

@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Deploying a stack of 20 services on three nodes, from the command to the last task running: ours and Docker's, one after
 # the other on this machine, rounds in turn.
-#   Scripts/trials.d/stacks.sh [ROUNDS]     default 5; SWARM_BIN as for Scripts/cluster; needs dockerd and the docker client
+#   Scripts/trials.d/stacks.sh [ROUNDS]     default 5; SWARM_BIN as for Scripts/cluster
 # Services are --endpoint-mode dnsrr, since Docker has no balancing by address where the kernel has no IPVS.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 rounds=${1:-5} services=20 seconds_max=120
+source "$here/../lib.d/newest.sh"
+use_newest_docker
 work=$(mktemp -d)
 ours() { CLUSTER_NAME=stk-a CLUSTER_DIR=/tmp/stacks-ours "$here/../cluster" "$@"; }
 theirs() { CLUSTER_NAME=stk-b CLUSTER_DIR=/tmp/stacks-docker "$here/docker-cluster" "$@"; }
@@ -41,6 +43,7 @@ round() {
 }
 ours up 3 >/dev/null
 theirs up 3 >/dev/null
+echo "swarmd: $(ours runtime 1); Docker $(theirs ctl 1 version --format '{{.Server.Version}}'): $(theirs runtime 1)"
 for _ in $(seq "$rounds"); do
   round ours /tmp/stacks-ours/n1/swarmd.sock ours ctl 1 stack deploy -c "$work/stack.yml" --resolve-image never speed >>"$work/ours"
   round docker /tmp/stacks-docker/n1/swarmd.sock theirs ctl 1 stack deploy --detach=true -c "$work/stack.yml" --resolve-image never speed >>"$work/docker"
