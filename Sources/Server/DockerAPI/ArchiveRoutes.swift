@@ -111,6 +111,9 @@ extension EngineRoutes {
     func addDiskUsage(_ router: inout Router) {
         router.on(.GET, "/system/df", access: .viewer, stacks: .filtered) { request in
             let types = request.query.filter { $0.name == "type" }.map(\.value)
+            for type in types where !["image", "container", "volume", "build-cache"].contains(type) {
+                throw SwarmError(.invalidArgument, "unknown object type: \(type)")
+            }
             func wants(_ type: String) -> Bool { types.isEmpty || types.contains(type) }
             let visible = local(to: request)
             let containers = try await visible.containers().shown(to: request.principal)

@@ -5,8 +5,8 @@ package import SwarmCore
 /// Docker's own client turns what it is given into seconds for events and logs, and hands on as it stands what filters
 /// say: `until=24h` is for the daemon to read.
 package enum ClientTime {
-    /// What may be left out at the end of a time; it is UTC's then, and a day begins at midnight.
-    private static let completions = ["", "Z", ":00Z", ":00:00Z", "T00:00:00Z"]
+    /// What may be left out before a time's zone. Without a zone it is UTC's.
+    private static let completions = ["", ":00", ":00:00", "T00:00:00"]
 
     /// Reads how long ago it was (`1h30m`), seconds since 1970, or RFC 3339; nil for what is none of them.
     package static func parse(_ text: String, now: Timestamp) -> Timestamp? {
@@ -14,11 +14,17 @@ package enum ClientTime {
         if text != "0", let ago = try? GoDuration.parse(text) { return now + .nanoseconds(-ago) }
         if let exact = exactSeconds(text) { return exact }
         if let seconds = Double(text) { return seconds.isFinite ? Timestamp(seconds: seconds) : nil }
+        // The hyphens of the date are no offset.
+        let start = text.dropFirst("2006-01-02".count).firstIndex { "Zz+-".contains($0) } ?? text.endIndex
+        let zone = start == text.endIndex ? "Z" : String(text[start...])
         for completion in completions {
-            if let time = Timestamp(text + completion) { return time }
+            if let time = Timestamp("\(text[..<start])\(completion)\(zone)") { return time }
         }
         return nil
     }
+
+    /// Whether it is Go's zero time, which clients send for a limit that nobody has set.
+    static func isUnset(_ time: Timestamp) -> Bool { time.nanoseconds <= Int64.min + 1 }
 
     /// Seconds since 1970 with up to nine digits of fraction, which a floating-point number would round.
     private static func exactSeconds(_ text: String) -> Timestamp? {

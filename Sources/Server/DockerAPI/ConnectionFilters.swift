@@ -5,27 +5,6 @@ import SwarmNode
 
 /// What `docker ps` asks by `--filter network=…`, `publish=…` and `expose=…`.
 struct ConnectionFilters: Sendable {
-    /// `80`, `80/udp` or `80-90/tcp`.
-    private struct PortRange: Sendable {
-        var numbers: ClosedRange<UInt16>
-        var transport: String
-
-        init?(_ text: String) {
-            let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-            let ends = parts[0].split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let first = UInt16(ends[0]), let last = ends.count == 2 ? UInt16(ends[1]) : first, first <= last
-            else { return nil }
-            let transport = parts.count == 2 ? parts[1].lowercased() : "tcp"
-            guard ["tcp", "udp", "sctp"].contains(transport) else { return nil }
-            (numbers, self.transport) = (first...last, transport)
-        }
-
-        func contains(_ number: UInt16?, _ transport: String) -> Bool {
-            guard let number, transport == self.transport else { return false }
-            return numbers.contains(number)
-        }
-    }
-
     /// A port that a container has; `outer` is this node's that leads to it.
     private struct Port {
         var inner: UInt16
@@ -34,8 +13,8 @@ struct ConnectionFilters: Sendable {
     }
 
     private let networks: [String]?
-    private let published: [PortRange]
-    private let exposed: [PortRange]
+    private let published: [ContainerPortRange]
+    private let exposed: [ContainerPortRange]
 
     var isEmpty: Bool { networks == nil && published.isEmpty && exposed.isEmpty }
 
@@ -47,10 +26,10 @@ struct ConnectionFilters: Sendable {
 
     private static func ranges(
         _ key: String, _ filters: [String: [String]]
-    ) throws(SwarmError) -> [PortRange] {
-        var ranges: [PortRange] = []
+    ) throws(SwarmError) -> [ContainerPortRange] {
+        var ranges: [ContainerPortRange] = []
         for text in filters[key] ?? [] {
-            guard let range = PortRange(text) else {
+            guard let range = ContainerPortRange(text) else {
                 throw SwarmError(
                     .invalidArgument, "error while looking up for \(key) \(text): invalid port, range or protocol")
             }
@@ -97,7 +76,7 @@ struct ConnectionFilters: Sendable {
             found.append(Port(inner: port.containerPort, outer: port.assignedPort, transport: port.transport))
         }
         for name in info.request?.standalone?.exposedPorts ?? info.imagePorts {
-            guard let range = PortRange(name) else { continue }
+            guard let range = ContainerPortRange(name) else { continue }
             found += range.numbers.map { Port(inner: $0, outer: nil, transport: range.transport) }
         }
         for port in task?.endpoint?.ports ?? [] where port.publishMode == "host" {

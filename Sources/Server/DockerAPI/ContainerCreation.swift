@@ -195,10 +195,9 @@ struct ContainerCreation {
         wishes.networkMode = mode
         let mac = try wantedMAC(mode)
         wishes.endpoints = try endpoints(mode)
-        wishes.exposedPorts = Set(
+        wishes.exposedPorts = ContainerPortRange.singlePorts(
             Array((body.ExposedPorts ?? [:]).keys) + Array((image.configuration.exposedPorts ?? [:]).keys)
-                + Array((host.PortBindings ?? [:]).keys)
-        ).map { $0.contains("/") ? $0 : $0 + "/tcp" }.sorted()
+                + Array((host.PortBindings ?? [:]).keys))
         wishes.ports = try ports(host, wishes.exposedPorts)
         if !wishes.ports.isEmpty, mode == "none" || mode == "host" { wishes.ports = [] }
         guard !(mode.hasPrefix("container:") && !wishes.ports.isEmpty) else {
@@ -275,7 +274,7 @@ struct ContainerCreation {
 
     static func mac(_ text: String?) throws(SwarmError) -> MACAddress? {
         guard let text, !text.isEmpty else { return nil }
-        if let mac = MACAddress(text) { return mac }
+        if let mac = MACAddress(text.split(separator: "-").joined(separator: ":")) { return mac }
         throw SwarmError(.invalidArgument, "\(text) is not a valid mac address")
     }
 
@@ -344,11 +343,8 @@ struct ContainerCreation {
     }
 
     private static func port(_ text: String) throws(SwarmError) -> (UInt16, String) {
-        let parts = text.split(separator: "/", maxSplits: 1).map(String.init)
-        let transport = parts.count > 1 ? parts[1] : "tcp"
-        guard let number = parts.first.flatMap({ UInt16($0) }), number > 0,
-            ["tcp", "udp", "sctp"].contains(transport)
+        guard let range = ContainerPortRange(text), range.numbers.count == 1, range.numbers.lowerBound > 0
         else { throw SwarmError(.invalidArgument, "invalid port specification: \"\(text)\"") }
-        return (number, transport)
+        return (range.numbers.lowerBound, range.transport)
     }
 }

@@ -313,7 +313,7 @@ struct ContainerDocuments {
     }
 
     /// `80/tcp`: what it or its image says to listen on.
-    private var declaredPorts: [String] { standalone?.exposedPorts ?? info.imagePorts }
+    private var declaredPorts: [String] { ContainerPortRange.singlePorts(standalone?.exposedPorts ?? info.imagePorts) }
 
     /// Those of them that others can reach; the ones that are open on this node, too.
     private var exposedPorts: [String] { hasPorts ? declaredPorts : [] }

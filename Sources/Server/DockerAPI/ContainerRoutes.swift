@@ -18,7 +18,7 @@ extension EngineRoutes {
         router.on(.GET, "/containers/json", access: .viewer, stacks: .filtered) { request in
             let filters = try request.filters([
                 "id", "name", "label", "status", "network", "ancestor", "is-task", "health", "exited",
-                "before", "since", "volume", "publish", "expose",
+                "before", "since", "volume", "publish", "expose", "annotation",
                 // Of containers on Windows: Docker, too, takes it here and heeds it not.
                 "isolation",
             ])
@@ -30,7 +30,7 @@ extension EngineRoutes {
             let all = request.flag("all") || filters["status"] != nil || filters["exited"] != nil || limit > 0
             let before = try await self.moment(filters["before"]?.first, request)
             let since = try await self.moment(filters["since"]?.first, request)
-            let isTask = filters["is-task"].map { $0.contains { ["1", "t", "true"].contains($0.lowercased()) } }
+            let isTask = try QueryFilters.truth("is-task", in: filters)
             let states: [String]? = filters["status"] ?? (all ? nil : ["running", "paused", "restarting"])
             let containers = try await inState(states, local(to: request).containers())
             let list = containers.filter { info -> Bool in
@@ -62,7 +62,8 @@ extension EngineRoutes {
             guard request.flag("stdout") || request.flag("stderr") else {
                 throw SwarmError(.invalidArgument, "Bad parameters: you must choose at least one stream")
             }
-            let lines = try await node.runtime.logs(info.id, try LogFormat.options(request, now: node.now()))
+            let options = try LogFormat.options(request, now: node.now(), ofContainer: true)
+            let lines = try await node.runtime.logs(info.id, options)
             let origin = LogOrigin(info, hostname: node.facts.hostname)
             let format = LogFormat(request, attributes: (try? origin.details(info.request?.logOptions ?? [:])) ?? [:])
             // A terminal's output is not framed: clients print it as it is.
@@ -195,12 +196,12 @@ extension EngineRoutes {
         }
         if let volumes = filters["volume"] {
             let paths = volumes.filter { $0.hasPrefix("/") }.map(ContainerPath.normalized)
-            guard info.mounts.contains(where: { volumes.contains($0.name) || paths.contains($0.destination) })
-            else {
-                return false
+            let isMounted = info.mounts.contains { mount in
+                volumes.contains(mount.name.isEmpty ? mount.source : mount.name) || paths.contains(mount.destination)
             }
+            guard isMounted else { return false }
         }
-        return true
+        return Lookup.matches(info.request?.standalone?.host?.annotations, filters["annotation"] ?? [])
     }
 
     /// Those whose state is one of `states`; between two starts by its rule a container is restarting, and not exited.

@@ -39,8 +39,7 @@ extension EngineRoutes {
         router.on(.POST, "/images/prune", access: .operator) { try await pruneImages($0) }
         router.on(.POST, "/images/{name...}/push", access: .admin) { try push($0) }
         router.on(.POST, "/images/{name...}/tag", access: .admin) { request in
-            let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
-            let target = (request.value("repo") ?? "") + tag
+            let target = TaggedName.of(request.value("repo") ?? "", tag: request.value("tag"))
             try await node.images.tag(request.capture("name"), as: target)
             let familiar = ImageReference(target)?.familiar ?? target
             await tell("tag", image: try await node.images.image(target).id, name: familiar)
@@ -100,7 +99,7 @@ extension EngineRoutes {
         let chosen = try AgeAndLabels(filters, now: node.now())
         let before = try await moment(ofImage: filters["before"]?.first, request)
         let since = try await moment(ofImage: filters["since"]?.first, request)
-        let dangling = filters["dangling"]?.first.map { ["1", "true"].contains($0.lowercased()) }
+        let dangling = try QueryFilters.truth("dangling", in: filters)
         let images = try await local(to: request).images().filter { image in
             if let dangling, dangling != image.repoTags.isEmpty { return false }
             if let before, image.created >= before { return false }
@@ -193,7 +192,7 @@ extension EngineRoutes {
 
     private func pruneImages(_ request: Request) async throws -> Response {
         let filters = try request.filters(AgeAndLabels.known.union(["dangling"]))
-        let all = filters["dangling"]?.first.map { ["0", "false"].contains($0.lowercased()) } ?? false
+        let all = try QueryFilters.truth("dangling", in: filters) == false
         let chosen = try AgeAndLabels(filters, now: node.now())
         let (removed, bytes) = try await node.images.prune(
             all: all, where: { chosen.match($0.configuration.labels, createdAt: $0.created) })
@@ -207,8 +206,7 @@ extension EngineRoutes {
     // MARK: Archives
 
     private func importImage(_ request: Request) async throws -> Response {
-        let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
-        let name = request.value("repo").flatMap { $0.isEmpty ? nil : $0 + tag }
+        let name = request.value("repo").flatMap { $0.isEmpty ? nil : TaggedName.of($0, tag: request.value("tag")) }
         let changes = request.query.filter { $0.name == "changes" }.map(\.value)
         let id = try await node.images.importRootFileSystem(
             Self.bytes(of: request.body), reference: name, changes: changes)
@@ -243,8 +241,7 @@ extension EngineRoutes {
     // MARK: Registries
 
     private func pull(_ request: Request) throws -> Response {
-        let image = request.value("fromImage") ?? ""
-        let tag = request.value("tag") ?? ""
+        let reference = TaggedName.pulled(request.value("fromImage") ?? "", tag: request.value("tag"))
         // Images for other machines would be of no use here, so none is kept.
         if let platform = request.value("platform"), !runsHere(platform) {
             throw SwarmError(
@@ -252,7 +249,7 @@ extension EngineRoutes {
                 "no matching manifest for \(platform): this node pulls only the platform that suits it best. Leave the "
                     + "platform out, or name the image by that platform's digest")
         }
-        return pull(image, tag, request.head.headers.first(name: "x-registry-auth"))
+        return pull(reference, request.head.headers.first(name: "x-registry-auth"))
     }
 
     /// Whether a platform as clients write it is this machine's: `linux/amd64`, `amd64`, `linux/arm64/v8`, `linux`.
@@ -266,9 +263,7 @@ extension EngineRoutes {
             && (parts.count == 1 || levels.contains(parts[1]))
     }
 
-    private func pull(_ image: String, _ tag: String, _ auth: String?) -> Response {
-        let separator = tag.hasPrefix("sha256:") ? "@" : ":"
-        let reference = tag.isEmpty ? image : image + separator + tag
+    private func pull(_ reference: String, _ auth: String?) -> Response {
         let familiar = ImageReference(reference)?.familiar ?? reference
         return report(node.images.pull(reference, registryAuth: auth)) {
             await tell("pull", image: familiar, name: ImageReference(familiar)?.familiarName ?? familiar)
@@ -277,8 +272,7 @@ extension EngineRoutes {
 
     /// Without a tag: all that the repository has here.
     private func push(_ request: Request) throws -> Response {
-        let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
-        let reference = request.capture("name") + tag
+        let reference = TaggedName.of(request.capture("name"), tag: request.value("tag"))
         guard let parsed = ImageReference(reference) else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
         }
@@ -329,9 +323,7 @@ enum ImageFilter {
         let names = image.repoTags + image.repoDigests
         return patterns.contains { pattern in
             names.contains { name in
-                let bare = name.prefix { $0 != "@" }
-                let colon = bare.lastIndex(of: ":").flatMap { bare[$0...].contains("/") ? nil : $0 }
-                let repository = bare[..<(colon ?? bare.endIndex)]
+                let repository = TaggedName.repository(of: name)
                 return matches(Array(name.utf8)[...], Array(pattern.utf8)[...])
                     || matches(Array(repository.utf8)[...], Array(pattern.utf8)[...])
             }

@@ -161,6 +161,9 @@ extension EngineRoutes {
         let hasIPv6 = network.ipv6Subnet != nil
         if hasIPv6 { try body.checkIPv6MTU(overhead: 0) }
         try Self.checkMacvlan(network.options)
+        if let address = network.portAddress, !address.isEmpty, !DockerForm.isAddress(address) {
+            throw SwarmError(.invalidArgument, "invalid host_binding_ipv4 \"\(address)\": use an IP address")
+        }
         // Containers of this driver without a parent reach each other, and nobody else.
         if driver == "macvlan", (network.options["parent"] ?? "").isEmpty { network.isInternal = true }
         let id = try await node.createLocalNetwork(network)

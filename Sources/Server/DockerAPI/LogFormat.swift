@@ -45,7 +45,8 @@ struct LogFormat: Sendable {
     /// Of a frame: stream, padding, length.
     static let frameHeaderBytes = 8
 
-    static func options(_ request: Request, now: Timestamp) throws -> LogOptions {
+    /// - Parameter ofContainer: Docker takes any `tail` that is no count for all lines there, and refuses it for tasks.
+    static func options(_ request: Request, now: Timestamp, ofContainer: Bool = false) throws -> LogOptions {
         var options = LogOptions()
         options.stdout = request.flag("stdout")
         options.stderr = request.flag("stderr")
@@ -54,6 +55,7 @@ struct LogFormat: Sendable {
         options.until = try time(request.value("until"), "until", now)
         if let tail = request.value("tail"), !tail.isEmpty, tail != "all" {
             guard let count = Int(tail), count >= 0 else {
+                if ofContainer { return options }
                 throw SwarmError(.unknown, "tail value must be a positive integer or \"all\"")
             }
             options.tail = count
@@ -68,7 +70,7 @@ struct LogFormat: Sendable {
                 .unknown,
                 "could not parse \(name) timestamp: strconv.ParseInt: parsing \"\(text)\": invalid syntax")
         }
-        return time
+        return ClientTime.isUnset(time) ? nil : time
     }
 
     /// What stands before a line: its time, its details.

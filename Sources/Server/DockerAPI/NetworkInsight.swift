@@ -65,7 +65,8 @@ struct NetworkInsight {
             guard network.spec.ingress == true ? node.status.state == "ready" : taking.contains(node.id) else {
                 return nil
             }
-            return ["Name": .string(String(node.id.prefix(12))), "IP": .string(node.status.addr ?? "")]
+            let address: String = node.status.addr.flatMap { DockerForm.isAddress($0) ? $0 : nil } ?? ""
+            return ["Name": .string(String(node.id.prefix(12))), "IP": .string(address)]
         }
     }
 
@@ -78,7 +79,7 @@ struct NetworkInsight {
             let virtual = service.endpoint.virtualIPs?.first { $0.networkID == network.id }?.addr
             let ports = network.spec.ingress == true ? service.endpoint.ports ?? [] : []
             result[service.spec.name] = [
-                "VIP": .string(virtual?.address.description ?? "<nil>"),
+                "VIP": .string(virtual?.address.description ?? ""),
                 "Ports": .strings(
                     ports.filter { $0.publishMode != "host" }.map {
                         "Target: \($0.targetPort ?? 0), Publish: \($0.publishedPort ?? 0)"

@@ -12,7 +12,7 @@ extension EngineRoutes {
         router.on(.GET, "/networks/{id}", access: .viewer, stacks: .filtered) { request in
             let argument = request.capture("id")
             let scope = request.value("scope").flatMap { $0.isEmpty ? nil : $0 }
-            let principal = request.principal
+            let (principal, isVerbose) = (request.principal, try request.strictFlag("verbose"))
             if scope ?? "local" == "local", !principal.isLimited, let network = await localNetwork(argument) {
                 return try Self.json(await localDocument(network))
             }
@@ -26,7 +26,7 @@ extension EngineRoutes {
             let network = try await findNetwork(argument, for: principal)
             let own = network.spec.isConfiguredByNodes ? await node.assignedTasks() : []
             let visible = Visibility(principal, await current())
-            return try Self.json(Self.document(network, tasks: visible, own: own, isVerbose: request.flag("verbose")))
+            return try Self.json(Self.document(network, tasks: visible, own: own, isVerbose: isVerbose))
         }
         addLocalNetworks(&router)
         router.on(.POST, "/networks/create", access: .deployer, stacks: .filtered) { try await createNetwork($0) }
@@ -126,14 +126,9 @@ extension EngineRoutes {
         for type in filters["type"] ?? [] where !["builtin", "custom"].contains(type) {
             throw SwarmError(.invalidArgument, "invalid filter: 'type'='\(type)'")
         }
-        let dangling = try filters["dangling"].map { texts throws(SwarmError) in
-            guard let text = texts.first, texts.count == 1, Self.isGoBoolean(text) else {
-                throw SwarmError(.invalidArgument, "invalid filter 'dangling=\(texts)'")
-            }
-            return ["1", "t", "true"].contains(text.lowercased())
-        }
+        let dangling = try QueryFilters.truth("dangling", in: filters)
         // The networks that every engine has are nobody's to remove: they count as used.
-        let wantsBuiltin = filters["type"]?.contains("builtin") != false && dangling == nil
+        let wantsBuiltin = filters["type"]?.contains("builtin") != false && dangling != true
         let wantsCustom = filters["type"]?.contains("custom") != false
         let wantsLocal = !request.principal.isLimited && filters["scope"]?.contains("local") != false
         var answer: [JSONValue] = []
@@ -149,7 +144,7 @@ extension EngineRoutes {
         }
         for network in await node.localNetworks()
         where wantsLocal && (network.name == "bridge" ? wantsBuiltin : wantsCustom) {
-            if let dangling, dangling == (await isUsedHere(network)) { continue }
+            if let dangling, network.name != "bridge", dangling == (await isUsedHere(network)) { continue }
             guard filters["driver"].map({ $0.contains(network.driver ?? "bridge") }) ?? true,
                 NamePattern.fits(network.name, filters["name"]),
                 Lookup.hasPrefix(network.id, filters["id"] ?? []),
@@ -158,8 +153,9 @@ extension EngineRoutes {
             answer.append(await localDocument(network))
         }
         for name in PredefinedNetwork.names.dropFirst()
-        where wantsLocal && wantsBuiltin && filters["label"] == nil && filters["id"] == nil {
+        where wantsLocal && wantsBuiltin && filters["label"] == nil {
             guard NamePattern.fits(name, filters["name"]),
+                Lookup.hasPrefix(PredefinedNetwork.identifier(of: name), filters["id"] ?? []),
                 filters["driver"].map({ $0.contains(name == "none" ? "null" : name) }) ?? true
             else { continue }
             answer.append(Self.local(name))

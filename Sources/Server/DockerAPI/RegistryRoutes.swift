@@ -17,8 +17,8 @@ extension EngineRoutes {
         }
         router.on(.GET, "/images/search", access: .deployer, stacks: .shared) { request in
             let filters = try request.filters(["is-automated", "is-official", "stars"])
-            let isAutomated = try Self.truth("is-automated", filters)
-            let isOfficial = try Self.truth("is-official", filters)
+            let isAutomated = try QueryFilters.truth("is-automated", in: filters)
+            let isOfficial = try QueryFilters.truth("is-official", in: filters)
             let stars = try (filters["stars"] ?? []).map { text in
                 guard let count = Int(text) else {
                     throw SwarmError(.invalidArgument, "invalid filter 'stars=\(text)'")
@@ -50,15 +50,6 @@ extension EngineRoutes {
             throw SwarmError(.invalidArgument, "Limit \(limit) is outside the range of [1, \(searchMax)]")
         }
         return limit
-    }
-
-    /// What a filter asks for; nil when it is not given.
-    private static func truth(_ key: String, _ filters: [String: [String]]) throws(SwarmError) -> Bool? {
-        guard let value = filters[key]?.first else { return nil }
-        guard let truth = ["true": true, "1": true, "false": false, "0": false][value] else {
-            throw SwarmError(.invalidArgument, "invalid filter '\(key)=[\(value)]'")
-        }
-        return truth
     }
 
     private static func finding(_ image: ImageFinding) -> JSONValue {

@@ -33,7 +33,9 @@ extension Request {
             }
             let value = try decoder.decode(Value.self, from: Data(bytes))
             try FieldReview.check(body: bytes)
-            return value
+            guard var worded = value as? any EnumeratedWords else { return value }
+            worded.lowercaseWords()
+            return worded as? Value ?? value
         } catch let error as DecodingError {
             if case .dataCorrupted(let context) = error, context.codingPath.isEmpty,
                 let words = JSONFault.words(for: bytes)
@@ -54,8 +56,17 @@ extension Request {
 
     /// Docker's booleans: absent, empty, 0, no, false and none are false.
     package func flag(_ name: String) -> Bool {
-        guard let text = value(name)?.lowercased() else { return false }
-        return !["", "0", "no", "false", "none"].contains(text)
+        let words = (value(name) ?? "").lowercased().split(whereSeparator: \.isWhitespace)
+        return !["", "0", "no", "false", "none"].contains(words.joined(separator: " "))
+    }
+
+    /// The booleans that Docker reads with Go's `ParseBool`: `f` is false here, and an unknown word is refused.
+    func strictFlag(_ name: String) throws(SwarmError) -> Bool {
+        switch value(name) ?? "" {
+        case "", "0", "f", "F", "false", "False", "FALSE": return false
+        case "1", "t", "T", "true", "True", "TRUE": return true
+        case let text: throw SwarmError(.invalidArgument, "invalid value for \(name): \(text): use true or false")
+        }
     }
 
     /// `?version=N`, which every update must carry.
@@ -72,37 +83,19 @@ extension Request {
         return version
     }
 
-    /// `filters={"name":{"web":true}}` or `{"name":["web"]}`; unknown keys are refused.
+    /// The filters that have values; unknown keys are refused.
     package func filters(_ known: Set<String>) throws -> [String: [String]] {
-        guard let text = value("filters"), !text.isEmpty else { return [:] }
-        guard let parsed = try? JSONDecoder().decode([String: FilterValues].self, from: Data(text.utf8))
-        else {
-            throw SwarmError(.invalidArgument, "invalid filter: \(text)")
-        }
+        let parsed = try QueryFilters.parse(value("filters") ?? "")
         for key in parsed.keys.sorted() where !known.contains(key) {
             throw SwarmError(.invalidArgument, "Invalid filter '\(key)'")
         }
-        return parsed.mapValues(\.values).filter { !$0.value.isEmpty }
+        return parsed.filter { !$0.value.isEmpty }
     }
 }
 
 /// Any JSON text: only the decoder's reading of it counts.
 struct WellFormed: Decodable {
     init(from decoder: any Decoder) throws {}
-}
-
-/// One filter's values in either of the two shapes that clients send.
-private struct FilterValues: Decodable {
-    var values: [String]
-
-    init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        if let list = try? container.decode([String].self) {
-            values = list
-        } else {
-            values = try container.decode([String: Bool].self).filter(\.value).keys.sorted()
-        }
-    }
 }
 
 /// Finding objects as Docker does: full identifier, exact name, unique identifier prefix.

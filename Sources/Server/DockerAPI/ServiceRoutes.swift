@@ -16,7 +16,7 @@ extension EngineRoutes {
         router.on(.GET, "/services", access: .viewer, stacks: .filtered, mayBlock: false) { try await listServices($0) }
         router.on(.GET, "/services/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             var service = try await findService(request)
-            if request.flag("insertDefaults") { service.spec = service.spec.withDefaults() }
+            if try request.strictFlag("insertDefaults") { service.spec = service.spec.withDefaults() }
             return try Self.json(DockerForm.of(service).shown(to: request.principal))
         }
         router.on(.POST, "/services/create", access: .deployer, stacks: .filtered, mayBlock: false) { request in
@@ -82,17 +82,9 @@ extension EngineRoutes {
             }
             return isMeant
         }
-        if let text = request.value("status"), !text.isEmpty, !Self.isGoBoolean(text) {
-            let reason = "strconv.ParseBool: parsing \"\(text)\": invalid syntax"
-            throw SwarmError(.invalidArgument, "invalid value for status: \(text): \(reason)")
-        }
-        let judge = request.flag("status") ? ServiceJudge(store, at: node.now()) : nil
+        let judge = try request.strictFlag("status") ? ServiceJudge(store, at: node.now()) : nil
         let listed = ListedServices(store: store, judge: judge, redacts: !principal.seesValues)
         return try ListAnswer.response(ids, listed)
-    }
-
-    static func isGoBoolean(_ text: String) -> Bool {
-        ["1", "t", "T", "true", "True", "TRUE", "0", "f", "F", "false", "False", "FALSE"].contains(text)
     }
 
     private func updateService(_ request: Request) async throws -> Response {

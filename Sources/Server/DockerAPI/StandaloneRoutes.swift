@@ -52,8 +52,8 @@ extension EngineRoutes {
     private func commit(_ request: Request) async throws -> Response {
         let info = try await local(to: request).container(request.value("container") ?? "")
         var wish = ImageCommit()
-        let tag = request.value("tag").flatMap { $0.isEmpty ? nil : ":" + $0 } ?? ""
-        wish.reference = request.value("repo").flatMap { $0.isEmpty ? nil : $0 + tag }
+        let tag = request.value("tag")
+        wish.reference = request.value("repo").flatMap { $0.isEmpty ? nil : TaggedName.of($0, tag: tag) }
         (wish.author, wish.comment) = (request.value("author") ?? "", request.value("comment") ?? "")
         wish.changes = request.query.filter { $0.name == "changes" }.map(\.value)
         wish.pauses = request.value("pause") == nil || request.flag("pause")

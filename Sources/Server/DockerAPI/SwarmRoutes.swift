@@ -26,9 +26,9 @@ extension EngineRoutes {
                 .updateSwarm(
                     version: version, spec,
                     SwarmRotation(
-                        workerToken: request.flag("rotateWorkerToken"),
-                        managerToken: request.flag("rotateManagerToken"),
-                        unlockKey: request.flag("rotateManagerUnlockKey"))), as: request.principal)
+                        workerToken: request.strictFlag("rotateWorkerToken"),
+                        managerToken: request.strictFlag("rotateManagerToken"),
+                        unlockKey: request.strictFlag("rotateManagerUnlockKey"))), as: request.principal)
             return Response(.ok)
         }
         router.on(.GET, "/swarm/unlockkey", access: .admin) { _ in
@@ -40,17 +40,12 @@ extension EngineRoutes {
         }
         router.on(.GET, "/nodes", access: .viewer, stacks: .shared, mayBlock: false) { request in
             let filters = try request.filters(["id", "name", "label", "node.label", "role", "membership"])
-            for (key, known) in [("role", ["manager", "worker"]), ("membership", ["accepted", "pending"])] {
-                for text in filters[key] ?? [] where !known.contains(text.lowercased()) {
-                    throw SwarmError(.unknown, "Invalid \(key) filter: '\(text)'")
-                }
-            }
-            func asksFor(_ value: String, _ key: String) -> Bool {
-                filters[key].map { $0.contains { $0.lowercased() == value } } ?? true
-            }
+            let roles = try QueryFilters.words("role", in: filters, among: ["manager", "worker"])
+            let memberships = try QueryFilters.words("membership", in: filters, among: ["accepted", "pending"])
             // Who is listed was let in: nobody waits at the door here.
             let nodes = try await managed().nodes.sorted.filter { node in
-                guard asksFor(node.spec.role, "role"), asksFor("accepted", "membership") else { return false }
+                guard roles?.contains(node.spec.role) != false, memberships?.contains("accepted") != false
+                else { return false }
                 return Lookup.hasPrefix(node.id, filters["id"] ?? [])
                     && Lookup.hasPrefix(node.description.hostname ?? "", filters["name"] ?? [])
                     && Lookup.matches(node.spec.labels, filters["node.label"] ?? [])

@@ -89,10 +89,7 @@ struct TaskFilter {
                     return try Lookup.node(argument, in: store.nodes).id
                 })
         }
-        desiredStates = filters["desired-state"]
-        for state in desiredStates ?? [] where !["running", "shutdown", "accepted"].contains(state) {
-            throw SwarmError(.unknown, "Invalid desired-state filter: '\(state)'")
-        }
+        desiredStates = try QueryFilters.words("desired-state", in: filters, among: TaskState.allCases.map(\.name))
         (ids, names, labels) = (filters["id"] ?? [], filters["name"] ?? [], filters["label"] ?? [])
         // Standalone containers' addresses are shown only to those who ask for them.
         wantsAttachments = filters["runtime"]?.contains("attachment") == true
@@ -118,9 +115,10 @@ struct TaskFilter {
         if limit?.includes(task) == false { return false }
         if let nodes, !nodes.contains(task.nodeID ?? "") { return false }
         if let desiredStates {
-            let meant =
-                task.desiredState <= .running ? "running" : task.desiredState <= .complete ? "accepted" : "shutdown"
-            guard desiredStates.contains(meant) else { return false }
+            // `running` includes the tasks that wait for their start, and `shutdown` those that are being removed.
+            let state: TaskState = task.desiredState
+            let group: TaskState = state <= .running ? .running : min(state, .shutdown)
+            guard desiredStates.contains(state.name) || desiredStates.contains(group.name) else { return false }
         }
         if let present, !isCurrent(task, present) { return false }
         return Lookup.hasPrefix(task.id, ids) && (names.isEmpty || Lookup.hasPrefix(task.displayName, names))

@@ -53,10 +53,7 @@ extension EngineRoutes {
 
     private func matching(_ filters: [String: [String]], _ request: Request) async throws -> [VolumeInfo] {
         var found: [VolumeInfo] = []
-        if let text = filters["dangling"]?.first, !Self.isGoBoolean(text) {
-            throw SwarmError(.invalidArgument, "invalid filter 'dangling=[\(text)]'")
-        }
-        let dangling = filters["dangling"]?.first.map { ["1", "true"].contains($0.lowercased()) }
+        let dangling = try QueryFilters.truth("dangling", in: filters)
         for volume in try await local(to: request).volumes() {
             guard NamePattern.fits(volume.name, filters["name"]),
                 filters["driver"]?.contains(volume.driver) ?? true,
@@ -72,7 +69,7 @@ extension EngineRoutes {
     private func pruneVolumes(_ request: Request) async throws -> Response {
         var filters = try request.filters(["label", "label!", "all"])
         let isOld = request.version.map { $0 < APIVersion(1, 42) } ?? false
-        let all = isOld || (filters["all"]?.first.map { ["1", "true"].contains($0.lowercased()) } ?? false)
+        let all = try QueryFilters.truth("all", in: filters) == true || isOld
         let kept = filters.removeValue(forKey: "label!") ?? []
         var bytes: Int64 = 0
         filters["all"] = nil

@@ -42,12 +42,13 @@ extension FieldTable {
 
     private static let host = FieldTable(
         """
-        \(changeableLimits) Binds Tmpfs NetworkMode PublishAllPorts AutoRemove CapAdd CapDrop Dns DnsOptions DnsSearch
+        \(changeableLimits) Binds Tmpfs NetworkMode PublishAllPorts AutoRemove CapAdd CapDrop DnsOptions DnsSearch
         ExtraHosts GroupAdd Privileged ReadonlyRootfs Sysctls Init OomScoreAdj MemorySwappiness OomKillDisable
         CgroupParent StorageOpt VolumesFrom PidMode IpcMode UTSMode ShmSize DeviceCgroupRules Links MaskedPaths
         ReadonlyPaths Annotations CgroupnsMode ConsoleSize VolumeDriver Runtime
         """
     )
+    .nameServers("Dns")
     .object("Mounts", mount)
     .object("RestartPolicy", restartRule)
     .object("LogConfig", FieldTable("Type Config"))

@@ -46,12 +46,19 @@ extension FieldTable {
     .object("Privileges", privileges)
     .object("Healthcheck", healthCheck)
     .object("Mounts", mount.warning("Type", unknownToNodes, "nodes will reject the tasks; use bind, volume or tmpfs"))
-    .object("DNSConfig", FieldTable("Nameservers Search Options"))
+    .object("DNSConfig", FieldTable("Search Options").nameServers("Nameservers"))
     .object("Secrets", FieldTable("SecretID SecretName").object("File", file))
     .object("Configs", FieldTable("ConfigID ConfigName").object("File", file).silent("Runtime", windowsOnly))
     .object("Ulimits", ulimit)
     .warning("OpenStdin", .isSet, "a task gets no input; set TTY to keep a shell running, and enter it with exec")
     .warning("Isolation", .other(than: "default"), windowsOnly)
+
+    func nameServers(_ name: String) -> FieldTable {
+        let condition = FieldCondition("other than IP addresses") { servers, _ in
+            !servers.elements.allSatisfy { DockerForm.isAddress($0.text ?? "") }
+        }
+        return warning(name, condition, "give each name server as an address without a port")
+    }
 
     private static let file = FieldTable("Name UID GID Mode")
 

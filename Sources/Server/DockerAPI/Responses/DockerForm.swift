@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// Adjusts public values to what Docker returns. ``PublicFields`` decides which fields are public.
@@ -18,13 +19,31 @@ enum DockerForm {
         // Clients add to the labels that they read, and cannot add to none.
         service.spec.labels = service.spec.labels ?? [:]
         if let previous = service.previousSpec { service.previousSpec?.labels = previous.labels ?? [:] }
+        service.spec.taskTemplate = withAddressesOnly(service.spec.taskTemplate)
+        if let previous = service.previousSpec {
+            service.previousSpec?.taskTemplate = withAddressesOnly(previous.taskTemplate)
+        }
         return service
     }
 
     static func of(_ spec: TaskSpec) -> TaskSpec {
-        guard spec.runtime == "container" else { return spec }
+        var spec = withAddressesOnly(spec)
+        if spec.runtime == "container" { spec.runtime = nil }
+        return spec
+    }
+
+    /// Whether Go's `netip.ParseAddr` reads it. From 29 on, Docker's client refuses a whole answer, such as the list of
+    /// all services, if one field for an address holds any other text.
+    static func isAddress(_ text: String) -> Bool {
+        IPv4Address(text) != nil || IPv6Address(String(text.prefix { $0 != "%" })) != nil && !text.hasSuffix("%")
+    }
+
+    private static func withAddressesOnly(_ spec: TaskSpec) -> TaskSpec {
+        guard let servers = spec.containerSpec?.dnsConfig?.nameservers, !servers.allSatisfy(isAddress) else {
+            return spec
+        }
         var spec = spec
-        spec.runtime = nil
+        spec.containerSpec?.dnsConfig?.nameservers = servers.filter(isAddress)
         return spec
     }
 

@@ -12,11 +12,8 @@ struct PlacementRoutes: Sendable {
 
     func add(to router: inout Router) {
         router.on(.GET, "/swarmd/services/{id}/rebalance", access: .viewer, stacks: .filtered) { request in
-            if let text = request.value("plan"), !EngineRoutes.isGoBoolean(text) {
-                throw SwarmError(.invalidArgument, "invalid value for plan: use true or false")
-            }
+            let plans = try request.strictFlag("plan") || request.value("plan") == nil
             let (service, store) = try await find(request)
-            let plans = request.value("plan") == nil || request.flag("plan")
             return try EngineRoutes.json(report(on: service, in: store, plans: plans, for: request.principal))
         }
         router.on(.POST, "/swarmd/services/{id}/rebalance", access: .deployer, stacks: .filtered) { request in

@@ -31,10 +31,7 @@ struct RolloutRoutes: Sendable {
             }
         }
         router.on(.POST, "/swarmd/services/{id}/promote", access: .deployer, stacks: .filtered) { request in
-            if let text = request.value("all"), !EngineRoutes.isGoBoolean(text) {
-                throw SwarmError(.invalidArgument, "invalid value for all: use true or false")
-            }
-            let action: ServiceAction = request.flag("all") ? .promoteAll : .promote
+            let action: ServiceAction = try request.strictFlag("all") ? .promoteAll : .promote
             return try await submit(request) { service, _ in
                 var spec: ServiceSpec = service.spec
                 spec.labels = (spec.labels ?? [:]).merging([ServiceAction.label: action.rawValue]) { $1 }
