@@ -19,18 +19,21 @@ package struct EngineRoutes: Sendable {
     /// suffix: cAdvisor refuses a text with two versions in it, and a pre-release would rank below this release.
     package static let dockerVersion = "28.2.2"
     let node: any ControlPlane
+    /// The daemon's own lines for the `Warnings` of `GET /info`.
+    var nodeWarnings: @Sendable () async -> [String] = { [] }
     private let eventLines = EventLines()
 
     /// `log` receives the warnings about fields without effect that Docker's client would not print.
     package static func router(
         _ node: any ControlPlane, metrics: PrometheusRegistry = .shared,
         authenticate: @escaping Router.Authenticator = Router.everyClientIsAdmin,
-        log: @escaping @Sendable (_ route: String, _ warning: String) -> Void = { _, _ in }
+        log: @escaping @Sendable (_ route: String, _ warning: String) -> Void = { _, _ in },
+        nodeWarnings: @escaping @Sendable () async -> [String] = { [] }
     ) -> Router {
         var router = Router(
             versions: minimumVersion...maximumVersion, authenticate: authenticate,
             observe: RequestMetrics(registry: metrics).record, describe: StatusMapping.describe)
-        let routes = EngineRoutes(node: node)
+        let routes = EngineRoutes(node: node, nodeWarnings: nodeWarnings)
         routes.addSystem(&router)
         routes.addSwarm(&router)
         routes.addServices(&router)
@@ -177,15 +180,16 @@ package struct EngineRoutes: Sendable {
     /// What is wrong with this swarm at a look, in Docker's words; null when nothing is.
     private func warnings() async -> JSONValue {
         let managers = await node.snapshot().nodes.sorted.filter { $0.spec.role == "manager" }
-        guard managers.count == 2 else { return .null }
-        return [
+        let own: [String] = await nodeWarnings()
+        guard managers.count == 2 else { return own.isEmpty ? .null : .strings(own) }
+        let twoManagers: String =
             """
             WARNING: Running Swarm in a two-manager configuration. This configuration provides
                      no fault tolerance, and poses a high risk to lose control over the cluster.
                      Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the
                      Swarm for fault-tolerance.
             """
-        ]
+        return .strings([twoManagers] + own)
     }
 
     private func swarmInfo(for principal: Principal) async -> JSONValue {

@@ -37,6 +37,7 @@ struct CallRightsTests {
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",
                 "image-presence", "webhook-backlog", "webhook-progress", "edge.problems",
+                "paths.listen", "paths.send",
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",

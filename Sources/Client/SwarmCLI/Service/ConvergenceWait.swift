@@ -31,6 +31,7 @@ enum ConvergenceWait {
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(service: serviceID)
         var verdicts = VerdictWait()
+        var paths: PathWatch = PathWatch(.service, serviceID)
         let subjects: [WaitSubject] = [.service(serviceID)]
         Interrupt.watch()
         defer { Interrupt.ignore() }
@@ -58,6 +59,8 @@ enum ConvergenceWait {
                 console.write(display.show(lines + pulls.lines + watch.volumeProgress.lines(for: console)))
                 console.flush()
             }
+            // The explanation of a failure has the paths too.
+            if case .failed = outcome {} else { await paths.check(invocation, isDone: outcome != .waiting) }
             switch outcome {
             case .converged:
                 // Docker's client succeeds after an automatic rollback, so this is only a warning.

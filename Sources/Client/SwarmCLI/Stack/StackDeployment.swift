@@ -152,6 +152,7 @@ struct StackDeployment {
         var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(stack: stack)
+        var paths: PathWatch = PathWatch(.stack, stack)
         Interrupt.watch()
         defer { Interrupt.ignore() }
         while true {
@@ -205,8 +206,10 @@ struct StackDeployment {
                     unfinished("--timeout (\(time)) has expired", rollout), about: wait.subjects,
                     status: StackStatus.timedOut)
             }
+            await paths.check(invocation, isDone: false)
             try await pacer.pause()
         }
+        if waits, !rollout.hasFailed { await paths.check(invocation, isDone: true) }
         for (key, message) in rollout.held {
             let line = "The update of \(stack)_\(key) is not finished: \(message)"
             isHeld = true

@@ -6,7 +6,6 @@ package import SwarmModel
 /// Turns the differences that persisted into the findings of `swarmctl doctor --cluster`.
 package struct ClusterReport {
     static let maximumFindingsPerCheck = 20
-    private static let maximumNamesPerLine = 5
     private static let checks: [Finding.Check] = [
         .nodes, .hosts, .clock, .paths, .mtu, .store, .assignments, .dns, .balancers, .forwarding, .policy,
     ]
@@ -86,8 +85,7 @@ package struct ClusterReport {
 
     private func finding(_ difference: Difference, _ nodes: Set<ObjectID>) -> Finding {
         let names = nodes.map(store.name(ofNode:)).sorted()
-        var list = names.prefix(Self.maximumNamesPerLine).joined(separator: ", ")
-        if names.count > Self.maximumNamesPerLine { list += " and \(names.count - Self.maximumNamesPerLine) more" }
+        let list = Wording.list(names)
         var finding = Finding.problem(difference.check, "\(list): \(difference.message)", remedy: difference.remedy)
         (finding.status, finding.nodes) = (difference.status, names)
         return finding

@@ -13,6 +13,8 @@ package struct NodePath: Sendable, Hashable {
 
     package init(from source: ObjectID, to target: ObjectID) { (self.source, self.target) = (source, target) }
 
+    var reversed: NodePath { NodePath(from: target, to: source) }
+
     /// All pairs of a small swarm. In a large one, every node probes the managers and a few others, and is probed by
     /// as many.
     package static func sample(of nodes: [ObjectID], managers: [ObjectID]) -> [NodePath] {
@@ -27,7 +29,7 @@ package struct NodePath: Sendable, Hashable {
 
 /// Where a node expects probes, as it reports itself.
 package struct ProbeAddresses: Sendable, Equatable, Codable {
-    /// The node's end of the ingress network, which every node has.
+    /// The node's end of a network. For `doctor` that is ingress, which every node has.
     package struct Tunnel: Sendable, Equatable, Codable {
         package var address: IPv4Address
         package var port: UInt16
@@ -39,6 +41,9 @@ package struct ProbeAddresses: Sendable, Equatable, Codable {
         package init(address: IPv4Address, port: UInt16, vni: UInt32, bridge: MACAddress) {
             (self.address, self.port, self.vni, self.bridge) = (address, port, vni, bridge)
         }
+
+        /// What a firewall has to admit.
+        var ports: String { wireGuardPort.map { "\($0)-\(Int($0) + 1)/udp" } ?? "\(port)/udp" }
     }
 
     package var node: ObjectID
@@ -86,10 +91,8 @@ package struct ProbeResult: Sendable, Equatable, Codable {
             observation.add(blocked("gossip over TCP", target.host, "\(target.gossipPort)/tcp"))
         }
         guard let mtu = overlayMTU, let tunnel = target.tunnel else { return observation }
-        var lost = blocked("VXLAN traffic", tunnel.address.description, "\(tunnel.port)/udp")
-        if let port = tunnel.wireGuardPort {
-            lost = blocked("WireGuard traffic", tunnel.address.description, "\(port)-\(Int(port) + 1)/udp")
-        }
+        let traffic = tunnel.wireGuardPort == nil ? "VXLAN traffic" : "WireGuard traffic"
+        var lost = blocked(traffic, tunnel.address.description, tunnel.ports)
         if let largestFrame {
             observation.checks.insert(.mtu)
             guard largestFrame < mtu else { return observation }

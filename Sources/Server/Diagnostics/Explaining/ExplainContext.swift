@@ -22,6 +22,7 @@ final class ExplainContext {
     var refusals: [Refusal] = []
     /// The names of those that were asked, and did not respond.
     var nodesWithoutRefusals: [String] = []
+    var blockedPaths: [BlockedPath] = []
     private(set) lazy var nodes = NodeSurvey(of: store, at: now)
     lazy var judge = ServiceJudge(store, at: now)
     private var policies: [ObjectID: (affinities: [Requirement], slotNodes: [Int: ObjectID])] = [:]

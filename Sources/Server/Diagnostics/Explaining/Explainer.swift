@@ -57,6 +57,21 @@ package struct Explainer {
         (context.refusals, context.nodesWithoutRefusals) = (refusals, silentNodes)
     }
 
+    /// The paths to probe for the tasks that this name covers, as ``PathNeeds/probes``.
+    package func pathProbes(of name: String, kind: Explanation.Kind?) throws(SwarmError) -> [ObjectID: Set<NodePath>] {
+        let store: ObjectStore = context.store
+        let tasks: [SwarmTask] =
+            switch try SubjectLookup(context: context).find(name, kind: kind) {
+            case .service(let service): store.tasks(ofService: service.id)
+            case .stack(_, let services): services.flatMap { store.tasks(ofService: $0.id) }
+            case .task(let task): [task]
+            case .node(let node): store.tasks(onNode: node.id).filter(context.audience.seesTask)
+            }
+        return PathNeeds(of: tasks, in: store).probes
+    }
+
+    package func note(_ blocked: [BlockedPath]) { context.blockedPaths = blocked }
+
     /// Findings that need a task's output name the task. ``TaskEvidence`` adds what its node returns.
     package func explain(
         _ name: String, kind: Explanation.Kind? = nil, autoscaling: [AutoscaleStatus] = []

@@ -15,6 +15,7 @@ struct NodeExplanation {
         let holders = context.nodes.holders(on: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
         var findings = [state, reachability, runtime, availability(isEmpty: holders.isEmpty)].compactMap(\.self)
         findings += pressures
+        findings += PathFindings(context: context).findings(of: holders)
         if node.spec.availability == "drain" { findings += DrainFindings(node: node, context: context).findings }
         findings += VolumeFindings(context: context).findings(of: node)
         findings += [refusedTasks].compactMap(\.self) + services + [reservations(holders)]

@@ -24,6 +24,7 @@ struct ServiceExplanation {
         findings += EgressFindings(service: service, context: context).findings
         let reach = ReachFindings(context: context)
         findings += reach.ports(of: live.map(\.task)) + reach.routes(of: service)
+        findings += PathFindings(context: context).findings(of: context.store.tasks(ofService: service.id))
         let runs = RunFindings(service, context)
         findings += runs?.findings ?? []
         let others = [

@@ -30,6 +30,7 @@ struct TaskExplanation {
     var explanation: Explanation {
         var findings = WaitFindings(context: context).findings([SlottedTask(task: task, slot: slot)])
         findings += ReachFindings(context: context).ports(of: [task])
+        findings += PathFindings(context: context).findings(of: [task])
         findings += task.hasEnded || !task.isWanted ? ownEnd : predecessorsEnd
         findings += updates + [PlacementFindings(context: context).finding(of: task)].compactMap(\.self)
         if let service = context.store.services[task.serviceID ?? ""], let slot = task.slot, !task.hasEnded {

@@ -6,6 +6,11 @@ enum Wording {
         "\(number) \(noun)\(number == 1 ? "" : "s")"
     }
 
+    /// The first five, and how many more there are.
+    static func list(_ items: [String]) -> String {
+        items.prefix(5).joined(separator: ", ") + (items.count > 5 ? " and \(items.count - 5) more" : "")
+    }
+
     /// The two largest units: `40s`, `3m5s`, `2h`, `4d1h`. A negative duration, from clocks that differ, is `0s`.
     static func duration(_ duration: Duration) -> String {
         let milliseconds = max(duration.wholeNanoseconds, 0) / 1_000_000

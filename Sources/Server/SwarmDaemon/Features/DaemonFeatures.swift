@@ -32,6 +32,7 @@ enum DaemonFeatures {
         LogSearchFeature.self,
         SignInFeature.self,
         DoctorFeature.self,
+        DataPathFeature.self,
         ExplainRoute.self,
         // Its map shows what the network policies refuse.
         DashboardServer.self,

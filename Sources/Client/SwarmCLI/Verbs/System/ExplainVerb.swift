@@ -43,7 +43,7 @@ enum ExplainVerb {
 
     private static func fetch(_ name: String, _ invocation: Invocation) async throws -> Explanation {
         let client = invocation.client
-        var query = Query()
+        var query: Query = ["paths": "1"]
         for key in ["type", "tail"] { if let value = invocation.flag(key) { query.append(key, value) } }
         if invocation.isOn("all") { query.append("all", "1") }
         do throws(SwarmError) { return try await client.get("/swarmd/explain/" + name, query) } catch {

@@ -56,7 +56,13 @@ final class ClusterDoctor: Sendable {
         let check = PathCheck(calls: api.node.nodeCalls, store: store, futureManager: asManager ? node : nil)
         async let paths = checkPaths(check, of: node, wait: wait)
         let nodes = try await checkNodes(store.nodes.ids, wait: wait)
-        return try await ClusterReport(api.snapshot(), nodes: nodes, paths: paths).report(hostname: api.facts.hostname)
+        var report = try await ClusterReport(api.snapshot(), nodes: nodes, paths: paths)
+            .report(hostname: api.facts.hostname)
+        let (_, dataPaths) = await addresses(in: store)
+        if node == nil, let note = OverlayExposure.finding(in: store, dataPaths: dataPaths) {
+            report.findings.append(note)
+        }
+        return report
     }
 
     private func checkNodes(_ nodes: [ObjectID], wait: Duration) async throws -> DifferenceTracker<ObjectID> {

@@ -21,6 +21,22 @@ final class PathProber {
         var targets: [ProbeAddresses]
     }
 
+    /// A round of ``TunnelCheck``, which sends only small frames, and on any network.
+    struct Round: Codable, Sendable {
+        var token: UInt64
+        var network: ObjectID
+    }
+
+    struct Frames: Codable, Sendable {
+        var round: Round
+        var sender: UInt32
+        var targets: [ProbeAddresses.Tunnel]
+    }
+
+    nonisolated static let listenOn = NodeCall<AnyManager, Round, ProbeAddresses.Tunnel>(
+        "nodes.paths.listen", since: .mesh)
+    /// Returns false if the node does not have the network.
+    nonisolated static let send = NodeCall<AnyManager, Frames, Bool>("nodes.paths.send", since: .mesh)
     nonisolated static let listen = NodeCall<AnyManager, UInt64, ProbeAddresses>(
         "nodes.doctor.listen", since: .balancing)
     nonisolated static let probe = NodeCall<AnyManager, Probe, [ObjectID: ProbeResult]>(
@@ -31,6 +47,7 @@ final class PathProber {
 
     private nonisolated static let timeout: Duration = .milliseconds(1500)
     private static let maximumTargets = 32
+    private static let smallFrameSizes = [64, 64, 64]
     private static let maximumReceivers = 16
     /// Longer than a round can take.
     private static let receiverLifetime: Duration = .seconds(180)
@@ -56,6 +73,8 @@ final class PathProber {
         host.calls.on(listen) { token, _ throws(SwarmError) in try await prober.startReceiving(token) }
         host.calls.on(probe) { request, _ throws(SwarmError) in try await prober.run(request) }
         host.calls.on(collect) { token, _ throws(SwarmError) in try await prober.stopReceiving(token) }
+        host.calls.on(listenOn) { round, _ throws(SwarmError) in try await prober.startReceiving(in: round) }
+        host.calls.on(send) { frames, _ throws(SwarmError) in try await prober.sendSmall(frames) }
     }
 
     // MARK: As a target
@@ -65,22 +84,36 @@ final class PathProber {
         var addresses = ProbeAddresses(
             node: record.nodeID, host: HostAndPort.host(of: record.advertiseAddress),
             controlPort: try HostAndPort.port(of: record.advertiseAddress), gossipPort: gossipPort, tunnel: nil)
-        guard let ingress = overlays.first(where: { $0.spec.ingress == true }), let vni = ingress.vni,
+        if let ingress = overlays.first(where: { $0.spec.ingress == true }) {
+            addresses.tunnel = try await startReceiving(token, on: ingress)
+        }
+        return addresses
+    }
+
+    private func startReceiving(in round: Round) async throws(SwarmError) -> ProbeAddresses.Tunnel {
+        guard let network = overlays.first(where: { $0.id == round.network }),
+            let tunnel = try await startReceiving(round.token, on: network)
+        else { throw SwarmError(.notFound, "the network is not set up on this node") }
+        return tunnel
+    }
+
+    /// Nil if the network has no tunnel here.
+    private func startReceiving(
+        _ token: UInt64, on network: Network
+    ) async throws(SwarmError) -> ProbeAddresses.Tunnel? {
+        guard let record = driver.session?.record, let vni = network.vni,
             let address = IPv4Address(record.dataPathAddress)
-        else { return addresses }
-        let reader = NetworkReader(ingress.id, of: kernel)
+        else { return nil }
+        let reader = NetworkReader(network.id, of: kernel)
         let (bridge, receiver) = try await Self.offLoop {
             (try reader.bridge().mac, try reader.frameReceiver(etherType: ProbeFrame.etherType))
         }
-        addresses.tunnel = ProbeAddresses.Tunnel(address: address, port: record.dataPathPort, vni: vni, bridge: bridge)
-        if ingress.spec.isEncrypted {
-            addresses.tunnel?.port = EncryptedTunnel.port
-            addresses.tunnel?.wireGuardPort = wireGuardPort
-        }
+        var tunnel = ProbeAddresses.Tunnel(address: address, port: record.dataPathPort, vni: vni, bridge: bridge)
+        if network.spec.isEncrypted { (tunnel.port, tunnel.wireGuardPort) = (EncryptedTunnel.port, wireGuardPort) }
         if receivers.count >= Self.maximumReceivers { discard(receivers[0].token) }
         receivers.append((token, receiver))
         _ = clock.schedule(after: Self.receiverLifetime) { self.discard(token) }
-        return addresses
+        return tunnel
     }
 
     private func stopReceiving(_ token: UInt64) async throws(SwarmError) -> [UInt32: Int] {
@@ -120,20 +153,40 @@ final class PathProber {
 
     /// Returns the largest MTU of this node's overlays that travel as the ingress network does; nil if it has none.
     private func sendFrames(_ request: Probe) async throws(SwarmError) -> Int? {
-        guard let own = driver.session.flatMap({ IPv4Address($0.record.dataPathAddress) }) else { return nil }
         let isEncrypted = overlays.contains { $0.spec.ingress == true && $0.spec.isEncrypted }
         let readers = overlays.filter { $0.spec.isEncrypted == isEncrypted }.map { NetworkReader($0.id, of: kernel) }
+        let largest: Int? = try await Self.offLoop { readers.compactMap { try? $0.bridge().mtu }.max() }
+        guard let mtu = largest else { return nil }
+        let frames = ProbeFrame.sizes(upTo: mtu).map {
+            ProbeFrame(token: request.token, sender: request.sender, size: $0)
+        }
+        let targets: [ProbeAddresses.Tunnel] = request.targets.compactMap(\.tunnel)
+        return try await transmit(frames, to: targets, isEncrypted: isEncrypted) ? mtu : nil
+    }
+
+    private func sendSmall(_ request: Frames) async throws(SwarmError) -> Bool {
+        guard request.targets.count <= PathNeeds.maximumPairs else {
+            throw SwarmError(.invalidArgument, "a node probes at most \(PathNeeds.maximumPairs) others at a time")
+        }
+        guard let network = overlays.first(where: { $0.id == request.round.network }) else { return false }
+        let frames = Self.smallFrameSizes.map {
+            ProbeFrame(token: request.round.token, sender: request.sender, size: $0)
+        }
+        return try await transmit(frames, to: request.targets, isEncrypted: network.spec.isEncrypted)
+    }
+
+    /// Returns false if this node has no data path.
+    private func transmit(
+        _ frames: [ProbeFrame], to targets: [ProbeAddresses.Tunnel], isEncrypted: Bool
+    ) async throws(SwarmError) -> Bool {
+        guard let own = driver.session.flatMap({ IPv4Address($0.record.dataPathAddress) }) else { return false }
         let underlay = isEncrypted ? EncryptedUnderlay.path(in: kernel.configuration.runDirectory) : nil
         return try await Self.offLoop {
-            guard let mtu = readers.compactMap({ try? $0.bridge().mtu }).max() else { return nil }
             let sender = try TunnelSender(from: own, namespace: underlay)
-            for size in ProbeFrame.sizes(upTo: mtu) {
-                let frame = ProbeFrame(token: request.token, sender: request.sender, size: size)
-                for tunnel in request.targets.compactMap(\.tunnel) {
-                    sender.send(frame.datagram(to: tunnel), to: tunnel.address, port: tunnel.port)
-                }
+            for frame in frames {
+                for tunnel in targets { sender.send(frame.datagram(to: tunnel), to: tunnel.address, port: tunnel.port) }
             }
-            return mtu
+            return true
         }
     }
 

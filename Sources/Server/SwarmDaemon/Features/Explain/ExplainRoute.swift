@@ -10,8 +10,9 @@ import SwarmModel
 /// `GET /swarmd/explain/{name}`: why a service, a task, a node or a stack is in its state.
 struct ExplainRoute: DaemonFeature {
     private let node: NodeParts
+    private let tunnels: TunnelCheck
 
-    init(_ node: NodeParts) { self.node = node }
+    init(_ node: NodeParts) { (self.node, tunnels) = (node, TunnelCheck(node.nodeCalls, node.context.clock)) }
 
     func addCalls(to calls: ClusterCallServer) {
         TaskEvidenceCall.addCalls(to: calls, node.driver, node.context.runtime)
@@ -19,7 +20,8 @@ struct ExplainRoute: DaemonFeature {
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/explain/{name}", access: .viewer, stacks: .filtered) { request in
-            let (kind, lines, listsAll) = (try kind(request), try lines(request), try listsAll(request))
+            let (kind, lines, listsAll) = (try kind(request), try lines(request), try flag("all", request) ?? false)
+            let probesPaths: Bool = try flag("paths", request) ?? (lines > 0)
             let store = try await api.read()
             let visible = Visibility(request.principal, store)
             var audience = Explainer.Audience()
@@ -36,6 +38,10 @@ struct ExplainRoute: DaemonFeature {
             if !asked.isEmpty {
                 let report = await RefusalRoute.collect(from: asked, for: request.principal, api)
                 explainer.note(report.refusals, silentNodes: report.silentNodes)
+            }
+            if probesPaths {
+                let probes = try explainer.pathProbes(of: request.capture("name"), kind: kind)
+                explainer.note(await tunnels.blockedPaths(among: probes))
             }
             var explanation = try explainer.explain(request.capture("name"), kind: kind, autoscaling: statuses)
             if lines == 0 {
@@ -67,12 +73,13 @@ struct ExplainRoute: DaemonFeature {
         return count
     }
 
-    private nonisolated func listsAll(_ request: Request) throws(SwarmError) -> Bool {
-        switch request.value("all") ?? "" {
+    private nonisolated func flag(_ name: String, _ request: Request) throws(SwarmError) -> Bool? {
+        switch request.value(name) ?? "" {
+        case "": return nil
         case "1", "true": return true
-        case "", "0", "false": return false
+        case "0", "false": return false
         case let text:
-            throw SwarmError(.invalidArgument, "invalid value \(text.debugDescription) for all: use true or false")
+            throw SwarmError(.invalidArgument, "invalid value \(text.debugDescription) for \(name): use true or false")
         }
     }
 }
