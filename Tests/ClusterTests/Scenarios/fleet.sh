@@ -29,6 +29,7 @@ on_server 1 test ! -e /var/lib/swarmd-install || fail "a refused command changed
 
 echo "== the tutorial (at $SECONDS s)"
 work=$home blocks getting-started.md "Three servers to HTTPS" sh
+sed -i 's/10\.0\.0\.2/198.18.0.11/' "$home/sh/1"
 # step NUMBER: runs that block in the directory and the environment that the one before left.
 step() {
   # shellcheck disable=SC2016
@@ -122,3 +123,17 @@ cluster ctl 4 swarm leave >/dev/null
 cluster cut 4
 cluster ctl 4 swarm restore --passphrase-file "${backup%.backup}.passphrase" "$backup" >/dev/null
 is "the restored service" web "$(cluster ctl 4 service ls --format '{{.Name}}')"
+
+echo "== at a terminal, a server with a public address is offered its private one (at $SECONDS s)"
+cluster ctl 4 swarm leave --force >/dev/null
+cluster run 4 ip -batch - <<'END'
+link add public0 type bridge
+link set public0 up
+address add 203.0.113.4/24 dev public0
+route replace default via 203.0.113.1
+END
+on_server 4 systemctl restart swarmd
+cluster heal 4
+client sh -c 'echo y | script -qec "swarmctl node add --new-swarm --package next.deb root@server4" /dev/null' |
+  finds -F 'public address 203.0.113.4 (public0) and the private 198.18.0.14 (eth0)' || fail "node add did not ask"
+is "the swarm's address" 198.18.0.14 "$(cluster ctl 4 info --format '{{.Swarm.NodeAddr}}')"
