@@ -218,18 +218,26 @@ package struct EngineRoutes: Sendable {
             "type", "event", "service", "node", "network", "container", "label", "scope", "image", "secret",
             "config", "volume", "daemon", "plugin",
         ]
-        let filters = try request.filters(known)
+        // Unlike its lists, Docker's events ignore a filter that they do not know.
+        let asked = try QueryFilters.parse(request.value("filters") ?? "").filter { !$0.value.isEmpty }
+        let filters = asked.filter { known.contains($0.key) }
+        var headers: HTTPHeaders = ["Content-Type": "application/json"]
+        if filters.count < asked.count {
+            let names = known.sorted().joined(separator: ", ")
+            headers.add(name: "X-Swarmd-Warning", value: "an unknown filter has no effect: use \(names)")
+        }
         let (since, until) = (try time("since", of: request), try time("until", of: request))
         if let since, let until, since > until {
             let (from, to) = (request.value("since") ?? "", request.value("until") ?? "")
             throw SwarmError(.invalidArgument, "`since` time (\(from)) cannot be after `until` time (\(to))")
         }
-        let stream = await node.events(since: since)
+        // As in Docker, an end without a beginning includes all past events.
+        let stream = await node.events(since: since ?? until.map { _ in Timestamp.zero })
         let (lines, principal) = (eventLines, request.principal)
         let seesAll = principal.seesValues && !principal.isLimited
         let last = until ?? Timestamp(nanoseconds: .max)
         return Response(
-            .ok, headers: ["Content-Type": "application/json"],
+            .ok, headers: headers,
             body: .stream { writer in
                 @Sendable func follow() async throws {
                     for await news in stream {
@@ -267,7 +275,7 @@ package struct EngineRoutes: Sendable {
         guard let time = ClientTime.parse(text, now: node.now()) else {
             throw SwarmError(.invalidArgument, "could not parse \(name) timestamp: \(text)")
         }
-        return time
+        return ClientTime.isUnset(time) ? nil : time
     }
 }
 
