@@ -3,7 +3,7 @@
 /// The tree's order is kept; whoever wants keys sorted sorts them first.
 struct YAMLWriter {
     private var text = ""
-    /// Whether go-yaml's mistake is made too: a text of several lines loses a line break that it begins with.
+    /// Whether go-yaml is also followed where older readers lose something: in `-0`, and a text's first line break.
     private let isLikeGo: Bool
 
     static func write(_ value: Value, isLikeGo: Bool = false) -> String {
@@ -205,7 +205,6 @@ enum ScalarStyle {
         if let first = text.unicodeScalars.first, first == " " || isBreak(first) { header += "2" }
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         var body = lines[...]
-        if lines.first?.isEmpty == true { body = body.dropFirst() }
         if text.hasSuffix("\n") {
             body = body.dropLast()
             if text == "\n" || text.hasSuffix("\n\n") { header += "+" }
