@@ -12,24 +12,32 @@ debian_mirror() (
   echo "$mirror"
 )
 
+# debian_apt SUITE STATE apt-get|apt-cache ARGS...: runs it on that suite alone, with its state in the folder STATE.
+debian_apt() (
+  set -o pipefail
+  suite=$1 state=$2 program=$3; shift 3
+  if [ ! -e "$state/status" ]; then
+    mirror=$(debian_mirror) || exit
+    mkdir -p "$state"/{lists/partial,archives/partial,none}
+    touch "$state/status"
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $suite main" >"$state/sources.list"
+    # The machine's settings, such as its proxy, without the hooks that act on the system's own state.
+    printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
+  fi
+  "$program" -qq -c "$state/apt.conf" -o "Dir::State=$state" -o "Dir::State::status=$state/status" \
+    -o "Dir::Cache=$state" -o "Dir::Etc::SourceList=$state/sources.list" -o "Dir::Etc::SourceParts=$state/none" \
+    -o "Dir::Etc::PreferencesParts=$state/none" -o APT::Default-Release= -o Acquire::Languages=none \
+    -o Acquire::Retries=3 -o "APT::Sandbox::User=$(id -un)" "$@"
+)
+
 # debian_unpack SUITE FOLDER PACKAGE...: unpacks the packages and all that they depend on into FOLDER.
 debian_unpack() (
-  set -o pipefail
   suite=$1 folder=$2; shift 2
-  mirror=$(debian_mirror) || exit
   state=$(mktemp -d) || exit
   trap 'rm -rf "$state"' EXIT
-  mkdir -p "$folder" "$state"/{lists/partial,archives/partial,none}
-  touch "$state/status"
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $suite main" >"$state/sources.list"
-  # The machine's settings, such as its proxy, without the hooks that act on the system's own state.
-  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
-  apt=(apt-get -qq -c "$state/apt.conf" -o "Dir::State=$state" -o "Dir::State::status=$state/status"
-    -o "Dir::Cache=$state" -o "Dir::Etc::SourceList=$state/sources.list" -o "Dir::Etc::SourceParts=$state/none"
-    -o "Dir::Etc::PreferencesParts=$state/none" -o APT::Default-Release= -o Acquire::Languages=none
-    -o Acquire::Retries=3 -o "APT::Sandbox::User=$(id -un)")
-  "${apt[@]}" update --error-on=any || exit
-  "${apt[@]}" install --download-only --no-install-recommends "$@" || exit
+  mkdir -p "$folder"
+  debian_apt "$suite" "$state" apt-get update --error-on=any || exit
+  debian_apt "$suite" "$state" apt-get install --download-only --no-install-recommends "$@" || exit
   for package in "$state"/archives/*.deb; do dpkg-deb --extract "$package" "$folder" || exit; done
 )
 
