@@ -2,9 +2,9 @@ import Testing
 
 @testable import Compose
 
-/// Our reading against that of the Docker client on this machine, over every file of the corpus.
+/// Our reading against that of the newest Docker client, over every file of the corpus.
 @Suite struct DifferentialTests {
-    static let reason = "no docker client in /usr/local/bin or /usr/bin: nothing to compare with"
+    static let reason = "NEWEST_DOCKER names no client: Scripts/test --all installs one with micromamba"
 
     /// Where strict loading and the client part, and why.
     static let known: [String: String] = [

@@ -49,11 +49,8 @@ struct FilesOnDisk: StackFiles {
 
 /// The stock Docker client, which loads stack files without a daemon.
 enum DockerClient {
-    /// One that knows `stack config`, which old ones do not.
-    static let path = ["/usr/local/bin/docker", "/usr/bin/docker"].first { path in
-        guard FileManager.default.isExecutableFile(atPath: path) else { return false }
-        return (try? run(path, ["stack", "config", "--help"], in: "/"))?.output?.contains("stack config") ?? false
-    }
+    /// conda-forge's, which `Scripts/test --all` installs. Debian 12's has no `stack config`.
+    static let path: String? = ProcessInfo.processInfo.environment["NEWEST_DOCKER"]
 
     /// What `docker stack config` prints, or why it refuses.
     static func config(_ files: [String], in directory: String) throws -> (output: String?, complaint: String) {

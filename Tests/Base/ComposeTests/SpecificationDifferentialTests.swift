@@ -25,7 +25,7 @@ import Testing
             "a reference to nothing is refused here, and by the client when it deploys",
         "volumes-long": "bind.create_host_path is kept, for it has a meaning to us",
         "volumes-long-with-unknown-options": "bind.selinux is kept, and warned of",
-        "yaml-block-scalars": "the client's printer loses a line break that a text begins with",
+        "yaml-block-scalars": "a text that begins with a line break is printed in quotes",
         "yaml-quoting-of-texts": "the same",
     ]
 

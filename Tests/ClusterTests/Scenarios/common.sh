@@ -108,3 +108,10 @@ serve_in_background() { "$root/Scripts/cluster" "$@" </dev/null >/dev/null 2>&1 
 stop_servers() { kill "${background_servers[@]}" 2>/dev/null || true; background_servers=(); }
 # shellcheck source=Scripts/lib.d/conda.sh
 source "$root/Scripts/lib.d/conda.sh"
+# use_newest_client: from here on, `docker` is conda-forge's. Without micromamba it stays the machine's.
+use_newest_client() {
+  local client
+  has_program micromamba "the newest Docker client" || return 0
+  client=$(conda_program docker docker-cli)
+  PATH=${client%/*}:$PATH
+}

@@ -4,6 +4,7 @@ source "$(dirname "$0")/common.sh"
 scripts=$(cd "$(dirname "$0")/../../../Scripts" && pwd)
 oracle() { CLUSTER_NAME=$CLUSTER_NAME-o CLUSTER_DIR=$CLUSTER_DIR-oracle "$scripts/trials.d/docker-cluster" "$@"; }
 old() { oracle docker 1 "$@"; }
+use_newest_client
 work=$(mktemp -d)
 clean_up() {
   local status=$?

@@ -2,6 +2,7 @@
 # changed under load; the stock client's stack verbs beside ours.
 source "$(dirname "$0")/common.sh"
 here=$(cd "$(dirname "$0")" && pwd)
+use_newest_client
 cluster up 3 >/dev/null
 stack() { ctl stack "$@"; }
 # status EXPECTED WHAT CMD...: how CMD ends; its words are in $CLUSTER_DIR/out.

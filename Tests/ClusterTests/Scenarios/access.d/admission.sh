@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Admission with real clients and containers. The rules themselves are tested in AdmissionTests.
+use_newest_client
 team=$(ctl token create -q --role deployer --stack team admission-deployer)
 label=com.docker.stack.namespace=team
 idle=(--detach --no-resolve-image --stop-signal SIGKILL --constraint node.hostname==node1)

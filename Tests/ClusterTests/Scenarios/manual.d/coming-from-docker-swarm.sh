@@ -1,6 +1,7 @@
 # Migrates a stack from Docker, directly and from a file. migration.sh tests the way through ssh.
 # shellcheck shell=bash disable=SC2154  # common.sh sets $root
 oracle() { CLUSTER_NAME=$CLUSTER_NAME-o CLUSTER_DIR=$CLUSTER_DIR-oracle "$root/Scripts/trials.d/docker-cluster" "$@"; }
+use_newest_client
 trap 'oracle down' EXIT
 oracle up 1 >/dev/null
 example_home=$(mktemp -d "$CLUSTER_DIR/examples-XXXXXX")

@@ -20,6 +20,7 @@ test_python "$parts/compare-croniter.py" "$CLUSTER_DIR/n1/swarmd.sock" 400 || fa
 # Debian 12's client cannot deploy a stack with jobs.
 client=ctl
 if is_selected scheduler.d/10-jobs.sh:newer-client; then
+  use_newest_client
   client=docker
   for _ in 1 2; do
     stock stack deploy --detach=false --resolve-image never -c "$root/Compose/pipeline.yml" nightly
