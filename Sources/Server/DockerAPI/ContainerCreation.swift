@@ -322,7 +322,8 @@ struct ContainerCreation {
             for binding in bindings ?? [] {
                 let asked = binding.HostPort ?? ""
                 guard asked.isEmpty || UInt16(asked) != nil else {
-                    throw SwarmError(.invalidArgument, "invalid port specification: \"\(asked)\"")
+                    let remedy = ContainerPortRange(asked) == nil ? "" : ": give one host port, or none for a free one"
+                    throw SwarmError(.invalidArgument, "invalid port specification: \"\(asked)\"\(remedy)")
                 }
                 let address = binding.HostIp ?? ""
                 try HostBindings.add(
