@@ -9,16 +9,23 @@ package final class ContainerdClient: Sendable {
     package typealias Transport = ContainerdTransport
 
     package let namespace: String
-    private let socket: String
+    let socket: String
+    /// Shared with the clients that ``another(namespace:)`` makes.
+    let gate: CallGate
     private let client: GRPCClient<Transport>
 
     /// - Parameter socket: path of containerd's unix socket; the connection is made when first used and again
     ///   whenever it is lost.
-    package init(socket: String, namespace: String = "swarm") throws(SwarmError) {
-        (self.namespace, self.socket) = (namespace, socket)
+    package convenience init(socket: String, namespace: String = "swarm") throws(SwarmError) {
+        try self.init(socket: socket, namespace: namespace, gate: CallGate())
+    }
+
+    private init(socket: String, namespace: String, gate: CallGate) throws(SwarmError) {
+        (self.namespace, self.socket, self.gate) = (namespace, socket, gate)
         do {
             client = GRPCClient(
-                transport: try Transport(socket: socket), interceptors: [NamespaceInterceptor(namespace: namespace)])
+                transport: try Transport(socket: socket, gate: gate),
+                interceptors: [NamespaceInterceptor(namespace: namespace)])
         } catch {
             throw SwarmError(.unavailable, "cannot use containerd at \(socket)", cause: "\(error)")
         }
@@ -32,8 +39,8 @@ package final class ContainerdClient: Sendable {
     package func shutdown() { client.beginGracefulShutdown() }
 
     /// A client with a connection of its own, which ends with it: for a stream that cannot be begun again.
-    package func another() throws(SwarmError) -> ContainerdClient {
-        try ContainerdClient(socket: socket, namespace: namespace)
+    package func another(namespace: String? = nil) throws(SwarmError) -> ContainerdClient {
+        try ContainerdClient(socket: socket, namespace: namespace ?? self.namespace, gate: gate)
     }
 
     package var version: Containerd_Services_Version_V1_Version.Client<Transport> { .init(wrapping: client) }

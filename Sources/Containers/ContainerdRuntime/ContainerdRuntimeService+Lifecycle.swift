@@ -60,7 +60,7 @@ extension ContainerdRuntimeService {
     }
 
     private func make(_ request: ContainerRequest) async throws(SwarmError) {
-        let runtime: NodeRuntimes.Runtime = try runtime(for: request)
+        let runtime: NodeRuntimes.Runtime = try await runtime(for: request)
         let image = try await images.use(request.image, under: request.imageRule)
         let edits = try await deviceEdits(for: request.host)
         let directory = directory(of: request.id)
@@ -177,7 +177,7 @@ extension ContainerdRuntimeService {
                     $0.container.image = image.name
                     $0.container.snapshotter = ImageService.snapshotter
                     $0.container.snapshotKey = id
-                    try select(runtime, in: &$0)
+                    try configuration.select(runtime, in: &$0)
                     $0.container.spec.typeURL = "types.containerd.io/opencontainers/runtime-spec/1/Spec"
                     $0.container.spec.value = Data(bytes)
                 }, options: ContainerdClient.quick)
@@ -193,13 +193,15 @@ extension ContainerdRuntimeService {
         let file = logStore[id] ?? .nowhere
         do {
             var pid: UInt32?
-            try await containerdOnce("Tasks.Create") {
-                pid = try await client.tasks.create(
-                    .with {
-                        ($0.containerID, $0.rootfs, $0.terminal) = (id, rootfs, hasTerminal)
-                        ($0.stdin, $0.stdout, $0.stderr) = (input, pipes?.stdout ?? "", pipes?.stderr ?? "")
-                    }, options: ContainerdClient.slow
-                ).pid
+            try await programs.create(id, with: record.runtime, client) { () throws(SwarmError) in
+                try await containerdOnce("Tasks.Create") {
+                    pid = try await client.tasks.create(
+                        .with {
+                            ($0.containerID, $0.rootfs, $0.terminal) = (id, rootfs, hasTerminal)
+                            ($0.stdin, $0.stdout, $0.stderr) = (input, pipes?.stdout ?? "", pipes?.stderr ?? "")
+                        }, options: ContainerdClient.slow
+                    ).pid
+                }
             }
             if record.runtime != nil {
                 // The response may have been lost.

@@ -30,6 +30,7 @@ package actor ContainerdRuntimeService {
     let sharedNamespaces: SharedNamespaces
     let runc: RuncState
     private let monitor: ContainerdMonitor
+    let programs: ProgramWatch
     /// Kept up by events, so that looking at a container asks nobody.
     var table = ContainerTable()
     var execs = ExecTable()
@@ -52,7 +53,7 @@ package actor ContainerdRuntimeService {
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]
     private var nextSubscriber = 0
     private var listener: Task<Void, Never>?
-    private var monitoring: Task<Void, Never>?
+    private var monitoring: [Task<Void, Never>] = []
 
     /// Events that a slow subscriber may have outstanding.
     private static let eventsMax = 10_000
@@ -71,11 +72,7 @@ package actor ContainerdRuntimeService {
         recordFiles = ContainerRecordFiles(configuration: configuration, logger: logger)
         sharedNamespaces = SharedNamespaces(directory: configuration.runDirectory + "/shared")
         let supervisor: ContainerdSupervisor? =
-            configuration.containerdSocket == nil
-            ? ContainerdSupervisor(
-                dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
-                logger: logger)
-            : nil
+            configuration.containerdSocket == nil ? ContainerdSupervisor(configuration, logger: logger) : nil
         self.supervisor = supervisor
         if let socket = configuration.containerdSocket {
             client = try ContainerdClient(
@@ -87,6 +84,7 @@ package actor ContainerdRuntimeService {
         runc = RuncState(
             directory: configuration.runDirectory + "/runc/" + client.namespace, notes: recordFiles.privateDirectory)
         monitor = ContainerdMonitor(client: client, supervisor: supervisor, logger: logger)
+        programs = try ProgramWatch(configuration: configuration, client: client, logger: logger)
     }
 
     /// The kernel's cgroup layout, as runc sees it.
@@ -106,15 +104,27 @@ package actor ContainerdRuntimeService {
         if let supervisor { try await supervisor.start() }
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
         listener = Task { await self.listen() }
-        monitoring = Task { await monitor.run() }
+        monitoring = [Task { await monitor.run() }]
         let isComplete = try await adopt()
         logStore.forwarders.recoverBuffers()
         isAdopted = true
+        await programs.begin(
+            supervisor.map { supervisor in
+                ContainerdUpgrade(supervisor: supervisor, client: client, logger: logger) { [weak self] exits in
+                    for (id, end) in exits { await self?.ended(id, code: Int(end.exitStatus), seconds: end.exitedAt) }
+                }
+            })
+        monitoring.append(Task { await programs.run() })
         for exec in leftovers { Task { await exec.remove(using: client) } }
         if isComplete { await sweep() } else { hasLeftovers = true }
     }
 
     package func isResponsive() async -> Bool { await monitor.isResponsive }
+
+    package func condition(afterTrial: Bool) async -> RuntimeCondition {
+        if afterTrial { await programs.review() }
+        return await programs.condition
+    }
 
     /// A containerd that is not ours is not started by us: without it nothing works, and the user should know at once.
     private func checkForeign(_ socket: String) async throws(SwarmError) {
@@ -135,7 +145,8 @@ package actor ContainerdRuntimeService {
         if configuration.pump == nil { pump.stop(hasSuccessor: false) }
         logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
-        monitoring?.cancel()
+        for task in monitoring { task.cancel() }
+        await programs.finish()
         // Running checks are left to finish; the next daemon removes them.
         for id in table.identifiers(where: { $0.health != nil }) { table[id].health.take()?.timer?.cancel() }
         for (_, subscriber) in subscribers { subscriber.finish() }

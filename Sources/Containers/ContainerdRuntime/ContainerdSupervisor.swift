@@ -17,13 +17,23 @@ package actor ContainerdSupervisor {
     private var watcher: Task<Void, Never>?
     private var isStopping = false
     private var isStarting = false
+    private var isReplacing = false
     private var processID: pid_t?
+    private let configured: RuntimeConfiguration
+    /// Keeps the file of the containerd that last came up, which may since have been deleted.
+    private var executable: SharedDescriptor?
 
     private static let poller = DescriptorPoller()
     /// How long a containerd may take to make its socket.
     private static let startTimeout = Duration.seconds(120)
 
     package init(dataDirectory: String, runDirectory: String, logger: Logger) {
+        self.init(RuntimeConfiguration(dataDirectory: dataDirectory, runDirectory: runDirectory), logger: logger)
+    }
+
+    init(_ configuration: RuntimeConfiguration, logger: Logger) {
+        let (dataDirectory, runDirectory) = (configuration.dataDirectory, configuration.runDirectory)
+        configured = configuration
         root = dataDirectory + "/containerd"
         state = runDirectory + "/containerd"
         socket = runDirectory + "/containerd.sock"
@@ -33,6 +43,14 @@ package actor ContainerdSupervisor {
 
     private var configurationPath: String { state + "/config.toml" }
     private var processFile: String { state + "/containerd.pid" }
+
+    /// Has a directory for each task of the namespace.
+    nonisolated func bundleDirectory(of namespace: String) -> String {
+        "\(state)/io.containerd.runtime.v2.task/\(namespace)"
+    }
+
+    /// The file that the running containerd was started from.
+    var program: ProgramFile? { executable.flatMap { ProgramFile("/proc/\(getpid())/fd/\($0.number)") } }
 
     /// Returns once a containerd answers on ``socket``.
     package func start() async throws(SwarmError) {
@@ -45,12 +63,29 @@ package actor ContainerdSupervisor {
         }
         if let adopted = runningProcess() {
             processID = adopted
+            executable = Self.keep("/proc/\(adopted)/exe")
             logger.info("using the running containerd", metadata: ["process.id": "\(adopted)"])
+            try await waitForSocket()
         } else {
-            try launch()
+            try await launch(RuntimePrograms(configured).containerd())
         }
-        try await waitForSocket()
         watcher = Task { await self.watch() }
+    }
+
+    /// Restarts containerd from another file. If that one does not come up, it starts the former again, and throws.
+    /// - Returns: false if this is not the moment for it.
+    func replace(with file: ProgramFile) async throws(SwarmError) -> Bool {
+        guard !isStopping, !isStarting, let old = processID else { return false }
+        isReplacing = true
+        defer { isReplacing = false }
+        await terminate(old)
+        do { try await launch(file) } catch {
+            if let failed = processID { await terminate(failed) }
+            // If this fails too, the watcher goes on trying.
+            try? await launch(program)
+            throw error
+        }
+        return true
     }
 
     /// Leaves containerd and the containers running; `everything` ends containerd too.
@@ -64,7 +99,7 @@ package actor ContainerdSupervisor {
 
     /// What a containerd that does not answer is doing.
     func activity() -> ContainerdWatchdog.Observation {
-        guard !isStarting, let processID else { return .unknown }
+        guard !isStarting, !isReplacing, let processID else { return .unknown }
         let threads = "/proc/\(processID)/task/"
         let states = ((try? Directory.names(in: threads)) ?? []).compactMap { ProcessTable.state(in: threads + $0) }
         return states.isEmpty ? .unknown : states.contains { $0 == "R" || $0 == "D" } ? .busy : .idle
@@ -72,7 +107,7 @@ package actor ContainerdSupervisor {
 
     /// Ends containerd, which the watcher then starts again. SIGQUIT makes it write its stacks to its log.
     func restartHungProcess() async {
-        guard !isStopping, let processID else { return }
+        guard !isStopping, !isReplacing, let processID else { return }
         logger.error(
             "containerd is hung; restarting it. Containers keep running",
             metadata: ["process.id": "\(processID)", "log": "\(log.path)"])
@@ -152,18 +187,29 @@ package actor ContainerdSupervisor {
         return kill(process, 0) == 0 && (unsafe access("/proc/\(process)/exe", F_OK) == 0 || errno != ENOENT)
     }
 
-    private func launch() throws(SwarmError) {
+    private static func keep(_ path: String) -> SharedDescriptor? {
+        unsafe SharedDescriptor(open(path, O_RDONLY | O_CLOEXEC))
+    }
+
+    /// Returns once it has made its socket.
+    private func launch(_ file: ProgramFile?) async throws(SwarmError) {
         unsafe unlink(socket)
-        guard let program = Program.find("containerd", in: ["/usr/bin", "/usr/local/bin", "/bin"]) else {
+        guard let file else {
             throw SwarmError(.unavailable, "containerd is not installed: apt-get install containerd runc")
         }
-        let log = log.path
-        let environment = ["PATH=" + Program.systemPath, InheritedSignalMask.cleanMarker]
-        let process = try Program(program, ["--config", configurationPath], environment: environment)
-            .startDetached(logFile: log).id
+        let (log, kept) = (log.path, Self.keep(file.path))
+        let searchPath = configured.programDirectories.joined(separator: ":")
+        var command = Program(
+            file.path, ["--config", configurationPath],
+            environment: ["PATH=" + searchPath, InheritedSignalMask.cleanMarker])
+        // The next daemon recognizes it by this name.
+        if !file.path.hasSuffix("containerd") { command.name = "containerd" }
+        let process = try command.startDetached(logFile: log).id
         processID = process
         try? Data("\(process)\n".utf8).write(to: URL(filePath: processFile))
         logger.info("containerd started", metadata: ["process.id": "\(process)", "log": "\(log)"])
+        try await waitForSocket()
+        executable = kept
     }
 
     private func waitForSocket() async throws(SwarmError) {
@@ -189,11 +235,12 @@ package actor ContainerdSupervisor {
             }
             // Also paces the loop where the kernel gives no handle.
             try? await Task.sleep(for: .milliseconds(100))
-            guard !isStopping, let current = processID, !isAlive(current) else { continue }
+            guard !isStopping, !isReplacing, let current = processID, !isAlive(current) else { continue }
             logger.warning("containerd exited; restarting it", metadata: ["process.id": "\(current)"])
             do {
-                try launch()
-                try await waitForSocket()
+                // Only ``ContainerdUpgrade`` moves on to another file, which may be unable to adopt the containers.
+                let known = program
+                try await launch(RuntimePrograms(configured).containerd(sameAs: known) ?? known)
                 backoff.reset()
             } catch {
                 logger.error("failed to start containerd", metadata: ["error": "\(error)"])

@@ -51,6 +51,14 @@ struct ShimProcess: Sendable, Equatable {
         address.hasPrefix("/") ? FileIdentity("/proc/\(pid)/root\(address)") : nil
     }
 
+    /// Ends the shim that a failed creation may have left, as when containerd cannot read its answer.
+    static func end(of id: String, _ client: ContainerdClient) {
+        guard let own = FileIdentity(client.socket) else { return }
+        for shim in all() where shim.id == id && shim.namespace == client.namespace && shim.containerd == own {
+            shim.end()
+        }
+    }
+
     /// Ends it, what it has started, and the socket that it listened on.
     func end() {
         // The number may have passed to somebody else since it was read.

@@ -13,7 +13,7 @@ import Testing
 
 /// A runtime of the test's own with busybox in it; everything goes afterwards.
 func withRuntime(
-    runtimes: NodeRuntimes = NodeRuntimes(),
+    runtimes: NodeRuntimes = NodeRuntimes(), programDirectories: [String]? = nil,
     _ body: (ContainerdRuntimeService, RuntimeConfiguration) async throws -> Void
 ) async throws {
     let name = "\(getpid())-\(UInt32.random(in: 0 ... .max))"
@@ -23,6 +23,7 @@ func withRuntime(
         // Of its own: other suites run at the same time.
         cgroupParent: "/swarm-test-" + name)
     configuration.runtimes = runtimes
+    if let programDirectories { configuration.programDirectories = programDirectories }
     let runtime = try ContainerdRuntimeService(configuration: configuration, logger: Logger(label: "test"))
     try await runtime.start()
     var failure: (any Error)?

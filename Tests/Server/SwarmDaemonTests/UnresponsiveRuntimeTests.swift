@@ -7,7 +7,8 @@ import Testing
 @testable import SwarmDaemon
 
 @NodeLoop @Suite struct UnresponsiveRuntimeTests {
-    @Test func `a node whose containerd is hung keeps its tasks, and gets new ones when it answers`() async throws {
+    @Test(arguments: [nil, "runc is missing"])
+    func `a node that cannot start containers keeps its tasks, and gets new ones later`(fault: String?) async throws {
         try await MemoryCluster.with(managers: 1, workers: 1) { cluster in
             let (manager, worker) = (cluster.hosts[0], cluster.hosts[1])
             let following: Task<Void, Never> = Task { await worker.node.followRuntime() }
@@ -19,10 +20,11 @@ import Testing
             try await cluster.eventually("the first task runs") { worker.runtime.runningPIDs.count == 1 }
             let before: [Int] = worker.runtime.runningPIDs
 
-            worker.runtime.isHung = true
+            (worker.runtime.isHung, worker.runtime.fault) = (fault == nil, fault)
             try await cluster.eventually("the node has the label") {
                 manager.node.driver.store.nodes.sorted.contains {
                     $0.description.engine.labels?["com.swarmd.runtime"] == "unresponsive"
+                        && $0.description.runtimeFault == fault
                 }
             }
             spec.name = "new"
@@ -32,7 +34,7 @@ import Testing
             }
             #expect(worker.runtime.runningPIDs == before)
 
-            worker.runtime.isHung = false
+            (worker.runtime.isHung, worker.runtime.fault) = (false, nil)
             try await cluster.eventually("both tasks run") { worker.runtime.runningPIDs.count == 2 }
         }
     }

@@ -23,11 +23,15 @@ package final class ContainerdTransport: ClientTransport {
     }
 
     private let address: NIOCore.SocketAddress
+    private let gate: CallGate
     private let state: Mutex<State> = Mutex(State())
     private let lifetime: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
         AsyncStream.makeStream()
 
-    init(socket: String) throws { address = try NIOCore.SocketAddress(unixDomainSocketPath: socket) }
+    init(socket: String, gate: CallGate = CallGate()) throws {
+        address = try NIOCore.SocketAddress(unixDomainSocketPath: socket)
+        self.gate = gate
+    }
 
     package var retryThrottle: RetryThrottle? { nil }
     package func config(forMethod descriptor: MethodDescriptor) -> MethodConfig? { nil }
@@ -47,6 +51,9 @@ package final class ContainerdTransport: ClientTransport {
         descriptor: MethodDescriptor, options: CallOptions,
         _ closure: (RPCStream<Inbound, Outbound>, ClientContext) async throws -> Value
     ) async throws -> Value {
+        let kind: CallGate.Kind = CallGate.Kind(descriptor)
+        try await gate.enter(kind, timeout: options.timeout)
+        defer { gate.leave(kind) }
         var backoff: Backoff = Self.reconnectBackoff
         var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         while !state.withLock({ $0.isShutDown }) {

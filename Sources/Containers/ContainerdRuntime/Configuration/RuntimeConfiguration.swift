@@ -1,3 +1,4 @@
+import HostSystem
 package import LogDrivers
 package import RegistryClient
 package import SwarmModel
@@ -12,8 +13,10 @@ package struct RuntimeConfiguration: Sendable {
     package var cgroupParent: String
     package var registries = RegistrySettings()
     package var runtimes = NodeRuntimes()
-    /// Some builds of crun cannot make a mount recursively read-only.
-    var crunLacksReadOnlyMounts: Bool = false
+    /// As it was found at the start.
+    var crun: CrunFitness = .full
+    /// Where containerd, its shim and runc are looked for.
+    var programDirectories: [String] = Program.systemDirectories
     /// Where CDI files are. A later directory overrides an earlier one.
     package var cdiDirectories: [String] = []
     /// Nil leaves binds of Docker's paths as they are.

@@ -14,11 +14,10 @@ package enum CrunDetection {
         let isChosen: Bool = configuration.runtimes.chosenName == NodeRuntimes.crun
         var problem: String = "it is not installed"
         if let path = named?.hasPrefix("/") == true ? named : Program.find(named ?? NodeRuntimes.crun) {
-            let trial: CrunTrial = CrunTrial(
-                program: path, directory: configuration.runDirectory + "/crun-trial",
-                cgroupParent: configuration.cgroupParent)
-            let found: String? = obstacle(version: trial.version, isChosen: isChosen) ?? trial.failure(mountOptions: [])
-            guard let found else { return use(trial, in: &configuration, logger: logger) }
+            let fitness: CrunFitness = CrunFitness(of: path, configuration)
+            guard case .unsuitable(let found) = fitness else {
+                return use(path, fitness, in: &configuration, logger: logger)
+            }
             problem = found
             logger.log(
                 level: isChosen ? .warning : .info, "crun is not suitable on this node",
@@ -29,12 +28,13 @@ package enum CrunDetection {
             .failedPrecondition, "--default-runtime crun: cannot use crun: \(problem). Remove the setting to use runc")
     }
 
-    private static func use(_ trial: CrunTrial, in configuration: inout RuntimeConfiguration, logger: Logger) {
-        configuration.runtimes.useCrun(at: trial.program)
-        logger.info(
-            "found crun", metadata: ["path": "\(trial.program)", "default": "\(configuration.runtimes.defaultName)"])
-        guard ReadOnlyMount.reachesBelow, let failure = trial.failure(mountOptions: ["ro", "rro"]) else { return }
-        configuration.crunLacksReadOnlyMounts = true
+    private static func use(
+        _ path: String, _ fitness: CrunFitness, in configuration: inout RuntimeConfiguration, logger: Logger
+    ) {
+        configuration.runtimes.useCrun(at: path)
+        configuration.crun = fitness
+        logger.info("found crun", metadata: ["path": "\(path)", "default": "\(configuration.runtimes.defaultName)"])
+        guard case .lacksReadOnlyMounts(let failure) = fitness else { return }
         logger.info("containers with read-only mounts use runc in place of crun", metadata: ["reason": "\(failure)"])
     }
 

@@ -65,7 +65,7 @@ struct FilterReport {
         }
         switch requirement {
         case .availability where node.status.state == "ready" && node.description.isRuntimeUnresponsive:
-            return "its containerd is not responding"
+            return node.description.runtimeProblem ?? ""
         case .availability:
             guard node.status.state != "ready" else { return "availability is \(node.spec.availability)" }
             return "status is \(node.status.state)" + (node.status.message.map { " (\($0))" } ?? "")

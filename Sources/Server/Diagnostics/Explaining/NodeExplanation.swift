@@ -73,8 +73,13 @@ struct NodeExplanation {
     }
 
     private var runtime: ExplainFinding? {
-        guard node.status.state == "ready", node.description.isRuntimeUnresponsive else { return nil }
-        let message = "the node keeps its tasks and gets no new ones, because its containerd is not responding"
+        guard node.status.state == "ready", let problem = node.description.runtimeProblem else { return nil }
+        let message = "the node keeps its tasks and gets no new ones, because \(problem)"
+        guard node.description.runtimeFault == nil else {
+            var finding = context.finding(.problem, .node, "runtime-fault", message)
+            finding.remedies = ["Repair containerd or runc on that node. `swarmctl doctor` there says how."]
+            return finding
+        }
         var finding = context.finding(.problem, .node, "runtime-unresponsive", message)
         finding.remedies = ["swarmd restarts a hung containerd of its own. If this lasts, run `swarmctl doctor` there."]
         return finding

@@ -170,6 +170,8 @@ protocol NodeRuntime: TaskLogs, DeviceSource {
     func runCommand(_ command: [String], in containerID: String) async throws(SwarmError) -> CommandResult
     /// False while containerd does not answer. Returns at once.
     func isResponsive() async -> Bool
+    /// Returns at once, unless a trial container is asked for.
+    func condition(afterTrial: Bool) async -> RuntimeCondition
     func volumePlugins() async -> [String]
     func pathStatus(_ containerID: String, _ path: String) async throws(SwarmError) -> PathStatus
     func readArchive(

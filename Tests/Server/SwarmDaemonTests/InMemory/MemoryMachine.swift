@@ -41,6 +41,7 @@ final class MemoryNetwork: ContainerNetwork {
 final class MemoryRuntime: NodeRuntime, IdentityMounting {
     private(set) var all: [String: ContainerInfo] = [:]
     var isHung = false
+    var fault: String?
     private var lastPID = 100
     private var subscriber: AsyncStream<ContainerEvent>.Continuation?
     private let clock: ManualClock
@@ -104,6 +105,7 @@ final class MemoryRuntime: NodeRuntime, IdentityMounting {
     func processes(_ id: String) -> [ProcessInfo] { [] }
     func fence(_ containerID: String, term: Range<Instant>?) -> Bool { term != nil }
     func isResponsive() -> Bool { !isHung }
+    func condition(afterTrial: Bool) -> RuntimeCondition { RuntimeCondition(fault: fault) }
     func volumePlugins() -> [String] { [] }
     func waitForLog(_ id: String, beyond position: LogPosition) {}
 

@@ -18,6 +18,11 @@ enum NodeVerbs {
             isQuiet || invocation.listFormat("nodesFormat") == nil ? nil : try await invocation.client.cluster()
         let listing = NodeListing.listing(nodes, own: own, trust: cluster?.tlsInfo)
         invocation.console.write(try listing.render(format: invocation.listFormat("nodesFormat"), quiet: isQuiet))
+        for node in nodes where node.status.state == "ready" && !isQuiet {
+            guard let problem = node.description.runtimeProblem else { continue }
+            let text = "warning: \(node.description.hostname ?? node.id) gets no new tasks, because \(problem)"
+            invocation.console.complain(text)
+        }
     }.aliased("list")
 
     static let inspect = Command(

@@ -26,6 +26,7 @@ enum DoctorRoute {
         var (state, findings) = (await state(of: api), [Finding]())
         for feature in api.node.features { findings += await feature.diagnose(&state, api) }
         let daemon = state
+        findings += await RuntimeChecks.findings(of: api.node.context.runtime, daemon)
         let configuration = api.node.context.configuration
         let images = daemon.runtimeError == nil ? (try? await api.images.images()) ?? [] : []
         findings += await exceptions(api, images: images.flatMap(\.repoDigests)).findings
