@@ -31,7 +31,10 @@ package protocol ImageStore: Sendable {
         _ references: [String], to deliver: @escaping @Sendable ([UInt8]) async throws -> Void
     ) async throws(SwarmError)
     /// The descriptor of an image in its registry, for digest pinning.
-    func distribution(_ reference: String, registryAuth: String?) async throws(SwarmError) -> DistributionInfo
+    /// - Parameter known: a digest whose platforms the caller has. They are left out if they would cost a request.
+    func distribution(
+        _ reference: String, registryAuth: String?, known: String?
+    ) async throws(SwarmError) -> DistributionInfo
     /// Whether a registry knows someone.
     /// - Throws: `.unauthenticated` when it does not; otherwise why it could not be asked.
     func logIn(_ server: String, _ login: RegistryIdentity) async throws(SwarmError)

@@ -13,6 +13,7 @@ package struct SwarmError: Error, Sendable, Equatable, CustomStringConvertible {
         /// No connection could be made to the address.
         case unreachable(address: String)
         case noSuchImage
+        case registry(RegistryRefusal, retryAfter: Duration? = nil)
         /// A file was expected.
         case isDirectory
         case diskFull

@@ -153,12 +153,12 @@ extension EngineClient {
         _ = try await bytes(.delete, "/\(kind)s/\(id)")
     }
 
-    /// What the registry knows of an image.
+    /// What the registry knows of an image. For the digest `known`, the answer may lack the platforms.
     package func distribution(
-        _ image: String, registryAuth: String?
+        _ image: String, registryAuth: String?, known: String? = nil
     ) async throws(SwarmError) -> ImageDistribution {
-        try Self.decode(
-            try await bytes(.get, "/distribution/\(image)/json", headers: Self.authentication(registryAuth)))
+        let headers = Self.authentication(registryAuth) + (known.map { [("X-Swarmd-Known-Digest", $0)] } ?? [])
+        return try Self.decode(try await bytes(.get, "/distribution/\(image)/json", headers: headers))
     }
 
     /// Decodes the answer of a creation.

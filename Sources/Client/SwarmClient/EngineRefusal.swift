@@ -6,13 +6,15 @@ package import SwarmCore
 package enum EngineRefusal {
     /// The message keeps Docker's prefix, which scripts match on.
     package static func error(status: Int, body: [UInt8]) -> SwarmError {
-        let message = (try? JSONValue(parsing: body))?["message"]?.text ?? trimmed(body)
+        let json = try? JSONValue(parsing: body)
+        let message = json?["message"]?.text ?? trimmed(body)
         let code = code(status: status, message: message)
         guard !message.isEmpty else {
             return SwarmError(
                 code, "request returned status \(status), check if the server supports the requested API version")
         }
-        let reason: SwarmError.Reason? = code == .notFound && message.contains("No such image") ? .noSuchImage : nil
+        var reason: SwarmError.Reason? = code == .notFound && message.contains("No such image") ? .noSuchImage : nil
+        if let refusal = RegistryRefusal(rawValue: json?["reason"]?.text ?? "") { reason = .registry(refusal) }
         return SwarmError(code, "Error response from daemon: \(message)", reason: reason)
     }
 

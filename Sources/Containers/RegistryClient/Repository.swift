@@ -84,7 +84,7 @@ package actor Repository {
         let name = reference.digest ?? reference.effectiveTag ?? ImageReference.defaultTag
         let (response, method) = try await manifestExchange(.HEAD, name)
         if method == .GET { return try await read(response, name, expected: reference.digest) }
-        let type = response.headers.first(name: "content-type") ?? ""
+        let type = String((response.headers.first(name: "content-type") ?? "").prefix { $0 != ";" })
         let digest = response.headers.first(name: "docker-content-digest") ?? reference.digest ?? ""
         let size = response.headers.first(name: "content-length").flatMap { Int64($0) }
         if let size, size > 0, ManifestDocument.isDigest(digest), MediaType.manifests.contains(type) {
@@ -129,6 +129,7 @@ package actor Repository {
     }
 
     /// A failed HEAD is repeated as GET: only that response explains the failure, and some registries reject HEAD.
+    /// One that was only throttled stays a HEAD.
     private func manifestExchange(
         _ first: HTTPMethod, _ name: String
     ) async throws(SwarmError) -> (response: HTTPClientResponse, method: HTTPMethod) {
@@ -139,7 +140,7 @@ package actor Repository {
                     method, "manifests/\(name)", [("accept", MediaType.manifests.joined(separator: ", "))])
                 if response.status == .ok { return (response, method) }
                 let failure = await failure(of: response, .manifest)
-                guard method == .HEAD else { throw failure }
+                guard method == .HEAD, !(failure.mayRetry && failure.error.refusal == .limit) else { throw failure }
                 method = .GET
                 if failure.mayRetry { throw failure }
             }
@@ -322,22 +323,28 @@ package actor Repository {
             "\(purpose.rawValue) access denied for \(name), repository does not exist or may require 'docker login': "
                 + (told?.text ?? fallback)
         }
+        let isLimit = response.status == .tooManyRequests || told?.code == "TOOMANYREQUESTS"
+        // A token server that has given us a token has accepted the login.
+        let blamesLogin = credentials != nil && (subject == .token || token == nil)
+        // Docker Hub has no private official images, so a login would not help.
+        let isOfficial = reference.domain == ImageReference.defaultDomain && reference.path.hasPrefix("library/")
+        func refused(_ code: SwarmError.Code, _ text: String) -> TransferFailure {
+            let reason: SwarmError.Reason =
+                blamesLogin ? .registry(.loginRefused) : isOfficial ? .noSuchImage : .registry(.loginRequired)
+            return TransferFailure(SwarmError(code, text, reason: reason), mayRetry: false)
+        }
         switch response.status.code {
-        case 401 where credentials != nil:
+        case 401 where blamesLogin:
             let text = "unauthorized: authentication required: \(address) refused the credentials given for \(name)"
             let reason = told.flatMap { text.hasPrefix($0.text) ? nil : ": \($0.text)" } ?? ""
-            return TransferFailure(SwarmError(.unauthenticated, text + reason), mayRetry: false)
+            return refused(.unauthenticated, text + reason)
         case 400 where subject == .token && credentials != nil:
             // OAuth's status for a refresh token that has expired.
             let text = "\(address) refused the credentials given for \(name): \(told?.text ?? "400 Bad Request")"
-            return TransferFailure(SwarmError(.unauthenticated, text), mayRetry: false)
-        case 401:
-            return TransferFailure(
-                SwarmError(.unauthenticated, denied("unauthorized: authentication required")), mayRetry: false)
-        case 403:
-            return TransferFailure(
-                SwarmError(.permissionDenied, denied("denied: requested access to the resource is denied")),
-                mayRetry: false)
+            return refused(.unauthenticated, text)
+        case 401: return refused(.unauthenticated, denied("unauthorized: authentication required"))
+        case 403 where !isLimit:
+            return refused(.permissionDenied, denied("denied: requested access to the resource is denied"))
         case 404:
             let text =
                 switch subject {
@@ -356,9 +363,12 @@ package actor Repository {
             let now = Timestamp(seconds: Date().timeIntervalSince1970) ?? .zero
             let wait = RetryAfter.demanded(by: response.headers, now: now)
             if let wait { text += " (retry after \(GoDuration.format(wait.wholeNanoseconds)))" }
-            let isTemporary = response.status.code >= 500 || response.status == .tooManyRequests
+            // Docker Hub's quota, as in `0;w=21600`, takes hours to come back.
+            let isUsedUp = response.headers.first(name: "ratelimit-remaining")?.prefix { $0 != ";" } == "0"
+            let isTemporary = isLimit ? wait != nil || !isUsedUp : response.status.code >= 500
+            let reason: SwarmError.Reason? = isLimit ? .registry(.limit, retryAfter: wait) : nil
             var failure = TransferFailure(
-                SwarmError(.unavailable, "\(address): \(text)"),
+                SwarmError(.unavailable, "\(address): \(text)", reason: reason),
                 mayRetry: isTemporary && wait ?? .zero <= RetryAfter.maximumWait)
             failure.retryAfter = wait
             return failure

@@ -108,7 +108,7 @@ extension EmptyRuntime: ImageStore {
     func history(_ reference: String) throws(SwarmError) -> [ImageHistoryStep] { throw missing }
     func save(_ references: [String], to deliver: @escaping @Sendable ([UInt8]) async throws -> Void) throws(SwarmError)
     { throw missing }
-    func distribution(_ reference: String, registryAuth: String?) throws(SwarmError) -> DistributionInfo {
+    func distribution(_ name: String, registryAuth: String?, known: String?) throws(SwarmError) -> DistributionInfo {
         throw missing
     }
     func logIn(_ server: String, _ login: RegistryIdentity) throws(SwarmError) { throw missing }

@@ -1,3 +1,5 @@
+package import SwarmCore
+
 /// Why a task, an update or a service is in its state. Code decides by this, so that messages can be reworded.
 ///
 /// It is no enumeration, because a later release may send other codes.
@@ -5,6 +7,7 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package let rawValue: String
 
     package init(rawValue: String) { self.rawValue = rawValue }
+    package init(_ refusal: RegistryRefusal) { rawValue = refusal.rawValue }
 
     // MARK: Pending tasks
 
@@ -52,8 +55,11 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     /// The primary serves on, because `primary.hand-over` fails.
     package static let handOverFailed: Self = Self(rawValue: "hand-over-failed")
     package static let noSuchImage: Self = Self(rawValue: "no-such-image")
-    /// containerd or the managers did not answer, so the image may well exist.
+    /// The registry, containerd or the managers did not answer, so the image may well exist.
     package static let imageLookupFailed: Self = Self(rawValue: "image-lookup-failed")
+    package static let registryLimit: Self = Self(RegistryRefusal.limit)
+    package static let loginRefused: Self = Self(RegistryRefusal.loginRefused)
+    package static let loginRequired: Self = Self(RegistryRefusal.loginRequired)
     package static let mountFailed: Self = Self(rawValue: "mount-failed")
     package static let portInUse: Self = Self(rawValue: "port-in-use")
     package static let commandFailed: Self = Self(rawValue: "command-failed")

@@ -8,6 +8,7 @@ package enum StatusText {
         ("the container was lost", .containerLost),
     ]
     private static let failures: [(StatusReason, [String])] = [
+        (.registryLimit, ["toomanyrequests", "HTTP status: 429"]), (.loginRefused, ["refused the credentials given"]),
         (.noSuchImage, ["No such image", "no matching manifest", "pull access denied"]),
         (.mountFailed, ["invalid mount config", "mounting volume", "failed to mount", "volume plugin"]),
         (.portInUse, ["is already in use by another process", "in use by swarmd", "port is already allocated"]),

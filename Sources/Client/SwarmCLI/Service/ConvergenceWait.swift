@@ -1,3 +1,4 @@
+import Reports
 import SwarmClient
 import SwarmCore
 import SwarmModel

@@ -1,4 +1,5 @@
 import Compose
+import Reports
 import SwarmClient
 import SwarmCore
 import SwarmModel

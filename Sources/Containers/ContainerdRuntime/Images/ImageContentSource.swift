@@ -16,16 +16,17 @@ protocol ImageContentSource: Sendable {
 }
 
 struct RegistryContent: ImageContentSource {
-    let repository: Repository
+    let documents: RegistryDocuments
 
+    private var repository: Repository { documents.repository }
     var imageName: String { repository.reference.familiar }
 
     func readManifest(_ manifest: BlobDescriptor) async throws(SwarmError) -> [UInt8] {
-        try await repository.manifest(manifest)
+        try await documents.manifest(manifest)
     }
 
     func readConfiguration(_ configuration: BlobDescriptor) async throws(SwarmError) -> [UInt8] {
-        try await repository.fetch(configuration, limit: ImageService.configurationBytesMax)
+        try await documents.configuration(configuration)
     }
 
     func store(

@@ -56,21 +56,15 @@ extension ImageService {
             // Goes on below.
         }
         do {
-            for try await _ in pull(reference, registryAuth: registryAuth) {}
+            try await taskPulls.pull(reference, registryAuth: registryAuth, in: self)
         } catch let error as SwarmError where error.rpc != nil || error.reason == .diskReadOnly {
             // containerd's errors say nothing about the registry.
             throw error
-        } catch let error as SwarmError where error.code == .notFound {
-            logger.info("image not found", metadata: ["image": "\(reference)", "error": "\(error)"])
-            throw SwarmError(.notFound, "No such image: \(try Self.familiarName(reference))")
-        } catch let error as SwarmError where error.code == .unavailable {
-            // Docker's agent says only that the image is missing; why it could not be had is what a person needs.
-            let name = try Self.familiarName(reference)
-            throw SwarmError(
-                .unavailable, "No such image: \(name): \(error.message)", cause: error.cause, reason: .noSuchImage,
-                underlying: error)
         } catch let error as SwarmError {
-            throw error
+            if error.code == .notFound {
+                logger.info("image not found", metadata: ["image": "\(reference)", "error": "\(error)"])
+            }
+            throw TaskPulls.rejection(of: (try? Self.familiarName(reference)) ?? reference, after: error)
         } catch {
             throw SwarmError(.unknown, "cannot pull \(reference)", cause: "\(error)")
         }
@@ -80,7 +74,7 @@ extension ImageService {
 
     /// What a registry says about an image, without fetching it. This node answers for an image that it has built.
     package nonisolated func distribution(
-        _ reference: String, registryAuth: String?
+        _ reference: String, registryAuth: String?, known: String? = nil
     ) async throws(SwarmError) -> DistributionInfo {
         guard let parsed = ImageReference(reference) else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
@@ -89,46 +83,31 @@ extension ImageService {
         let start = ContinuousClock.now
         do {
             return try await source(parsed, registryAuth: registryAuth).read { repository throws(SwarmError) in
-                try await Self.distribution(in: repository)
+                try await distribution(in: repository, known: known)
             }
         } catch {
             // The service that is being created has waited for this registry, so its tasks need not wait again.
-            if error.isRegistryOutage, !Task.isCancelled {
+            if error.isRegistryOutage, error.refusal == nil, !Task.isCancelled {
                 await tags.lookups.record(parsed.domain, answered: false, elapsed: .now - start)
             }
             throw error
         }
     }
 
-    private static func distribution(in repository: Repository) async throws(SwarmError) -> DistributionInfo {
+    private nonisolated func distribution(
+        in repository: Repository, known: String?
+    ) async throws(SwarmError) -> DistributionInfo {
         let top = try await repository.resolve()
-        let document = try ManifestDocument(
-            parsing: try await repository.manifest(top), mediaType: top.mediaType, name: repository.reference.familiar)
-        let platforms: [ImagePlatform]
-        switch document {
-        case .index(let index): platforms = try await Self.platforms(of: index, in: repository)
-        case .image(let manifest):
-            let file: ImageFile = try Self.decode(
-                try await repository.fetch(manifest.config, limit: Self.configurationBytesMax), "configuration")
-            platforms = [ImagePlatform(os: file.os, architecture: file.architecture, variant: file.variant)]
+        let documents = RegistryDocuments(repository: repository, images: self, mayFetch: top.digest != known)
+        var platforms: [ImagePlatform] = []
+        do throws(SwarmError) { platforms = try await documents.platforms(of: top) } catch {
+            var failure = error
+            if known != nil { failure.message = "the tag has moved to \(top.digest), but: \(error.message)" }
+            if documents.mayFetch { throw failure }
         }
         return DistributionInfo(
             mediaType: top.mediaType, digest: top.digest, sizeBytes: top.size,
             platforms: platforms.map { Platform(architecture: $0.architecture, os: $0.os) })
-    }
-
-    private static func platforms(
-        of index: ImageIndex, in repository: Repository
-    ) async throws(SwarmError) -> [ImagePlatform] {
-        var entries = index.manifests
-        for _ in 0..<ManifestPath.Search.documentsMax {
-            guard let next = entries.firstIndex(where: { $0.platform == nil && MediaType.isIndex($0.mediaType) })
-            else { break }
-            let bytes = try await repository.manifest(entries.remove(at: next))
-            let document = try ManifestDocument(parsing: bytes, mediaType: "", name: repository.reference.familiar)
-            if case .index(let inner) = document { entries += inner.manifests }
-        }
-        return entries.compactMap(\.platform).filter { $0.os != "unknown" }
     }
 
     package nonisolated func logIn(_ server: String, _ login: RegistryIdentity) async throws(SwarmError) {
@@ -176,8 +155,8 @@ extension ImageService {
         let isCurrent = try await holds(names, top.digest)
         if !isCurrent {
             try await withLease { lease throws(SwarmError) in
-                let pull = ImagePull(
-                    service: self, source: RegistryContent(repository: repository), lease: lease, report: report)
+                let source = RegistryContent(documents: RegistryDocuments(repository: repository, images: self))
+                let pull = ImagePull(service: self, source: source, lease: lease, report: report)
                 let id = try await pull.run(top)
                 await self.usage.use(id)
                 if reference.digest == nil { try await self.keepImage(losing: names[0], to: id) }

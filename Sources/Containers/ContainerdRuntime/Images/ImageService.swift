@@ -51,6 +51,8 @@ package actor ImageService {
     nonisolated let flights = PullFlights()
     package nonisolated let pullTracker = PullTracker()
     nonisolated let tags = TagRefresher()
+    nonisolated let taskPulls = TaskPulls()
+    nonisolated let documents = DocumentCache()
     nonisolated let usage = ImageUsage()
     /// One download of a blob at a time, whichever images it belongs to.
     nonisolated let blobTurns = Turnstile(limit: 1)

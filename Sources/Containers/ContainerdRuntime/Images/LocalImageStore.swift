@@ -112,8 +112,10 @@ package struct LocalImageStore: ImageStore {
         }
     }
 
-    package func distribution(_ reference: String, registryAuth: String?) async throws(SwarmError) -> DistributionInfo {
-        try await service.distribution(reference, registryAuth: registryAuth)
+    package func distribution(
+        _ reference: String, registryAuth: String?, known: String?
+    ) async throws(SwarmError) -> DistributionInfo {
+        try await service.distribution(reference, registryAuth: registryAuth, known: known)
     }
 
     package func logIn(_ server: String, _ login: RegistryIdentity) async throws(SwarmError) {

@@ -16,7 +16,7 @@ actor TagRefresher {
         let name = reference.canonical
         do {
             if try await digest(of: reference, registryAuth: registryAuth, in: images) != local.targetDigest {
-                for try await _ in images.pull(name, registryAuth: registryAuth) {}
+                try await images.taskPulls.pull(name, registryAuth: registryAuth, in: images)
             }
             failing.remove(name)
         } catch {

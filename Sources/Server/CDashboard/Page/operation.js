@@ -71,7 +71,8 @@ export function operationDetails({ State, Output, Error: failure = "", Warnings 
     failure && notice("bad", h("p", cause),
       rest.length > 0 && h("pre.failure-details", { tabindex: 0 }, rest.join("\n").trim())),
     State === "running" ? details
-      : summary && h("details.disclosure", h("summary", summary), h("div.dialog-body", details)),
+      : summary && h("details.disclosure", { open: Warnings.length > 0 },
+        h("summary", summary), h("div.dialog-body", details)),
   ];
 }
 

@@ -1,16 +1,21 @@
 import Reports
 import Store
+import SwarmCore
 import SwarmModel
 
 /// Why a task ended, or was told to, as far as the store shows.
 enum TaskEnding: Hashable {
     enum Failure: Hashable {
         case exit, outOfMemory, nodeMemory, nodeDisk, filledDisk, unhealthy, image, mount, port, command, other
+        case imageLookup
+        case registry(RegistryRefusal)
 
         fileprivate static let byReason: [StatusReason: Failure] = [
             .exited: .exit, .outOfMemory: .outOfMemory, .unhealthy: .unhealthy, .noSuchImage: .image,
             .mountFailed: .mount, .portInUse: .port, .commandFailed: .command, .nodeOutOfMemory: .nodeMemory,
-            .nodeDiskFull: .nodeDisk, .filledDisk: .filledDisk,
+            .nodeDiskFull: .nodeDisk, .filledDisk: .filledDisk, .imageLookupFailed: .imageLookup,
+            .registryLimit: .registry(.limit), .loginRefused: .registry(.loginRefused),
+            .loginRequired: .registry(.loginRequired),
         ]
     }
 
@@ -104,7 +109,8 @@ enum TaskEnding: Hashable {
         case .failed(.nodeDisk, _): "node-disk-full"
         case .failed(.filledDisk, _): "filled-disk"
         case .failed(.unhealthy, _): "health-check-failed"
-        case .failed(.image, _): "image-unavailable"
+        case .failed(.image, _), .failed(.imageLookup, _): "image-unavailable"
+        case .failed(.registry(let refusal), _): refusal.rawValue
         case .failed(.mount, _): "mount-failed"
         case .failed(.port, _): "port-in-use"
         case .failed(.command, _): "command-not-started"
@@ -133,7 +139,10 @@ enum TaskEnding: Hashable {
         case .failed(.nodeDisk, _): both("found no room on the node's disk")
         case .failed(.filledDisk, _): was("killed for filling the node's disk")
         case .failed(.unhealthy, _): was("stopped after failing the health check (\(code))")
-        case .failed(.image, _): both("could not get the image")
+        case .failed(.image, _), .failed(.imageLookup, _): both("could not get the image")
+        case .failed(.registry(.limit), _): both("could not get the image, because the registry limits pulls")
+        case .failed(.registry(.loginRefused), _): both("could not get the image with an expired or wrong login")
+        case .failed(.registry(.loginRequired), _): was("denied access to the image")
         case .failed(.mount, _): both("could not mount a volume or path")
         case .failed(.port, _): both("could not open a published port")
         case .failed(.command, _): both("could not start the command")
@@ -160,7 +169,7 @@ enum TaskEnding: Hashable {
             return [
                 "It wrote into the disk's reserve, outside its volumes. The files that it changed last are not kept."
             ]
-        case .image, .mount, .port, .command, .nodeDisk, .other: return ["Error: \(text)"]
+        case .image, .imageLookup, .registry, .mount, .port, .command, .nodeDisk, .other: return ["Error: \(text)"]
         }
     }
 
@@ -174,6 +183,8 @@ enum TaskEnding: Hashable {
     func remedies(for task: SwarmTask, _ context: ExplainContext) -> [String] {
         let (service, node) = (context.serviceName(of: task), context.nodeName(task.nodeID))
         func update(_ flags: String) -> String { context.update(service, flags) }
+        let registry: String = ImageReference(task.spec.containerSpec?.image ?? "")?.domain ?? "REGISTRY"
+        let logIn: String = "run `swarmctl login \(registry)` and \(update("--with-registry-auth"))"
         switch self {
         case .stopped: return []
         case .completed:
@@ -192,6 +203,14 @@ enum TaskEnding: Hashable {
         case .failed(.unhealthy, _): return [Self.healthRemedy]
         case .failed(.image, _):
             return ["Check the image's name and tag. For a private image, run \(update("--with-registry-auth"))."]
+        case .failed(.imageLookup, _):
+            return ["Check the image's name, and that node \(node) reaches whoever did not answer."]
+        case .failed(.registry(.limit), _):
+            return ["Wait for the limit to end, or start swarmd with --registry-mirror. For a higher limit, \(logIn)."]
+        case .failed(.registry(.loginRefused), _):
+            return ["To renew the login, \(logIn). For logins that expire, give the nodes a credential helper."]
+        case .failed(.registry(.loginRequired), _):
+            return ["Check the image's name. If it is private, \(logIn), with a login that may read it."]
         case .failed(.mount, _):
             return [
                 "Make the mount's source available on node \(node), or constrain the service to nodes that have it."

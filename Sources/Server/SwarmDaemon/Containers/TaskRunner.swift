@@ -193,6 +193,7 @@ extension SwarmError {
     fileprivate func reason(in operation: TaskOperation) -> StatusReason? {
         if reason == .diskFull || reason == .diskReadOnly { return .nodeDiskFull }
         guard operation == .ensureImage else { return nil }
+        if let refusal { return StatusReason(refusal) }
         if code == .notFound || reason == .noSuchImage { return .noSuchImage }
         return code == .unavailable || code == .deadlineExceeded ? .imageLookupFailed : nil
     }

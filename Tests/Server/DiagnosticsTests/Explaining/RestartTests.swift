@@ -70,6 +70,8 @@ struct RestartTests {
 
     @Test(arguments: [
         ("No such image: app:1", "image-unavailable"),
+        ("No such image: app:1: registry-1.docker.io: toomanyrequests: Rate exceeded", "registry-limit"),
+        ("unauthorized: authentication required: r.io refused the credentials given for app", "registry-login-refused"),
         ("invalid mount config for type \"bind\": bind source path does not exist: /x", "mount-failed"),
         ("port 80/tcp is already in use by another process on this host", "port-in-use"),
         ("exec: \"serve\": executable file not found in $PATH", "command-not-started"), ("disk on fire", "failed"),

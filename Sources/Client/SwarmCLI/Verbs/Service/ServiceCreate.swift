@@ -70,7 +70,7 @@ extension ServiceVerbs {
                 if flags.isOn("no-resolve-image") {
                     ImagePinning.complete(&spec.taskTemplate)
                 } else {
-                    doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation)
+                    doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation, over: service.spec)
                 }
             }
             let warnings = try await ServiceUpdater.update(
@@ -132,9 +132,10 @@ enum ImagePinning {
         task.containerSpec?.image = reference.familiar
     }
 
+    /// - Parameter deployed: the service that is being updated.
     /// - Returns: a warning for when the image could not be looked up, which only matters once the service is made.
     static func pin(
-        _ task: inout TaskSpec, _ auth: String?, _ invocation: Invocation
+        _ task: inout TaskSpec, _ auth: String?, _ invocation: Invocation, over deployed: ServiceSpec? = nil
     ) async throws -> String? {
         complete(&task)
         guard let image = task.containerSpec?.image, let reference = ImageReference(image),
@@ -142,29 +143,20 @@ enum ImagePinning {
         else {
             return nil
         }
-        do {
-            let found = try await invocation.client.distribution(image, registryAuth: auth)
-            guard let digest = found.descriptor.digest, !digest.isEmpty else { return nil }
-            task.containerSpec?.image = "\(image)@\(digest)"
-            let platforms = (found.platforms ?? []).map { Platform(architecture: $0.architecture, os: $0.os) }
-            guard !platforms.isEmpty else { return nil }
-            var placement = task.placement ?? Placement()
-            placement.platforms = platforms
-            task.placement = placement
-            return nil
-        } catch {
-            guard !error.isUnreachable else { throw error }
-            return invocation.isOn("quiet") ? nil : warning(image)
+        let old = deployed?.taskTemplate
+        let lookup = try await TagLookup.run(image, over: [old], auth: auth, invocation.client)
+        lookup.pin(&task, over: old, keepsPlatforms: false)
+        guard case .failed(let error) = lookup else { return nil }
+        // The nodes would be refused too, after the old tasks have stopped. After other failures they may succeed, for
+        // example with the service's stored login.
+        if error.refusal == .limit || error.refusal == .loginRefused && auth != nil, let old,
+            old.digest(pinning: image) != nil
+        {
+            task.containerSpec?.image = old.containerSpec?.image
+            task.placement?.platforms = old.placement?.platforms
         }
-    }
-
-    static func warning(_ image: String) -> String {
-        """
-        image \(image) could not be accessed on a registry to record
-        its digest. Each node will access \(image) independently,
-        possibly leading to different nodes running different
-        versions of the image.
-
-        """
+        let warning = LookupWarning(image: image, error: error)
+        return warning.earlierImage(of: deployed?.name ?? "", deployed: old, new: task)
+            ?? (invocation.isOn("quiet") ? nil : warning.unpinned)
     }
 }

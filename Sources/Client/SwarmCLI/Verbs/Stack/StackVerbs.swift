@@ -29,7 +29,7 @@ enum StackVerbs {
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + [
             StackIntent.formatFlag,
-            Flag("quiet", short: "q", .bool, "Do not warn about images whose digest cannot be resolved"),
+            Flag("quiet", short: "q", .bool, "Warn about a failed image lookup only if an earlier image stays"),
         ]
     ) { invocation in
         try await StackIntent.deploying(invocation).show(invocation)

@@ -23,7 +23,9 @@ struct TaskImage: Sendable {
                 guard error.isUnanswered, error.rpc != nil || error.underlying is Unanswered else { throw error }
                 if attempt < Self.maximumAttempts, (try? await Task.sleep(for: Self.retryDelay)) != nil { continue }
                 let subject: String = error.rpc == nil ? "" : "containerd did not answer: "
-                throw SwarmError(error.code, "cannot look up image \(reference): \(subject)\(error.description)")
+                throw SwarmError(
+                    error.code, "cannot look up image \(reference): \(subject)\(error.description)",
+                    reason: error.refusal == nil ? nil : error.reason)
             }
         }
     }
@@ -81,7 +83,9 @@ struct TaskImage: Sendable {
             throw unanswered(by: location.silent.joined(separator: ", "), after: failure, remedy)
         }
         // The name says which registry has the image, so that registry's answer is all there is to say.
-        guard ImageReference(reference)?.domain == ImageReference.defaultDomain else { throw failure }
+        guard ImageReference(reference)?.domain == ImageReference.defaultDomain, failure.refusal != .limit else {
+            throw failure
+        }
         throw SwarmError(
             failure.code,
             "\(failure.description). No \(key.isTag ? "manager" : "node") has a built or loaded copy; build or load it "
@@ -89,8 +93,10 @@ struct TaskImage: Sendable {
     }
 
     private func unanswered(by nodes: String, after failure: SwarmError, _ remedy: String) -> SwarmError {
-        let cause: SwarmError = failure.reason == .noSuchImage ? failure.underlying as? SwarmError ?? failure : failure
+        let cause: SwarmError = failure.underlying as? SwarmError ?? failure
         let registry: String = cause.code == .notFound ? "its registry does not have it" : cause.description
-        return SwarmError(.unavailable, "\(registry), and \(nodes) did not answer; \(remedy)", underlying: Unanswered())
+        return SwarmError(
+            .unavailable, "\(registry), and \(nodes) did not answer; \(remedy)",
+            reason: failure.refusal == nil ? nil : failure.reason, underlying: Unanswered())
     }
 }

@@ -84,9 +84,10 @@ struct RollbackImageCheck: Sendable {
 
     private func registryFailure(for key: ImageKey, login: String?) async -> SwarmError? {
         guard key.kind != .id else { return SwarmError(.notFound, "an ID names no registry") }
+        let digest: String? = ImageReference(key.name)?.digest
         do throws(SwarmError) {
             _ = try await Deadline.run(within: Self.registryTimeout, "the registry") { () async throws(SwarmError) in
-                try await api.images.distribution(key.name, registryAuth: login)
+                try await api.images.distribution(key.name, registryAuth: login, known: digest)
             }
             return nil
         } catch { return error }

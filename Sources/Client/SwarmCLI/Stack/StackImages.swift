@@ -1,0 +1,67 @@
+import Compose
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Records which images tags mean now, with one lookup for each image however many services have it.
+enum StackImages {
+    private static let maximumConcurrentLookups: Int = 8
+
+    static func pin(_ specs: inout StackSpecs, over state: StackState, _ invocation: Invocation) async throws {
+        let when: String = invocation.flag("resolve-image") ?? "always"
+        let old: [String: ServiceSpec] = Dictionary(state.services.map { ($0.spec.name, $0.spec) }) { first, _ in
+            first
+        }
+        var wanted: Set<String> = []
+        var users: [String: [TaskSpec?]] = [:]
+        for index in specs.services.indices {
+            ImagePinning.complete(&specs.services[index].spec.taskTemplate)
+            let spec: ServiceSpec = specs.services[index].spec
+            guard let image = spec.taskTemplate.containerSpec?.image, ImageReference(image)?.digest == nil else {
+                continue
+            }
+            users[image, default: []].append(old[spec.name]?.taskTemplate)
+            let label: String? = spec.labels?[StackLabel.image]
+            let isChanged: Bool = old[spec.name].map { $0.labels?[StackLabel.image] != label } ?? true
+            if when == "always" || when == "changed" && isChanged { wanted.insert(image) }
+        }
+        let lookups: [String: TagLookup] = try await lookUp(users.filter { wanted.contains($0.key) }, invocation)
+        var warnings: Set<String> = []
+        for index in specs.services.indices {
+            let spec: ServiceSpec = specs.services[index].spec
+            guard let image = spec.taskTemplate.containerSpec?.image, let lookup = lookups[image] else { continue }
+            let deployed: ServiceSpec? = old[spec.name]
+            // What the file says of platforms is not for the registry to change.
+            lookup.pin(&specs.services[index].spec.taskTemplate, over: deployed?.taskTemplate, keepsPlatforms: true)
+            guard case .failed(let error) = lookup else { continue }
+            let warning: LookupWarning = LookupWarning(image: image, error: error, isHosted: invocation.hosted != nil)
+            let new: ServiceSpec = deployed.map { spec.reconciled(with: $0, networks: state.networks) } ?? spec
+            if let text = warning.earlierImage(of: spec.name, deployed: deployed?.taskTemplate, new: new.taskTemplate) {
+                warnings.insert(text)
+            } else if !invocation.isOn("quiet") {
+                warnings.insert(warning.unpinned)
+            }
+        }
+        for warning in warnings.sorted() { invocation.console.complain(warning) }
+    }
+
+    private static func lookUp(
+        _ users: [String: [TaskSpec?]], _ invocation: Invocation
+    ) async throws -> [String: TagLookup] {
+        try await withThrowingTaskGroup(of: (String, TagLookup).self) { group in
+            var lookups: [String: TagLookup] = [:]
+            for (index, image) in users.keys.sorted().enumerated() {
+                if index >= maximumConcurrentLookups, let (done, lookup) = try await group.next() {
+                    lookups[done] = lookup
+                }
+                group.addTask {
+                    let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+                    let deployed: [TaskSpec?] = users[image] ?? []
+                    return (image, try await TagLookup.run(image, over: deployed, auth: auth, invocation.client))
+                }
+            }
+            for try await (image, lookup) in group { lookups[image] = lookup }
+            return lookups
+        }
+    }
+}
