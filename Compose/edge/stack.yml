@@ -8,7 +8,7 @@ name: edge
 
 services:
   traefik:
-    image: ${EDGE_IMAGE:-traefik:v3.7}
+    image: ${EDGE_IMAGE:-traefik:v3.8}
     environment:
       TRAEFIK_GLOBAL_CHECKNEWVERSION: "false"
       TRAEFIK_GLOBAL_SENDANONYMOUSUSAGE: "false"

@@ -7,7 +7,7 @@ name: ${STACK:-private}
 services:
   # Put your application here. It finds the user in the header X-Auth-Request-Email. Publish no port of it.
   web:
-    image: traefik/whoami:v1.11
+    image: traefik/whoami:v1.12.0
     command: [--port=8080]
     networks: [edge]
     deploy:
@@ -27,7 +27,7 @@ services:
         - traefik.http.middlewares.${STACK:-private}-auth.forwardauth.authresponseheadersregex=(?i)^X.Auth.Request.
 
   auth:
-    image: quay.io/oauth2-proxy/oauth2-proxy:v7.15.1
+    image: quay.io/oauth2-proxy/oauth2-proxy:v7.15.6
     environment:
       OAUTH2_PROXY_PROVIDER: oidc
       OAUTH2_PROXY_OIDC_ISSUER_URL: ${ISSUER:?set it to the URL of your OpenID Connect provider}

@@ -8,7 +8,7 @@ name: monitoring
 
 services:
   prometheus:
-    image: prom/prometheus:v3.1.0
+    image: prom/prometheus:v3.16.0
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -38,7 +38,7 @@ services:
       placement: {constraints: ["node.role == manager"]}
 
   alertmanager:
-    image: prom/alertmanager:v0.28.0
+    image: prom/alertmanager:v0.35.0
     command:
       - --config.file=/etc/alertmanager/alertmanager.yml
       - --storage.path=/alertmanager
@@ -54,10 +54,13 @@ services:
       placement: {constraints: ["node.role == manager"]}
 
   grafana:
-    image: grafana/grafana:11.4.0
+    # A new major version converts the volume's data, with no way back.
+    image: grafana/grafana:13.3.2
     environment:
       GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana_password
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/cluster.json
+      # A failed update of the bundled plugin for Prometheus would leave the dashboards without data.
+      GF_PLUGINS_PREINSTALL_AUTO_UPDATE: "false"
     ports: ["${GRAFANA_PORT:-3000}:3000"]
     networks: [monitoring]
     secrets: [grafana_password]

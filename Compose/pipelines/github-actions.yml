@@ -14,7 +14,7 @@ jobs:
     runs-on: self-hosted
     environment: production
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: sh deploy.sh shop stack.yml
         env:
           SWARM_HOST: tcp://manager1.example.com:2376

@@ -10,6 +10,7 @@ name: postgres
 
 services:
   db:
+    # Another major version cannot open this data: move it with pg_dumpall. From 18 on, mount /var/lib/postgresql.
     image: postgres:17
     environment:
       # Only a new database reads it. Later, run ALTER ROLE before `swarmctl secret rotate`.

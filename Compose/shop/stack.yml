@@ -1,9 +1,10 @@
 # A web application as most are: a proxy in front, the application, its worker, a database and a cache.
 #
-#   export DB_PASSWORD=...        (or put it into .env beside this file)
+#   export SHOP_IMAGE=... DB_PASSWORD=...        (or put them into .env beside this file)
 #   swarmctl stack plan   -c Compose/shop/stack.yml shop
 #   swarmctl stack deploy -c Compose/shop/stack.yml --wait shop
 #
+# SHOP_IMAGE is your application, with wget and the commands `serve`, `work` and `migrate`.
 # The database comes first; its tables are made by a job; then the application and the worker; the proxy last.
 name: shop
 
@@ -88,7 +89,7 @@ services:
       update_config: {order: stop-first}
 
   cache:
-    image: redis:7-alpine
+    image: redis:8-alpine
     command: ["redis-server", "--maxmemory", "64mb", "--maxmemory-policy", "allkeys-lru"]
     networks: [back]
 

@@ -3,6 +3,7 @@
 #   tunnel run KEY GATEWAY MACHINE SUBNET...   the machine's public key, both ends' addresses, and what it may reach
 #   tunnel handshake                           prints the seconds since the last handshake, or "none"
 #   tunnel close                               cuts the machine off, and prints "closed"
+# KEEPALIVE has the seconds between keepalives, by which a machine with several endpoints notices a lost node.
 set -euo pipefail
 
 # Each rule names its link, so that nothing follows the default route if the service loses a network.
@@ -43,7 +44,9 @@ run() {
     WG_PROCESS_FOREGROUND=1 wireguard-go wg0 &
     until [ -S /var/run/wireguard/wg0.sock ]; do kill -0 $!; sleep 0.05; done
   fi
-  wg set wg0 listen-port 51820 private-key /run/secrets/key peer "$key" allowed-ips "$machine/32"
+  # Ubuntu's AppArmor profile for wg lets it read a pipe, but no file outside /etc/wireguard.
+  wg set wg0 listen-port 51820 private-key <(cat /run/secrets/key) \
+    peer "$key" allowed-ips "$machine/32" persistent-keepalive "${KEEPALIVE:-off}"
   ip address add "$gateway" peer "$machine" dev wg0
   ip link set wg0 mtu 1280 up
   dnsmasq --keep-in-foreground --conf-file=/dev/null --pid-file= --log-facility=- --no-hosts --no-resolv \

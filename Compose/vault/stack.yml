@@ -6,7 +6,7 @@
 # For your own service, add the program vault to its image, and `exec` the application in the last line.
 services:
   app:
-    image: hashicorp/vault:2.0
+    image: hashicorp/vault:2.2
     entrypoint: [sh, -ec]
     command:
       - |

@@ -73,6 +73,14 @@ import Testing
         #expect(spec.labels?["com.swarmd.allow.from"] == "none")
     }
 
+    @Test func `the task sends keepalives only to a machine that can turn to another node`() throws {
+        for (settings, expected) in [("", true), ("endpoint=vpn.example.com", false)] {
+            let spec: ServiceSpec = try plan(settings).spec(image: "image", machineKey: "key", secretID: "s1")
+            let variables: [String] = spec.taskTemplate.containerSpec?.env ?? []
+            #expect(variables.contains("KEEPALIVE=2") == expected)
+        }
+    }
+
     @Test(arguments: [
         "subnet=x", "subnet=172.16.9.0/31", "subnet=172.16.9.1/30", "subnet=10.0.0.0/8", "subnet=192.0.2.0/30",
         "subnet=127.0.0.0/30", "subnet=198.19.0.0/30", "endpoint=10.0.1.9", "endpoint=host:51820", "endpoint=1.2.3",

@@ -74,7 +74,7 @@ struct LabelCheck {
         switch setting.object.kind {
         case .router where !Self.routerFields.contains(type):
             return RouteProblem(.allRoutes, "\(subject) has the unknown field \(setting.field)", "correct the label")
-        case .middleware where type != "plugin" && !RouteLabels.middlewareTypes.contains(type):
+        case .middleware where !["plugin", "tap"].contains(type) && !RouteLabels.middlewareTypes.contains(type):
             return RouteProblem(.allRoutes, "\(subject) has the unknown type \(type)", "correct the label")
         case .service where setting.field == "loadbalancer.server.port" && UInt16(setting.value) ?? 0 == 0:
             let text: String = "\(subject) has the invalid port \(String(setting.value.prefix(40)).debugDescription)"

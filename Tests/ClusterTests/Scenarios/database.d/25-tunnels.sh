@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# A machine with stock wg-quick queries PostgreSQL through a tunnel: names, policy, a silent node and the removal.
+# A machine with stock wg-quick queries PostgreSQL through a tunnel: names, policy, updates, a silent node and the removal.
 # shellcheck source=Scripts/trials.d/tunnel.sh
 source "$root/Scripts/trials.d/tunnel.sh"
 ctl image inspect postgres:debian &>/dev/null || "$root/Scripts/trials.d/database-image" "$(cluster sock 1)"
@@ -26,7 +26,9 @@ key=$(wg genkey) entry=$(($(leader) == 2 ? 3 : 2))
   sed "s|YOUR-PRIVATE-KEY|$key|" >"$file"
 handshake() { ctl tunnel ls --format '{{.LastHandshake}}'; }
 is "the handshake before the machine is up" "none with this task" "$(handshake)"
-"$laptop" wg-quick up "$file" &>"$file.log" || fail "wg-quick: $(<"$file.log")"
+! finds /dev/udp "$file" || fail "the file opens a socket, which Ubuntu's profile denies"
+"$laptop" install -m 600 "$file" /etc/wireguard
+"$laptop" wg-quick up office &>"$file.log" || fail "wg-quick: $(<"$file.log")"
 
 echo "both directions (at $SECONDS s)"
 sql() { PGCONNECT_TIMEOUT=2 "$laptop" timeout 20 psql -h db -U postgres -Atc "$1"; }
@@ -67,6 +69,45 @@ eventually 10 "the quarantine" is_closed
 succeeds quarantine --release laptop
 eventually 20 "the release" is_open
 
+echo "newer images, from a mirror of Docker Hub on node 1 (at $SECONDS s)"
+mirror=127.0.0.1:5099
+printf 'version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: "%s"}\n' $mirror >"$CLUSTER_DIR/mirror.yml"
+serve_in_background run 1 docker-registry serve "$CLUSTER_DIR/mirror.yml"
+restart 1 --registry-mirror http://$mirror
+await_healthy
+# publish NAME INSTRUCTION
+publish() {
+  printf 'FROM tunnel:test\n%s\n' "$2" | ctl build -q -t "$mirror/$1" -f - "$root/Compose/tunnel" >/dev/null
+  succeeds push "$mirror/$1"
+  succeeds image rm "$mirror/$1"
+}
+updates() { ctl tunnel update --quiet "${@:2}" | finds -E "$1" || fail "tunnel update does not say '$1'"; }
+refused 'no such tunnel' ctl tunnel update db
+refused 'only an admin' as "$token" ctl tunnel update
+refused 'cannot look up tunnel:test' ctl tunnel update
+# As an earlier release made it.
+succeeds service update --detach --update-order stop-first --update-failure-action pause laptop
+first=$(task laptop .ID)
+publish swarm/tunnel:1 'ENV PATH=/absent'
+refused 'went back to tunnel:test' ctl tunnel update --quiet --image $mirror/swarm/tunnel:1
+is "the task after a failed update" "$first" "$(task laptop .ID)"
+ctl image tag tunnel:test swarmd-tunnel:latest
+updates '^Updated laptop from tunnel:test' --no-resolve-image --image swarmd-tunnel laptop
+publish library/debian:13 'ENV BUILD=1'
+updates '^Updated laptop from swarmd-tunnel:latest to swarmd-tunnel:latest@sha256:'
+updates '^Nothing is newer'
+publish library/debian:13 'ENV BUILD=2'
+updates '^Updated laptop from swarmd-tunnel:latest@'
+laptop_address=$(address laptop office)
+eventually 20 "the machine's file to work with the new task" is_open
+restart 1
+await_healthy
+
+echo "an idle machine keeps its session (at $SECONDS s)"
+port=$("$laptop" wg show office listen-port)
+sleep 7
+is "the machine's port" "$port" "$("$laptop" wg show office listen-port)"
+
 echo "the endpoint's node goes silent (at $SECONDS s)"
 entry=$("$laptop" wg show office endpoints | grep -oP '\d(?=:)')
 cluster cut "$entry" >/dev/null
@@ -78,7 +119,7 @@ echo "the removal (at $SECONDS s)"
 is "the removal" laptop "$(ctl tunnel rm laptop 2>&1)"
 is_closed || fail "the machine is still connected"
 is "what the removal left" "" "$(leftovers)"
-"$laptop" wg-quick down "$file" 2>/dev/null
+"$laptop" wg-quick down office 2>/dev/null
 stop_laptop
 stop_servers
 succeeds service rm db

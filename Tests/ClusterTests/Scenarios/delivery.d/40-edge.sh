@@ -196,6 +196,8 @@ ctl edge disable >/dev/null
 enable_edge
 is "the edge's nodes" node2 "$(ctl service ps --format '{{.Node}}' edge)"
 eventually 30 "the file's routes, through a node without Traefik" answers /orders/ "api:1 198.18.0.200"
+# shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/update.sh
+source "$helpers/update.sh"
 
 ctl service rm blog_web slow_web >/dev/null
 ctl edge disable >/dev/null

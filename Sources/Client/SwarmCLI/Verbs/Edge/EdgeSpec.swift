@@ -4,7 +4,7 @@ import SwarmModel
 
 /// The service that `swarmctl edge enable` creates.
 enum EdgeSpec {
-    static let image: String = "traefik:v3.7"
+    static let image: String = ShippedImage.edge
     private static let metricsPrefix: String = "TRAEFIK_METRICS_PROMETHEUS"
     /// Traefik's own buckets begin at 100 ms.
     private static let metrics: [String] = [

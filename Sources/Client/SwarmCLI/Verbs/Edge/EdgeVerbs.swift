@@ -13,7 +13,7 @@ enum EdgeVerbs {
         children: [
             Command(
                 "certificate", "Manage the edge's certificates", children: [add, importFile, order, renew, remove]),
-            disable, EdgeEnable.command, list,
+            disable, EdgeEnable.command, list, update,
         ])
 
     private static let disable = Command("disable", "Stop the edge; its certificates and network stay") { invocation in
@@ -22,6 +22,17 @@ enum EdgeVerbs {
         }
         try await invocation.client.removeService(EdgeService.name)
         invocation.console.print(EdgeService.name)
+    }
+
+    private static let update = Command(
+        "update", "Update the edge to a newer image, and keep its settings", flags: ImageUpdate.flags
+    ) { invocation in
+        guard try await report(invocation.client).isEnabled else {
+            throw CommandFailure("the edge is not enabled: run `swarmctl edge enable`")
+        }
+        let service: Service = try await invocation.client.service(EdgeService.name)
+        let change: ImageUpdate = try ImageUpdate(of: service, invocation)
+        try await change.apply(try await change.lookUp(), to: service.spec)
     }
 
     private static let list = Command(

@@ -1,6 +1,4 @@
-import BuildPlanning
 import CNIOBoringSSL
-import FoundationEssentials
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -8,7 +6,6 @@ import SwarmModel
 /// `swarmctl tunnel add`. Only the machine's file goes to standard output.
 struct TunnelAdd {
     private typealias KeyPair = (privateKey: [UInt8], publicKey: [UInt8])
-    private static let imageName: String = "swarmd-tunnel:latest"
 
     static let command = Command(
         "add", "Let a machine join networks, and print its file for wg-quick", usage: "[OPTIONS] NAME",
@@ -44,7 +41,7 @@ struct TunnelAdd {
         let swarm: KeyPair = Self.makeKeyPair()
         let machineKey: String = givenKey ?? Base64.string(machine.publicKey)
         // A bad flag is refused before the build.
-        _ = try plan.spec(image: Self.imageName, machineKey: machineKey, secretID: "")
+        _ = try plan.spec(image: TunnelImage.name, machineKey: machineKey, secretID: "")
         let (image, platforms): (String, [Platform]?) = try await findImage()
         var secret: SecretSpec = SecretSpec(
             name: TunnelPlan.secretName(name), labels: [TunnelPlan.label: plan.subnet.description])
@@ -114,29 +111,10 @@ struct TunnelAdd {
         return try TunnelPlan(name: name, flags: invocation.flags, networks: networks, nodes: nodes, taken: taken)
     }
 
-    /// A built image is named by its digest, so that other nodes fetch it and the swarm keeps a second copy.
     private func findImage() async throws -> (String, [Platform]?) {
         if let image = invocation.flag("image") { return (image, nil) }
-        let folder: String = FileManager.default.temporaryDirectory.path + "/swarmctl-" + UUID().uuidString
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        for (path, text) in invocation.templateFiles() where path.hasPrefix("tunnel/") {
-            try Data(text.utf8).write(to: URL(fileURLWithPath: folder + String(path.dropFirst("tunnel".count))))
-        }
-        var build: BuildClient = BuildClient(context: folder, options: BuildOptions())
-        build.options.names = [Self.imageName]
-        let console: Console = invocation.console
-        let digest: String
-        do {
-            digest = try await build.run(client, isQuiet: invocation.isOn("quiet"), console) {
-                console.writeError(bytes: Array($0.utf8))
-            }.digest
-        } catch {
-            throw CommandFailure(
-                "cannot build the tunnel's image: \(FleetWait.text(of: error))\nBuild it elsewhere, and give --image.")
-        }
-        let architecture: String? = try await client.json("/version")["Arch"]?.text
-        return ("\(Self.imageName)@\(digest)", architecture.map { [Platform(architecture: $0, os: "linux")] })
+        let built: ImageUpdate.Target = try await TunnelImage.build(invocation, pullsBase: false)
+        return (built.image, built.platforms)
     }
 
     private func awaitPort(of id: String) async throws -> UInt32 {
@@ -151,6 +129,7 @@ struct TunnelAdd {
     private func advise(_ plan: TunnelPlan, port: UInt32) {
         let console: Console = invocation.console
         console.complain("The machine must reach UDP port \(port) of \(plan.endpoints.joined(separator: ", ")).")
+        console.complain("Put the file into /etc/wireguard there, as NAME.conf, and run `wg-quick up NAME`.")
         if invocation.flag("public-key") != nil {
             console.complain("Put its private key into the file, in place of \(TunnelPlan.missingKey).")
         }

@@ -28,17 +28,20 @@ extension TunnelPlan {
 
     /// WireGuard knows one endpoint for a peer, so this loop tries the others.
     ///
-    /// The task answers each probe with an ICMP error. Unlike a keepalive, an unanswered probe also makes WireGuard
-    /// renew its session, which a new task needs. A new local port escapes stale NAT entries. The loop ends when the
-    /// port is not the one that it knows, as after `wg-quick down`.
+    /// Ubuntu's AppArmor profile for `wg-quick` allows `wg` and bash's builtins, but neither `sleep` nor a socket. So
+    /// the loop waits on a pipe, and listens for the task's keepalives. After 3 s of silence it adds the peer anew,
+    /// which starts a handshake, as a new task needs. If that gets no answer either, it turns. A new local port escapes
+    /// stale NAT entries. The loop ends when the port is not the one that it knows, as after `wg-quick down`.
     private func failover(among targets: [String], swarmKey: String) -> String {
         let list: String = targets.map { "'\($0)'" }.joined(separator: " ")
+        let peer: String = "peer " + swarmKey
         let steps: [String] = [
-            "set +e", "set -- \(list)", "port() { wg show %i listen-port; }",
-            "got() { wg show %i transfer | cut -f2; }",
-            "p=$(port)", "while n=$(got)", "do for _ in 1 2 3", "do echo >/dev/udp/\(gateway)/9", "sleep 2",
-            #"[ "$(port)" = "$p" ] || exit"#, "done", #"[ "$(got)" = "$n" ] || continue"#, #"set -- "${@:2}" "$1""#,
-            "wg set %i listen-port 0 peer \(swarmKey) endpoint \"$1\"", "p=$(port)", "done",
+            "set +e", "set -- \(list)", "port() { wg show %i listen-port; }", "coproc { read; }", "p=$(port) n=0",
+            #"while read -t 3 -u "$COPROC""#, #"[ $? -gt 128 ] && [ "$(port)" = "$p" ]"#,
+            "do read -r _ r _ < <(wg show %i transfer)", #"[ "$r" = "$n" ] || { n=$r; continue; }"#,
+            #"[ "$r" != 0 ] || set -- "${@:2}" "$1""#, "read -r _ a < <(wg show %i allowed-ips)",
+            "wg set %i listen-port 0 \(peer) remove \(peer) "
+                + #"endpoint "$1" allowed-ips "${a// /,}" persistent-keepalive 25"#, "p=$(port) n=0", "done",
         ]
         return "(\(steps.joined(separator: "; "))) </dev/null >/dev/null 2>&1 &"
     }

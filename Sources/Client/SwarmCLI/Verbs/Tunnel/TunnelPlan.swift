@@ -6,7 +6,7 @@ package import SwarmModel
 /// A checked request for a tunnel, from which its service and the machine's file follow.
 package struct TunnelPlan: Sendable {
     /// Marks a tunnel's service and secret. Its value is the subnet between the two ends.
-    static let label: String = "swarmd.tunnel"
+    static let label: String = ShippedImage.tunnelLabel
     /// Flags of `service create` that `tunnel add` passes on.
     static let serviceFlags: [String] = ["allow-from", "constraint"]
     /// Reserved by RFC 2544, and so rare on the networks that a laptop visits.
@@ -132,9 +132,12 @@ package struct TunnelPlan: Sendable {
             "cap-add": "SETUID", "cap-add": "SETGID", "cap-add": "NET_BIND_SERVICE",
             // The machine's one flow never ends, so a drain would only wait.
             "drain-timeout": "0s", "stop-grace-period": "1s", "restart-delay": "1s", "update-monitor": "2s",
+            "update-order": "start-first", "update-failure-action": "rollback",
         ]
         var all: ParsedFlags = ParsedFlags()
         for (flag, value) in settings { all.set(flag, value) }
+        // The loop in the machine's file listens for these.
+        if endpoints.count > 1 { all.set("env", "KEEPALIVE=2") }
         for network in networks { all.set("network", network.id) }
         for flag in Self.serviceFlags { for value in flags.list(flag) { all.set(flag, value) } }
         let words: [String] = [image, "run", machineKey, gateway.description, machine.description]

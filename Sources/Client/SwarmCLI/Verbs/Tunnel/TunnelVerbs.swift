@@ -7,7 +7,8 @@ import SwarmModel
 /// `swarmctl tunnel …`. A tunnel is a service with one task, which runs `Compose/tunnel/tunnel.sh`, and a secret.
 package enum TunnelVerbs {
     static let command = Command(
-        "tunnel", "Manage outside machines on the swarm's networks", children: [TunnelAdd.command, list, remove])
+        "tunnel", "Manage outside machines on the swarm's networks",
+        children: [TunnelAdd.command, list, remove, TunnelUpdate.command])
 
     private static let list = Command(
         "ls", "List the tunnels with their last handshakes",
@@ -59,7 +60,7 @@ package enum TunnelVerbs {
         let caller: JSONValue = try await client.json("/swarmd/whoami")
         let stacks: [JSONValue] = caller["Stacks"]?.elements ?? []
         guard caller["Role"]?.text == Role.admin.rawValue, stacks.isEmpty else {
-            throw CommandFailure("only an admin without a stack limit may add or remove a tunnel")
+            throw CommandFailure("only an admin without a stack limit may add, update or remove a tunnel")
         }
     }
 
@@ -77,7 +78,7 @@ package enum TunnelVerbs {
         return Age.text(.seconds(Int64(max(0, seconds)))) + " ago"
     }
 
-    private static func tunnels(_ client: EngineClient) async throws -> [Service] {
+    static func tunnels(_ client: EngineClient) async throws -> [Service] {
         try await client.services(filters: [(key: "label", value: TunnelPlan.label)])
             .sorted { NaturalOrder.precedes($0.spec.name, $1.spec.name) }
     }

@@ -1,8 +1,10 @@
 import APITypes
 import Admission
+import Diagnostics
 import Edge
 import EngineHTTP
 import HostSystem
+import Ports
 import Reports
 import Store
 import SwarmCore
@@ -75,9 +77,17 @@ struct EdgeFeature: DaemonFeature {
     }
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
+        var findings: [Finding] = []
+        // Tunnels have no feature of their own.
+        for check in api.snapshot().services.sorted.compactMap({ ShippedImageCheck($0) }) {
+            let image: ImageInfo? = try? await api.images.image(check.image)
+            let old = check.finding(built: image?.created, labels: image?.configuration.labels, at: api.now())
+            if let old { findings.append(old) }
+        }
         guard store.isEnabled, await store.state().settings?.directory.isEmpty == false, Program.find("lego") == nil
-        else { return [] }
-        return [.problem(.runtime, "the edge gets no certificates while this node leads", remedy: "apt install lego")]
+        else { return findings }
+        return findings
+            + [.problem(.runtime, "the edge gets no certificates while this node leads", remedy: "apt install lego")]
     }
 
     func addMetrics(to page: inout MetricsPage) {

@@ -12,6 +12,7 @@ succeeds service create --name db --network office --constraint node.hostname==n
   --env POSTGRES_HOST_AUTH_METHOD=trust postgres:debian
 start_laptop
 stand_in "sudo wg-quick" "$laptop wg-quick"
+stand_in "sudo install" "$laptop install"
 stand_in "psql -h" "$laptop psql -h"
 run_examples tunnels.md
 
