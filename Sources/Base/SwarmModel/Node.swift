@@ -100,6 +100,8 @@ package struct NodeDescription: Sendable, Hashable, Codable {
     package var reportedFeatureLevel: FeatureLevel? = .newest
     /// Ours, hidden from clients: every name of the CDI devices among the generic resources.
     package var devices: [OfferedDevice]?
+    /// Ours, hidden from clients: for each subnet to which a port is limited, whether the node has such an address.
+    package var publishAddresses: [String: Bool]?
 
     package init(
         hostname: String? = nil, platform: Platform = Platform(), resources: Resources = Resources(),
@@ -114,7 +116,8 @@ package struct NodeDescription: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case hostname = "Hostname", platform = "Platform", resources = "Resources", engine = "Engine",
-            tlsInfo = "TLSInfo", reportedFeatureLevel = "FeatureLevel", devices = "Devices"
+            tlsInfo = "TLSInfo", reportedFeatureLevel = "FeatureLevel", devices = "Devices",
+            publishAddresses = "PublishAddresses"
     }
 }
 

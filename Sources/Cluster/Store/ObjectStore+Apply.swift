@@ -278,7 +278,7 @@ extension NodeDescription {
     /// Whether both are the same to tasks: all nodes renew their certificates, and no task cares.
     fileprivate func matters(like other: NodeDescription) -> Bool {
         var other = other
-        other.tlsInfo = tlsInfo
+        (other.tlsInfo, other.publishAddresses) = (tlsInfo, publishAddresses)
         return self == other
     }
 }

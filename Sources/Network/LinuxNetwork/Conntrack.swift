@@ -45,13 +45,14 @@ extension KernelNetwork {
         if old == nil, !uplinks.isEmpty { forget(.tcp, in: configuration.hostNamespace, where: isUnmasqueraded) }
         let before = old?.ports.filter { $0.key.transport == .udp }
         let after = new.ports.filter { $0.key.transport == .udp }
-        guard before != after else { return }
+        guard before != after || after.keys.contains(where: { old?.limits[$0] != new.limits[$0] }) else { return }
         let former = Set((before ?? [:]).values)
         forget(.udp, in: configuration.hostNamespace) { flow in
             let key = PublishedPort.Key(transport: .udp, port: flow.targetPort, address: flow.target)
             let actual = HostRuleset.Target(address: flow.answerer, port: flow.answererPort)
             let isLocal = local.contains(flow.target) || flow.target.value >> 24 == 127
-            guard isLocal, let wanted = after[key] ?? after[key.onAllAddresses] else {
+            let isOpen = new.limits[key.onAllAddresses]?.ipv4.contains { $0.contains(flow.target) } ?? true
+            guard isLocal, isOpen, let wanted = after[key] ?? after[key.onAllAddresses] else {
                 return former.contains(actual) || isUnmasqueraded(flow)
             }
             return wanted != actual

@@ -15,8 +15,11 @@ struct ForeignTables {
         var content: ForwardChain
     }
 
+    private typealias Message = (type: Int, flags: Int32, payload: NetlinkPayload)
+
     private static let forwardHook: UInt64 = 2
     private static let (drop, accept): (UInt32, UInt32) = (0, 1)
+    private static let (jump, `return`): (UInt32, UInt32) = (UInt32(bitPattern: -3), UInt32(bitPattern: -5))
     private static let nested: Int = Int(NLA_F_NESTED)
 
     let socket: NetlinkSocket
@@ -72,6 +75,80 @@ struct ForeignTables {
         try commit(messages, "change chain \(chain.name) of table \(chain.table)")
     }
 
+    func userChain(family: UInt8) throws(SwarmError) -> UserChain {
+        var chain: UserChain = UserChain(forward: nil, rules: nil)
+        for message in try socket.dump(Self.type(NFT_MSG_GETCHAIN), .netfilter(family: family), "list the chains") {
+            let attributes: ArraySlice<UInt8> = message.dropFirst(4)
+            guard attributes.attribute(NFTA_CHAIN_TABLE.rawValue)?.cString == "filter",
+                let name = attributes.attribute(NFTA_CHAIN_NAME.rawValue)?.cString,
+                name == "FORWARD" || name == UserChain.name
+            else { continue }
+            let rules: [ForwardChain.Rule] = try socket.dump(
+                Self.type(NFT_MSG_GETRULE), Self.rule(family, "filter", name), "list the rules of chain \(name)"
+            ).prefix(name == "FORWARD" ? Int.max : 1).map(Self.parse)
+            if name == "FORWARD" {
+                let policy: UInt64? = attributes.attribute(NFTA_CHAIN_POLICY.rawValue)?.bigEndianInteger
+                chain.forward = ForwardChain(hasDropPolicy: policy == UInt64(Self.drop), rules: rules)
+            } else {
+                chain.rules = rules
+            }
+        }
+        return chain
+    }
+
+    /// Creates what is missing as iptables would. A chain that has come meanwhile keeps its rules and its policy.
+    func perform(_ repair: UserChain.Repair, on chain: UserChain, family: UInt8) throws(SwarmError) {
+        var messages: [Message] = Self.deletions(repair.delete, family)
+        if chain.forward == nil {
+            var forward: NetlinkPayload = Self.filter(family, chain: "FORWARD")
+            forward.nest(Int(NFTA_CHAIN_HOOK.rawValue) | Self.nested) { hook in
+                hook.put(Int(NFTA_HOOK_HOOKNUM.rawValue), UInt32(Self.forwardHook).bigEndian)
+                hook.put(Int(NFTA_HOOK_PRIORITY.rawValue), UInt32(0))
+            }
+            forward.put(Int(NFTA_CHAIN_TYPE.rawValue), "filter")
+            messages.append((Self.type(NFT_MSG_NEWTABLE), NLM_F_CREATE, Self.filter(family, chain: nil)))
+            messages.append((Self.type(NFT_MSG_NEWCHAIN), NLM_F_CREATE, forward))
+        }
+        if chain.rules == nil {
+            messages.append((Self.type(NFT_MSG_NEWCHAIN), NLM_F_CREATE, Self.filter(family, chain: UserChain.name)))
+        }
+        if repair.insertsJump {
+            var rule: NetlinkPayload = Self.rule(family, "filter", "FORWARD")
+            rule.nest(Int(NFTA_RULE_EXPRESSIONS.rawValue) | Self.nested) {
+                Self.verdict(Self.jump, to: UserChain.name, &$0)
+            }
+            messages.append((Self.type(NFT_MSG_NEWRULE), NLM_F_CREATE, rule))
+        }
+        try commit(messages, "change chain FORWARD of table filter")
+    }
+
+    /// Also deletes `FORWARD` and the table, if nothing else is in them.
+    func remove(_ chain: UserChain, family: UInt8) throws(SwarmError) {
+        func deletion(of name: String?) -> Message {
+            // NLM_F_NONREC: only if it is empty.
+            (Self.type(name == nil ? NFT_MSG_DELTABLE : NFT_MSG_DELCHAIN), 0x100, Self.filter(family, chain: name))
+        }
+        try commit(Self.deletions(chain.plainJumps, family) + [deletion(of: UserChain.name)], "delete a chain")
+        guard chain.forward?.hasDropPolicy == false else { return }
+        try commit([deletion(of: "FORWARD"), deletion(of: nil)], "delete table filter")
+    }
+
+    private static func deletions(_ handles: [UInt64], _ family: UInt8) -> [Message] {
+        handles.map { handle in
+            var payload: NetlinkPayload = rule(family, "filter", "FORWARD")
+            payload.put(Int(NFTA_RULE_HANDLE.rawValue), handle.bigEndian)
+            return (Self.type(NFT_MSG_DELRULE), 0, payload)
+        }
+    }
+
+    /// Names the table `filter`, or one of its chains. Both messages have the table in their first attribute.
+    private static func filter(_ family: UInt8, chain: String?) -> NetlinkPayload {
+        var payload: NetlinkPayload = .netfilter(family: family)
+        payload.put(Int(NFTA_CHAIN_TABLE.rawValue), "filter")
+        if let chain { payload.put(Int(NFTA_CHAIN_NAME.rawValue), chain) }
+        return payload
+    }
+
     private static func type(_ message: nf_tables_msg_types) -> Int {
         Int(NFNL_SUBSYS_NFTABLES) << 8 | Int(message.rawValue)
     }
@@ -99,12 +176,16 @@ struct ForeignTables {
             case "target" where data.attribute(NFTA_TARGET_NAME.rawValue)?.cString == "REJECT": kind = .dropsAll
             case "immediate":
                 let verdict = data.attribute(NFTA_IMMEDIATE_DATA.rawValue)?.attribute(NFTA_DATA_VERDICT.rawValue)
-                if verdict?.attribute(NFTA_VERDICT_CODE.rawValue)?.bigEndianInteger == UInt64(drop) { kind = .dropsAll }
+                let code: UInt64? = verdict?.attribute(NFTA_VERDICT_CODE.rawValue)?.bigEndianInteger
+                if code == UInt64(drop) { kind = .dropsAll }
+                if code == UInt64(Self.return) { kind = .jump(to: "RETURN") }
                 if let target = verdict?.attribute(NFTA_VERDICT_CHAIN.rawValue) { kind = .jump(to: target.cString) }
             default: hasCondition = true
             }
         }
-        return .init(handle: handle, kind: comment == ForwardChain.comment ? .ours : hasCondition ? .other : kind)
+        return .init(
+            handle: handle, kind: comment == ForwardChain.comment ? .ours : hasCondition ? .other : kind,
+            hasComment: comment != nil)
     }
 
     /// `iifname "PREFIX*" counter accept comment "swarmd"`, or the same with `oifname`.
@@ -124,19 +205,25 @@ struct ForeignTables {
                     $0.put(Int(NFTA_DATA_VALUE.rawValue), Array(prefix.utf8))
                 }
             }
-            expression("counter", &list) { _ in }
-            expression("immediate", &list) { data in
-                data.put(Int(NFTA_IMMEDIATE_DREG.rawValue), NFT_REG_VERDICT.rawValue.bigEndian)
-                data.nest(Int(NFTA_IMMEDIATE_DATA.rawValue) | nested) { value in
-                    value.nest(Int(NFTA_DATA_VERDICT.rawValue) | nested) {
-                        $0.put(Int(NFTA_VERDICT_CODE.rawValue), accept.bigEndian)
-                    }
-                }
-            }
+            verdict(accept, to: nil, &list)
         }
         let comment: [UInt8] = Array(ForwardChain.comment.utf8) + [0]
         payload.put(Int(NFTA_RULE_USERDATA.rawValue), [0, UInt8(comment.count)] + comment)
         return payload
+    }
+
+    /// Counts the packet, as every rule of iptables does, and decides about it.
+    private static func verdict(_ code: UInt32, to chain: String?, _ list: inout NetlinkPayload) {
+        expression("counter", &list) { _ in }
+        expression("immediate", &list) { data in
+            data.put(Int(NFTA_IMMEDIATE_DREG.rawValue), NFT_REG_VERDICT.rawValue.bigEndian)
+            data.nest(Int(NFTA_IMMEDIATE_DATA.rawValue) | nested) { value in
+                value.nest(Int(NFTA_DATA_VERDICT.rawValue) | nested) {
+                    $0.put(Int(NFTA_VERDICT_CODE.rawValue), code.bigEndian)
+                    if let chain { $0.put(Int(NFTA_VERDICT_CHAIN.rawValue), chain) }
+                }
+            }
+        }
     }
 
     private static func expression(_ name: String, _ list: inout NetlinkPayload, _ data: (inout NetlinkPayload) -> Void)

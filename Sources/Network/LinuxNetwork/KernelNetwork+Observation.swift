@@ -80,6 +80,9 @@ extension KernelNetwork {
             .init(destination: $0.subnet.canonical, isOnLink: true)
         }
         found.addresses = addresses.filter { !ours.contains($0.index) }.map(\.subnet.address)
+        found.localSubnets =
+            routes.filter { $0.table == 255 && $0.type == RouteType.local && !ours.contains($0.index) }
+            .map(\.destination)
         let defaultLink = main.first { $0.destination.prefixLength == 0 }?.index
         found.defaultMTU = others.first { $0.index == defaultLink }?.mtu
         observed.host = found

@@ -187,7 +187,7 @@ extension KernelNetwork {
 
     private func setHostRuleset(_ ruleset: HostRuleset) throws(SwarmError) {
         var usable = ruleset
-        usable.ports = ruleset.ports.filter { reservations[$0.key] != nil }
+        usable.ports = ruleset.ports.filter { ruleset.sockets(of: $0.key).allSatisfy { reservations[$0] != nil } }
         let (old, prefix) = (observed.hostRuleset, configuration.namePrefix)
         observed.hostRuleset = nil
         try load(

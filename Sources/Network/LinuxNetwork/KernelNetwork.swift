@@ -2,6 +2,7 @@ import HostSystem
 package import LoadBalancer
 package import Logging
 package import Overlay
+package import Reports
 package import SwarmCore
 
 /// What of the desired state could not be had, in words for a person.
@@ -38,6 +39,7 @@ package actor KernelNetwork {
         package var namePrefix: String
         /// A pinned namespace to treat as the host; nil is the daemon's own.
         package var hostNamespace: String?
+        package var userChainHold = UserChainHold()
         /// False treats the kernel as one before Linux 6.17, which cannot forward IPv6 for single links.
         var usesIPv6LinkForwarding = true
 
@@ -88,6 +90,10 @@ package actor KernelNetwork {
     private var reportedRevision: FirewallRevision?
     /// Yields when ``firewallRevision`` has changed, at most once a second. It has one reader.
     package nonisolated let firewallEvents = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    private var userChains: UserChainKeeper
+    private var presence = AddressPresence()
+    /// Yields, for each subnet to which a port is limited, whether the node has an address in it. It has one reader.
+    package nonisolated let addressEvents = AsyncStream<[String: Bool]>.makeStream(bufferingPolicy: .bufferingNewest(1))
     var ipv6: KernelIPv6
     var policy: KernelPolicy
     var egress = KernelEgress()
@@ -113,6 +119,8 @@ package actor KernelNetwork {
         policy = KernelPolicy(logger: logger)
         firewall = HostFirewall(
             namespace: configuration.hostNamespace, prefix: configuration.namePrefix, logger: logger)
+        userChains = UserChainKeeper(
+            namespace: configuration.hostNamespace, hold: configuration.userChainHold, logger: logger)
     }
 
     // MARK: - Life
@@ -128,6 +136,7 @@ package actor KernelNetwork {
         for directory in ["", "/netns", "/networks"] {
             try makeDirectory(configuration.runDirectory + directory)
         }
+        userChains.start()
         host = try inHost { () throws(SwarmError) in
             // All namespaces of a machine share one neighbour table, which is made for a LAN; beyond its size nobody
             // finds anybody. Only the machine's first namespace has these settings.
@@ -160,8 +169,24 @@ package actor KernelNetwork {
         applyIPv6(desired, &report)
         applyPolicy(desired, &report)
         applyEgress(desired, &report)
+        presence.setPorts(desired.publishedPorts)
+        reportAddresses()
         return report
     }
+
+    private func reportAddresses() {
+        guard let socket = host?.netlink, let found = presence.update(observed.host, socket: socket) else { return }
+        addressEvents.continuation.yield(found)
+    }
+
+    /// The ports that are limited to some addresses, and reserved on all of those.
+    package var portsOnOwnAddresses: [PublishedPort.Key] {
+        let (limits, reserved) = (observed.hostRuleset?.limits ?? [:], observed.reservedPorts)
+        return limits.filter { reserved.isSuperset(of: $0.value.sockets) }.map(\.key)
+    }
+
+    /// The rules in `DOCKER-USER` that have no effect.
+    package var userChainFindings: [Finding] { userChains.findings(for: desired?.publishedPorts ?? [], observed) }
 
     /// Follows every IPv4 plan. Returns what was done.
     @discardableResult private func applyIPv6(_ desired: DesiredNetworking, _ report: inout NetworkReport) -> [String] {
@@ -253,6 +278,7 @@ package actor KernelNetwork {
         }.map(\.summary)
         repairs += applyIPv6(desired, &report)
         repairs += applyPolicy(desired, &report) + applyEgress(desired, &report)
+        if damage.firewall { repairs += userChains.update(isThorough: true) }
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
         if damage.firewall, ipv6.firewall.isOpen == true { repairs += ipv6.firewall.update(isOpen: true) }
         log(repairs)
@@ -264,7 +290,9 @@ package actor KernelNetwork {
         guard desired != nil else { return [] }
         let names = observed.networks.values.compactMap(\.uplink?.name)
         let settings = (try? uplinkDevice().restoreSettings(of: names)) ?? []
-        let repairs = settings.map { "enabled sysctl \($0)" } + firewall.updateLegacy() + ipv6.firewall.updateLegacy()
+        var repairs = settings.map { "enabled sysctl \($0)" } + userChains.update(isThorough: false)
+        repairs += firewall.updateLegacy() + ipv6.firewall.updateLegacy()
+        reportAddresses()
         log(repairs)
         return repairs
     }
@@ -293,6 +321,7 @@ package actor KernelNetwork {
             var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
             applyIPv6(DesiredNetworking(), &report)
             _ = try? nftables.run(WholeTable.removal(of: HostRuleset.tableName), in: configuration.hostNamespace)
+            userChains.remove()
             for directory in ["/netns", "/networks", ""] {
                 removeDirectory(configuration.runDirectory + directory)
             }

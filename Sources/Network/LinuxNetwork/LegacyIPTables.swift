@@ -23,13 +23,16 @@ struct LegacyIPTables: Sendable {
     /// `IPT_SO_GET_INFO` and `IPT_SO_GET_ENTRIES`.
     private static let (getInfo, getEntries): (Int32, Int32) = (64, 65)
 
+    /// Asking for the table would create it.
+    var exists: Bool {
+        (Sysctl.readFile("/proc/thread-self/net/" + tableList) ?? "").split(separator: "\n").contains("filter")
+    }
+
     /// Changes whenever the filter table's size or the policy of `FORWARD` does. Nil if the host has no such table.
     ///
     /// This is polled, so it does not run iptables, whose lock would make other programs' calls fail.
     func fingerprint() -> [UInt8]? {
-        // Asking for the table would create it.
-        let tables: String = Sysctl.readFile("/proc/thread-self/net/" + tableList) ?? ""
-        guard tables.split(separator: "\n").contains("filter") else { return nil }
+        guard exists else { return nil }
         let descriptor: Int32 = socket(domain, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue), Int32(IPPROTO_RAW))
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
@@ -62,7 +65,7 @@ struct LegacyIPTables: Sendable {
         for rule in rules { try run(["-I", "FORWARD", String((change.after ?? 0) + 1)] + rule) }
     }
 
-    @discardableResult private func run(_ arguments: [String]) throws(SwarmError) -> String {
+    @discardableResult func run(_ arguments: [String]) throws(SwarmError) -> String {
         let legacy: String = program + "-legacy"
         return try HostCommand.run(Program.find(legacy) == nil ? program : legacy, ["--wait", "5"] + arguments)
     }

@@ -17,8 +17,11 @@ package struct ForwardChain: Sendable, Equatable {
     package struct Rule: Sendable, Equatable {
         package var handle: UInt64
         package var kind: RuleKind
+        package var hasComment: Bool
 
-        package init(handle: UInt64, kind: RuleKind) { (self.handle, self.kind) = (handle, kind) }
+        package init(handle: UInt64, kind: RuleKind, hasComment: Bool) {
+            (self.handle, self.kind, self.hasComment) = (handle, kind, hasComment)
+        }
     }
 
     /// One transaction: deletes rules, then adds the two accept rules.
@@ -43,7 +46,7 @@ package struct ForwardChain: Sendable, Equatable {
         guard hasDropPolicy || rules.contains(where: { $0.kind == .dropsAll }) else { return nil }
         let reachable: ArraySlice<Rule> = rules.prefix { $0.kind != .dropsAll }
         guard reachable.count(where: { $0.kind == .ours }) < 2 else { return nil }
-        return Change(delete: ownRules, after: reachable.first { $0.kind == .jump(to: "DOCKER-USER") }?.handle)
+        return Change(delete: ownRules, after: reachable.first { $0.kind == .jump(to: UserChain.name) }?.handle)
     }
 }
 
@@ -64,7 +67,7 @@ extension ForwardChain {
                 case "": isOurs ? .ours : .other
                 default: .jump(to: target)
                 }
-            return Rule(handle: UInt64(index + 1), kind: kind)
+            return Rule(handle: UInt64(index + 1), kind: kind, hasComment: isComment)
         }
         self.init(hasDropPolicy: lines.contains(["-P", "FORWARD", "DROP"]), rules: rules)
     }

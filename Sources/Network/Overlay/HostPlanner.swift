@@ -15,12 +15,18 @@ struct HostPlanner {
             .setHostGateway($0, isPresent: gateways.contains($0))
         }
         let ports: [PublishedPort] = usablePorts(members, &plan)
-        let wanted: Set<PublishedPort.Key> = Set(ports.lazy.map(\.key))
+        var ruleset: HostRuleset = frame()
+        for port in ports {
+            guard let limit = AddressLimit(port.policy.addresses) else { continue }
+            let sockets: [PublishedPort.Key] = limit.sockets(
+                of: port.key, own: observed.host.addresses, hasIPv6: observed.ipv6.host.isEnabled)
+            ruleset.limits[port.key] = .init(ipv4: limit.ipv4, sockets: sockets)
+        }
+        let wanted: Set<PublishedPort.Key> = Set(ports.flatMap { ruleset.sockets(of: $0.key) })
         // Released first: the same port may now be wanted on another address.
         plan.operations += observed.reservedPorts.subtracting(wanted).sorted().map { .releasePort($0) }
         plan.operations += wanted.subtracting(observed.reservedPorts).sorted().map { .reservePort($0) }
 
-        var ruleset: HostRuleset = frame()
         ruleset.admission = PortAdmission(ports)
         var afterwards: [NetworkOperation] = []
         let ingress: Int? = connections.firstIndex(where: \.network.isIngress)

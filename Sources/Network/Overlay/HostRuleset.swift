@@ -13,6 +13,13 @@ package struct HostRuleset: Sendable, Equatable {
         package init(address: IPv4Address, port: UInt16) { (self.address, self.port) = (address, port) }
     }
 
+    /// Where a service's port is open, if not on all addresses.
+    package struct Limit: Sendable, Equatable {
+        package var ipv4: [IPv4Subnet]
+        /// What reserves the port in place of its own key.
+        package var sockets: [PublishedPort.Key]
+    }
+
     /// The addresses that networks have on their uplinks.
     package var uplinks: [IPv4Address] = []
     /// The subnets that the host routes into uplinks.
@@ -21,6 +28,7 @@ package struct HostRuleset: Sendable, Equatable {
     package var subnets: [IPv4Subnet] = []
     /// Also those that are open for IPv6 only, which get their rules in ``IPv6HostRuleset``.
     package var ports: [PublishedPort.Key: Target] = [:]
+    package var limits: [PublishedPort.Key: Limit] = [:]
     package var admission: PortAdmission = PortAdmission()
     package var tunnel: DesiredTunnel?
     /// Whether VXLAN packets pass connection tracking, where each inner connection takes two entries.
@@ -31,6 +39,8 @@ package struct HostRuleset: Sendable, Equatable {
     package var dockerBridges: [String] = []
 
     package init() {}
+
+    package func sockets(of port: PublishedPort.Key) -> [PublishedPort.Key] { limits[port]?.sockets ?? [port] }
 
     /// - Parameter prefix: the name prefix of every uplink.
     package func replacement(prefix: String) -> WholeTable {
@@ -46,7 +56,9 @@ package struct HostRuleset: Sendable, Equatable {
     package func transactions(from old: HostRuleset, prefix: String) -> [String] {
         let name: String = Self.tableName
         var (commands, deletions) = admission.changes(from: old.admission, in: name)
-        if ports != old.ports { commands += zip(maps, old.maps).flatMap { $0.changes(from: $1, in: name) } }
+        if ports != old.ports || limits != old.limits {
+            commands += zip(maps, old.maps).flatMap { $0.changes(from: $1, in: name) }
+        }
         for (new, former) in zip(chains(prefix), old.chains(prefix)) where new != former {
             commands += new.rewrite(in: name)
         }
@@ -60,9 +72,10 @@ package struct HostRuleset: Sendable, Equatable {
     /// versions of nftables mishandle concatenated values.
     private var maps: [RuleMap<PublishedPort.Key, String>] {
         let bound: [PublishedPort.Key: Target] = ports.filter { $0.key.address != nil }
+        let open: [PublishedPort.Key: Target] = ports.filter { !$0.key.isBound && limits[$0.key] == nil }
         let key: String = "inet_proto . inet_service"
         return [
-            ("ports", "\(key) : ipv4_addr", ports.filter { !$0.key.isBound }.mapValues(\.address.description)),
+            ("ports", "\(key) : ipv4_addr", open.mapValues(\.address.description)),
             ("bound_addresses", "ipv4_addr . \(key) : ipv4_addr", bound.mapValues(\.address.description)),
             ("bound_ports", "ipv4_addr . \(key) : inet_service", bound.mapValues(\.port.description)),
         ].map { RuleMap(name: $0.0, type: $0.1, elements: $0.2, key: { $0.element }, value: { $0 }) }
@@ -78,7 +91,7 @@ package struct HostRuleset: Sendable, Equatable {
                 rules: [
                     "\(RuleText.hasPorts) dnat ip to \(bound) map @bound_addresses : \(bound) map @bound_ports",
                     "\(RuleText.hasPorts) dnat ip to \(RuleText.port) map @ports",
-                ]),
+                ] + limitedRules),
             RuleChain(name: "from_uplink", rules: guardRules),
             RuleChain(
                 name: "guard", hook: "filter hook prerouting priority raw",
@@ -99,6 +112,17 @@ package struct HostRuleset: Sendable, Equatable {
                 name: "tunnels", hook: "filter hook input priority raw",
                 rules: tunnel.map { ["udp dport \($0.port) ip saddr != @members drop"] } ?? []),
         ]
+    }
+
+    /// One rule for the ports that have the same addresses, protocol and uplink.
+    private var limitedRules: [String] {
+        var numbers: [[String]: [UInt16]] = [:]
+        for (key, limit) in limits where !limit.ipv4.isEmpty {
+            guard let target = ports[key] else { continue }
+            let condition: String = "ip daddr \(RuleText.intervals(limit.ipv4)) \(key.transport.rawValue) dport"
+            numbers[[condition, "dnat ip to \(target.address)"], default: []].append(key.port)
+        }
+        return numbers.map { $0.key.joined(separator: " \(RuleText.set($0.value.sorted())) ") }.sorted()
     }
 
     private func untracked(_ condition: String) -> [String] {

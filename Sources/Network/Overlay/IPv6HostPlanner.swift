@@ -22,7 +22,9 @@ package struct IPv6HostPlanner {
             findUplinks(desired)
             // Setting all.forwarding changes the whole host, so only a dual-stack network justifies it.
             if !host.hasLinkForwarding, host.forwarding != .theirs, connected.isEmpty { translating = [] }
-            for port in desired.publishedPorts { place(port) }
+            for port in desired.publishedPorts {
+                for key in observed.hostRuleset?.sockets(of: port.key) ?? [port.key] { place(port, at: key) }
+            }
         }
         planForwarding(isNeeded: !connected.isEmpty || !translating.isEmpty)
         if relays != observed.ipv6.relays { operations.append(.setRelays(relays)) }
@@ -40,11 +42,10 @@ package struct IPv6HostPlanner {
         }
     }
 
-    private mutating func place(_ port: PublishedPort) {
-        let key: PublishedPort.Key = port.key
+    private mutating func place(_ port: PublishedPort, at key: PublishedPort.Key) {
         guard key.address == nil, observed.reservedPorts.contains(key) else { return }
         let hasTasks: Bool = !port.backends.isEmpty || port.policy.canary?.backends.isEmpty == false
-        if hasTasks, !port.isIPv4Only, let target = observed.hostRuleset?.ports[key] {
+        if hasTasks, !port.isIPv4Only, let target = observed.hostRuleset?.ports[port.key] {
             if port.isDualStack, connected.contains(target.address) {
                 ruleset.ports[key] = .init(address: Uplink.ipv6Address(for: target.address), port: target.port)
             } else if translating.contains(target.address) {

@@ -39,6 +39,8 @@ package struct ObservedHost: Sendable, Equatable {
     package var routes: [Route] = []
     /// Without those of the uplinks.
     package var addresses: [IPv4Address] = []
+    /// All that the host takes for its own, also by a local route.
+    package var localSubnets: [IPv4Subnet] = []
     /// The MTU of the link that carries the default route.
     package var defaultMTU: Int?
     /// `net.ipv4.ip_forward`. swarmd never sets it, so if it is on, somebody else wants the host to route.

@@ -55,6 +55,9 @@ package enum Daemon {
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
+        var networking = KernelNetwork.Configuration(runDirectory: configuration.runDirectory + "/network")
+        networking.userChainHold = UserChainHold(
+            dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory)
         formats.stamp(logger: logger)
         try StateDirectory.make(configuration.runDirectory)
         let sockets = try APISockets(configuration)
@@ -62,8 +65,7 @@ package enum Daemon {
         let keeper = KeeperSupervisor(keeperFiles, apiSockets: sockets.paths, logger: logger)
         let pump = configuration.removesEverything ? nil : try keeper.start()
         let containerSocket = configuration.removesEverything ? nil : try sockets.listenForContainers()
-        let network = KernelNetwork(
-            configuration: .init(runDirectory: configuration.runDirectory + "/network"), logger: logger)
+        let network = KernelNetwork(configuration: networking, logger: logger)
         try await network.start()
         let wireGuard = configuration.wireGuard.mesh(in: network.configuration.runDirectory)
         var runtime = RuntimeConfiguration(

@@ -41,8 +41,7 @@ import Testing
 
     @Test(arguments: ["iptables-nft", "iptables-legacy"])
     func `traffic passes a FORWARD policy of DROP, also after a reload`(program: String) async throws {
-        let docker = "\(program) -N DOCKER-USER; \(program) -A FORWARD -j DOCKER-USER"
-        try await withNode(before: "\(program) -P FORWARD DROP; \(docker)") { node, network in
+        try await withNode(before: "\(program) -P FORWARD DROP") { node, network in
             #expect(works(node))
             let listing = """
                 -P FORWARD DROP
@@ -59,8 +58,9 @@ import Testing
             #expect(await network.repair() == [])
             _ = node.host("\(program) -w -F FORWARD")
             #expect(await eventually { works(node) })
+            #expect(await eventually { rules() == listing })
             _ = await network.apply(DesiredNetworking())
-            #expect(rules() == "-P FORWARD DROP")
+            #expect(rules() == "-P FORWARD DROP\n-A FORWARD -j DOCKER-USER")
         }
     }
 

@@ -61,6 +61,9 @@ struct NetworkChecks {
         guard let link = host.addresses.first(where: { $0.interface.hasPrefix(Self.linkPrefix) })?.interface else {
             return nil
         }
+        // What that chain drops, the administrator means to drop.
+        var firewall = firewall
+        firewall.chains["DOCKER-USER"] = nil
         let port = HostPort(80, "tcp")
         let packets = [
             Packet(port: port, input: link, output: uplink),

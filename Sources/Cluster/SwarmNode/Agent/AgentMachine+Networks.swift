@@ -255,10 +255,12 @@ extension AgentMachine {
         if let task = tasks[id], task.endpoint?.spec.isSummary == true {
             published = assignment?.services.first { $0.id == task.serviceID }?.ports
         }
+        // A port that is limited to some addresses fails on one of them.
+        let reasons = Dictionary(failures.map { ($0.key.onAllAddresses, $0.value) }) { min($0, $1) }
         for port in (published ?? []) + (machines[id]?.hostModePorts ?? []) {
             guard let number = port.publishedPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
-                let reason = failures[PublishedPort.Key(transport: transport, port: number)]
+                let reason = reasons[PublishedPort.Key(transport: transport, port: number)]
             else { continue }
             return reason
         }

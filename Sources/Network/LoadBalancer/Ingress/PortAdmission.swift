@@ -56,7 +56,7 @@ package struct PortAdmission: Sendable, Equatable {
     private var objects: RuleObjects {
         var objects: RuleObjects = RuleObjects()
         for (name, limits) in services.sorted(by: { $0.key < $1.key }) {
-            var rules: [String] = Self.rules("daddr", in: limits.addresses) + Self.rules("saddr", in: limits.clients)
+            var rules: [String] = Self.rules(for: limits.addresses) + Self.rules("saddr", in: limits.clients)
             if let rate = limits.rate {
                 let limit: RateLimitRules = RateLimitRules(name: name, rate: rate, families: RuleFamily.allCases)
                 objects.stateful += limit.sets
@@ -67,14 +67,25 @@ package struct PortAdmission: Sendable, Equatable {
         return objects
     }
 
+    /// A connection to an address on which the port is not reserved is another program's.
+    private static func rules(for addresses: [IPSubnet]) -> [String] {
+        guard let limit = AddressLimit(addresses) else { return rules("daddr", in: addresses) }
+        let verdicts: [String] = ["accept", limit.ipv6 == nil ? "goto refuse" : "accept"]
+        return zip(conditions("daddr", outside: addresses), verdicts).map { "\($0) \($1)" }
+    }
+
     /// A family of which the list has no subnet is refused altogether.
     private static func rules(_ field: String, in subnets: [IPSubnet]) -> [String] {
-        guard !subnets.isEmpty else { return [] }
+        subnets.isEmpty ? [] : conditions(field, outside: subnets).map { $0 + " goto refuse" }
+    }
+
+    /// For IPv4 and for IPv6.
+    private static func conditions(_ field: String, outside subnets: [IPSubnet]) -> [String] {
         let ipv4: [IPv4Subnet] = subnets.compactMap { if case .v4(let subnet) = $0 { subnet } else { nil } }
         let ipv6: [IPv6Subnet] = subnets.compactMap { if case .v6(let subnet) = $0 { subnet } else { nil } }
         return [
             ipv4.isEmpty ? RuleFamily.ip.condition : "ip \(field) != \(RuleText.intervals(ipv4))",
             ipv6.isEmpty ? RuleFamily.ip6.condition : "ip6 \(field) != \(RuleText.intervals(ipv6))",
-        ].map { $0 + " goto refuse" }
+        ]
     }
 }

@@ -2,7 +2,7 @@ import Edge
 import Reports
 import SwarmModel
 
-/// Why clients do not reach tasks that run: their ports, and the service's routes.
+/// Why clients do not reach tasks that run: their ports, and the service's routes and addresses.
 struct ReachFindings {
     let context: ExplainContext
 
@@ -50,6 +50,12 @@ struct ReachFindings {
             findings.append(finding(.problem, .edgeDown, "the edge has no ready task", "See `swarmctl explain edge`."))
         }
         return findings
+            + AddressCensus(of: service, in: context.store).gaps.map { gap in
+                var finding: ExplainFinding = context.finding(
+                    gap.isTotal ? .problem : .info, .ports, StatusReason.absentAddress.rawValue, gap.problem)
+                finding.remedies = [gap.remedy]
+                return finding
+            }
     }
 
     private func finding(

@@ -9,10 +9,16 @@ package struct AddressList {
     private let certificates: [String: String]
     private let refusals: [ObjectID: String]
     private var routes: RouteReview
+    /// Why the edge is open on no address.
+    private let edgeProblem: String?
 
     /// `certificates` are by host, and Traefik's `refusals` by service.
     package init(_ store: ObjectStore, certificates: [String: String], refusals: [ObjectID: String]) {
         (self.store, self.certificates, self.refusals, routes) = (store, certificates, refusals, RouteReview(store))
+        let edge: AddressCensus? = store.services.named(EdgeService.name).flatMap {
+            EdgeService.isEdge($0.spec) ? AddressCensus(of: $0, in: store) : nil
+        }
+        edgeProblem = edge?.isTotal == true ? edge?.gaps.first.map { "the edge's " + $0.problem } : nil
     }
 
     /// Of a service's published ports, it lists as many as are checked.
@@ -30,21 +36,27 @@ package struct AddressList {
             let failure: String? =
                 review.failure(of: route)?.text
                 ?? ([nil, .someRoutes].contains(review.failure?.extent) ? refusals[service.id] : nil)
-                ?? (routes.isEdgeServing ? nil : "the edge has no ready task")
+                ?? (routes.isEdgeServing ? edgeProblem : "the edge has no ready task")
             for (text, host) in route.addresses {
                 var item: ServiceAddress = address(text, to: route.ports, failure: failure)
                 item.certificate = host.map { certificates[$0] ?? "none" }
                 if !all.contains(item) { all.append(item) }
             }
         }
-        let options: ServiceOptions = service.spec.options
+        let (options, census) = (service.spec.options, AddressCensus(of: service, in: store))
         for port in (service.endpoint.ports ?? service.spec.endpointSpec?.ports ?? []).prefix(TaskPort.maximumChecked) {
             let own: [String] = options.portAddresses.filter { $0.applies(to: port) }.map(\.host)
             let hosts: [String] = own.isEmpty ? options.publishAddress.map { "\($0)" } : own
             let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : String($0) } ?? "*"
             let text: String =
                 "\(hosts.isEmpty ? "*" : hosts.joined(separator: ",")):\(number)/\(port.effectiveProtocol)"
-            all.append(address(text, to: TaskPort(targetOf: port).map { [$0] } ?? []))
+            var item: ServiceAddress = address(text, to: TaskPort(targetOf: port).map { [$0] } ?? [])
+            if let gap = census.gaps.first(where: { $0.port == port }), gap.isTotal || item.problem == nil {
+                (item.state, item.problem) = (gap.isTotal ? "unreachable" : "degraded", gap.problem)
+            } else if item.state == "listening", census.unknown.contains(port) {
+                item.state = "unknown"
+            }
+            all.append(item)
         }
         return all
     }

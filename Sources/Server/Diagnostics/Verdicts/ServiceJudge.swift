@@ -16,6 +16,8 @@ package struct ServiceJudge: Sendable {
         .filledDisk: "a task was filling its node's disk",
         .outOfMemory: "a task ran out of memory", .noSuchImage: "the image was not found",
         .imageLookupFailed: "the image could not be looked up", .mountFailed: "a mount has failed",
+        .registryLimit: "the registry limits pulls", .loginRefused: "the registry login has expired or is wrong",
+        .loginRequired: "the image needs a registry login, or does not exist",
         .portInUse: "a published port is in use", .commandFailed: "the command cannot start",
         .nodeSilent: "a node is down", .containerLost: "a task was lost with its node",
         .taskFailed: "a task has failed", .fenced: "a task's lease has ended",
@@ -52,12 +54,13 @@ package struct ServiceJudge: Sendable {
         let hasPorts: Bool = service.spec.endpointSpec?.ports?.isEmpty == false || slots.hasListeners
         guard hasPorts || !review.routes.isEmpty || review.failure != nil else { return tasks }
         let ports: PortCensus = PortCensus(of: service.id, in: store)
-        guard var verdict = reachability(of: service, ports, review, otherwise: tasks.state) else { return tasks }
-        if verdict.state != .unreachable, tasks.isProblem || tasks.state == .starting && !verdict.isProblem {
-            verdict = tasks
+        var verdict: ServiceVerdict = tasks
+        if let reach = reachability(of: service, ports, review, otherwise: tasks.state) {
+            let tasksComeFirst: Bool = tasks.isProblem || tasks.state == .starting && !reach.isProblem
+            if reach.state == .unreachable || !tasksComeFirst { verdict = reach }
+            verdict.missingPorts = ports.gaps.isEmpty ? nil : ports.gaps.map(\.port).sorted()
         }
-        verdict.missingPorts = ports.gaps.isEmpty ? nil : ports.gaps.map(\.port).sorted()
-        return verdict
+        return AddressCensus(of: service, in: store).verdict(otherwise: verdict, hasRoutes: !review.routes.isEmpty)
     }
 
     private static func verdict(ofIdle service: Service, _ slots: SlotCensus) -> ServiceVerdict {

@@ -33,6 +33,7 @@ enum DaemonFeatures {
         SignInFeature.self,
         DoctorFeature.self,
         DataPathFeature.self,
+        HostPortsFeature.self,
         ExplainRoute.self,
         // Its map shows what the network policies refuse.
         DashboardServer.self,

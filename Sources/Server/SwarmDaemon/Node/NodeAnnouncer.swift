@@ -1,8 +1,8 @@
 import ClusterSecurity
+import ContainerdRuntime
 import Dispatching
 import LibCrypto
 import Ports
-import Scheduling
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -18,15 +18,19 @@ final class NodeAnnouncer {
         var serials: [[UInt8]]
         var volumePlugins: [String]
         var isRuntimeResponsive: Bool
+        var runtimeFault: String?
         var devices: [OfferedDevice]
         var pressures: [NodePressure: String]
+        var publishAddresses: [String: Bool]?
     }
 
     var pressures: [NodePressure: String] = [:]
+    var publishAddresses: [String: Bool]?
     private let context: NodeContext
     private let driver: NodeDriver
     private var volumePlugins: [String] = []
     private var isRuntimeResponsive = true
+    private var runtimeFault: String?
     private var announced: Content?
     private var isAnnouncing = false
 
@@ -41,14 +45,15 @@ final class NodeAnnouncer {
         let content = Content(
             address: session.record.advertiseAddress,
             serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
-            isRuntimeResponsive: isRuntimeResponsive, devices: context.runtime.deviceInventory.devices,
-            pressures: pressures)
+            isRuntimeResponsive: isRuntimeResponsive, runtimeFault: runtimeFault,
+            devices: context.runtime.deviceInventory.devices, pressures: pressures, publishAddresses: publishAddresses)
         guard content != announced else { return }
         isAnnouncing = true
         var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
-        if !isRuntimeResponsive { description.markRuntimeUnresponsive() }
+        if !isRuntimeResponsive || runtimeFault != nil { description.markRuntimeUnresponsive(fault: runtimeFault) }
         for (kind, text) in pressures { description[kind] = text }
         description.offer(content.devices)
+        description.publishAddresses = publishAddresses
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
@@ -64,6 +69,7 @@ final class NodeAnnouncer {
         repeat {
             volumePlugins = await context.runtime.volumePlugins()
             isRuntimeResponsive = await context.runtime.isResponsive()
+            runtimeFault = await context.runtime.condition(afterTrial: false).fault
             await context.runtime.refreshDevices()
             announce()
         } while await context.clock.tick(every: Self.runtimeInterval)
