@@ -2,16 +2,20 @@
 source "$(dirname "$0")/common.sh"
 source "$root/Scripts/lib.d/newest.sh"
 newest=$(newest_runtime)
-# The node gets a /usr/bin of its own, and starts on the machine's programs.
+# The node gets a /usr of its own, and starts on the machine's programs.
 layer=$CLUSTER_DIR/layer
 cat >"$scenario_dir/boot" <<END
 mkdir -p $layer && mount -t tmpfs tmpfs $layer && mkdir $layer/upper $layer/work &&
-  mount -t overlay overlay -o lowerdir=/usr/bin,upperdir=$layer/upper,workdir=$layer/work /usr/bin && exec "\$@"
+  mount -t overlay overlay -o lowerdir=/usr,upperdir=$layer/upper,workdir=$layer/work /usr && exec "\$@"
 END
 NODE_RUNTIME='' SWARMD_DEFAULT_RUNTIME=runc DAEMON_WRAP="sh $scenario_dir/boot" cluster up 1 >/dev/null
-on_host 1 mountpoint -q /usr/bin || fail "the node shares /usr/bin with the machine"
+on_host 1 mountpoint -q /usr || fail "the node shares /usr with the machine"
 # replace FILE NAME: as dpkg does it.
-replace() { on_host 1 install "$1" "/usr/bin/$2.new" && on_host 1 mv "/usr/bin/$2.new" "/usr/bin/$2"; }
+replace() {
+  local path
+  path=$(realpath "$(PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin type -P "$2")")
+  on_host 1 install "$1" "$path.new" && on_host 1 mv "$path.new" "$path"
+}
 running_version() { "/proc/$(on_host 1 cat /run/swarmd/containerd/containerd.pid)/exe" --version; }
 create() { ctl service create -d --no-resolve-image --stop-grace-period 1s --name "$@" >/dev/null; }
 create web -p 8080:80 --health-cmd true --health-interval 1s --health-retries 1 busybox:latest sh -c "$who"

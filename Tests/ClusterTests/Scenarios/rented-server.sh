@@ -12,7 +12,7 @@ says() {
   said=$("${@:2}" 2>&1 >/dev/null) || fail "${*:2}: $said"
   if [ -z "$1" ]; then is "the warnings of ${*:2}" "" "$said"; else finds -F "$1" <<<"$said" || fail "${*:2}: $said"; fi
 }
-create() { ctl service create --quiet --no-resolve-image --stop-signal KILL --update-monitor 1s "$@" busybox sleep 1000; }
+create() { ctl service create --quiet --no-resolve-image --stop-signal KILL --update-monitor 1s "$@" busybox httpd -f; }
 blocked() { ctl explain --format json "$1" | jq -r '.Findings[] | select(.Reason == "path-blocked") | .Message'; }
 # drop RULE...: the provider's firewall, which no node's own rules show.
 drop() {

@@ -16,13 +16,12 @@ private struct Installation {
     /// Puts a new copy of the machine's program in place, or this script, by a rename as dpkg does.
     func install(_ name: String, script: String? = nil) throws {
         let new: String = "\(directory)/\(name).new"
-        if let script {
-            try Data("#!/bin/sh\n\(script)\n".utf8).write(to: URL(filePath: new))
-        } else {
-            let source: URL = URL(filePath: try #require(Program.find(name))).resolvingSymlinksInPath()
-            try FileManager.default.copyItem(atPath: source.path, toPath: new)
-        }
-        #expect(chmod(new, 0o755) == 0 && rename(new, "\(directory)/\(name)") == 0)
+        let source: String = script == nil ? try #require(Program.find(name)) : directory + "/script"
+        if let script { try Data("#!/bin/sh\n\(script)\n".utf8).write(to: URL(filePath: source)) }
+        // A file that this process writes cannot be run while another test's child has the descriptor.
+        let copy: Program = Program("/usr/bin/install", [source, new], environment: [])
+        #expect(try copy.start().wait(timeout: .seconds(60), output: .keepFirst(1024)).succeeded)
+        #expect(rename(new, "\(directory)/\(name)") == 0)
     }
 
     static func with(_ body: (ContainerdRuntimeService, Installation) async throws -> Void) async throws {

@@ -16,7 +16,8 @@ import Testing
             func serve(_ name: String, at host: String, in namespace: String) {
                 for kind in ["TCP4-LISTEN", "UDP4-RECVFROM"] {
                     let server = "socat \(kind):53,bind=\(host),fork 'SYSTEM:read line; echo \(name)'"
-                    node.keep(node.background("nsenter --net=\(namespace) \(server)"))
+                    // socat waits for a signal after each datagram, and this thread blocks signals.
+                    node.keep(node.background("nsenter --net=\(namespace) env --default-signal \(server)"))
                 }
             }
             func answers(at host: String, _ run: (String) -> String) -> [String] {
