@@ -13,6 +13,9 @@ import subprocess
 import sys
 import tempfile
 
+# The lines of a command's output, of its errors and of its exit status.
+Answer = list[list[str]]
+
 # What differs from run to run, in the order it is replaced.
 VOLATILE = [(re.compile(pattern, re.M), word) for pattern, word in [
     (r"-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----", "PEM"),
@@ -47,7 +50,7 @@ PASSING = re.compile(
     r"^(?:overall progress|job progress|active tasks|verify: Waiting|\s*\d+/\d+: (?!running)|ID: (?!running)|\s*$)")
 
 
-def normal(text, waits, sorts):
+def normal(text: str, waits: bool, sorts: bool) -> list[str]:
     for pattern, word in VOLATILE:
         text = pattern.sub(word, text)
     lines = text.splitlines()
@@ -57,24 +60,28 @@ def normal(text, waits, sorts):
     return sorted(lines) if sorts else lines
 
 
-def answers(folder):
+def read(path: str) -> str:
+    with open(path, errors="replace") as file:
+        return file.read()
+
+
+def answers(folder: str) -> dict[str, tuple[str, Answer]]:
+    """Each command and its answer, by the command's number."""
     found = {}
     for path in sorted(glob.glob(folder + "/*.line")):
         base = path[: -len(".line")]
-        read = lambda end: open(base + end, errors="replace").read()
-        line = read(".line").rstrip("\n")
+        line = read(path).rstrip("\n")
         waits = re.search(r"service (create|update|scale|rollback)", line) and not re.search(r" -d | --detach", line)
         sorts = "| sort" in line
-        found[os.path.basename(base)] = (
-            line,
-            normal(read(".out"), waits, sorts),
-            ["stderr: " + entry for entry in normal(read(".err"), waits, sorts)],
-            ["exit " + read(".code").strip()],
-        )
+        found[os.path.basename(base)] = (line, [
+            normal(read(base + ".out"), bool(waits), sorts),
+            ["stderr: " + entry for entry in normal(read(base + ".err"), bool(waits), sorts)],
+            ["exit " + read(base + ".code").strip()],
+        ])
     return found
 
 
-def difference(theirs, ours):
+def difference(theirs: list[str], ours: list[str]) -> list[str]:
     """The lines of theirs that ours has not, with "-" before them, and the other way round with "+"."""
     if theirs == ours:
         return []
@@ -89,15 +96,26 @@ def difference(theirs, ours):
 class Entry:
     """A reason, the commands it is about, and the lines that it explains."""
 
-    def __init__(self, comparison, reason):
+    def __init__(self, comparison: str, reason: str):
         self.comparison, self.reason = comparison, reason
-        self.commands, self.lines, self.used = [], [], set()
+        self.commands: list[str] = []
+        self.lines: list[tuple[str, re.Pattern[str]]] = []
+        self.used: set[int] = set()
 
-    def explains(self, comparison, command, line):
+    def is_about(self, comparison: str, command: str) -> bool:
         if self.comparison not in ("*", comparison):
             return False
-        if not any(fnmatch.fnmatchcase(command, pattern) for pattern in self.commands):
-            return False
+        return any(fnmatch.fnmatchcase(command, each) for each in self.commands)
+
+    def cut(self, line: str) -> str:
+        """The line without the parts that the entry explains, so that the rest of it is still compared."""
+        for index, (sign, pattern) in enumerate(self.lines):
+            if sign == "~" and pattern.search(line):
+                self.used.add(index)
+                line = pattern.sub("", line)
+        return line
+
+    def explains(self, line: str) -> bool:
         for index, (sign, pattern) in enumerate(self.lines):
             if sign == line[0] and pattern.fullmatch(line[1:].strip()):
                 self.used.add(index)
@@ -105,8 +123,8 @@ class Entry:
         return False
 
 
-def table(path):
-    entries = []
+def table(path: str) -> list[Entry]:
+    entries: list[Entry] = []
     for number, line in enumerate(open(path), 1):
         line = line.rstrip("\n")
         if not line.strip() or line.startswith("#"):
@@ -116,16 +134,24 @@ def table(path):
             entries.append(Entry(comparison, reason))
         elif line.startswith("  @ ") and entries:
             entries[-1].commands.append(line[4:].replace("[", "[[]"))
-        elif line[:4] in ("  - ", "  + ") and entries:
+        elif line[:4] in ("  - ", "  + ", "  ~ ") and entries:
             entries[-1].lines.append((line[2], re.compile(line[4:])))
         elif line == "  -" or line == "  +":
             entries[-1].lines.append((line[2], re.compile("")))
         else:
-            sys.exit(f"{path}:{number}: '{line}' is no '== COMPARISON: REASON', '  @ COMMAND', '  - LINE' or '  + LINE'")
+            sys.exit(f"{path}:{number}: '{line}' begins with none of '== ', '  @ ', '  - ', '  + ' and '  ~ '")
     return entries
 
 
-def main():
+def not_explained(theirs: Answer, ours: Answer, entries: list[Entry]) -> list[str]:
+    """What the entries leave of the difference between two answers."""
+    for entry in entries:
+        theirs, ours = ([[entry.cut(line) for line in part] for part in answer] for answer in (theirs, ours))
+    lines = [line for a, b in zip(theirs, ours, strict=True) for line in difference(a, b)]
+    return [line for line in lines if not any([entry.explains(line) for entry in entries])]
+
+
+def main() -> None:
     theirs, ours, path, comparison = sys.argv[1:5]
     left, right, entries = answers(theirs), answers(ours), table(path)
     if not left or left.keys() != right.keys():
@@ -133,16 +159,17 @@ def main():
     unexplained = explained = same = 0
     for number in left:
         command = left[number][0]
-        lines = sum((difference(a, b) for a, b in zip(left[number][1:], right[number][1:])), [])
-        rest = [line for line in lines if not any([entry.explains(comparison, command, line) for entry in entries])]
+        if left[number] == right[number]:
+            same += 1
+            continue
+        relevant = [entry for entry in entries if entry.is_about(comparison, command)]
+        rest = not_explained(left[number][1], right[number][1], relevant)
         if rest:
             unexplained += 1
             print(f"{comparison} {number} $ {command}")
             print("\n".join("    " + line for line in rest))
-        elif lines:
-            explained += 1
         else:
-            same += 1
+            explained += 1
     for entry in entries:
         if entry.comparison == comparison:
             for index, (sign, pattern) in enumerate(entry.lines):
