@@ -59,19 +59,8 @@ extension EngineRoutes {
             return try Self.json(removed.map(Self.removal))
         }
         router.on(.GET, "/distribution/{name...}/json", access: .deployer, stacks: .shared) { request in
-            let auth = request.head.headers.first(name: "x-registry-auth")
             try await local(to: request).checkLookup(ofImage: request.capture("name"))
-            let found = try await node.images.distribution(request.capture("name"), registryAuth: auth)
-            let platforms = found.platforms.map { platform -> JSONValue in
-                ["architecture": .string(platform.architecture ?? ""), "os": .string(platform.os ?? "")]
-            }
-            return try Self.json(
-                [
-                    "Descriptor": [
-                        "mediaType": .string(found.mediaType), "digest": .string(found.digest),
-                        "size": .integer(found.sizeBytes),
-                    ], "Platforms": .array(platforms),
-                ] as JSONValue)
+            return try await DistributionAnswer.response(to: request, from: node.images)
         }
     }
 

@@ -30,9 +30,3 @@ enum DistributionAnswer {
         return ["Descriptor": descriptor, "Platforms": .array(platforms)]
     }
 }
-
-extension ImageStore {
-    func distribution(_ reference: String, registryAuth: String?) async throws(SwarmError) -> DistributionInfo {
-        try await distribution(reference, registryAuth: registryAuth, known: nil)
-    }
-}

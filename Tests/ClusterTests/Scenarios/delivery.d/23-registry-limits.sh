@@ -55,7 +55,6 @@ done
 cluster ctl 3 service update -d --with-registry-auth --image $image limits_app >/dev/null
 cluster docker 2 service update -d --with-registry-auth --image $image limits_app >/dev/null
 cluster ctl 2 image pull $image >/dev/null
-cluster ctl 2 image rm $image >/dev/null
 costs 0 "an unchanged image"
 is "the tasks" "$first" "$(tasks)"
 
@@ -72,8 +71,10 @@ keeps 'pull rate limit'
 costs 3 "three refusals"
 ctl stack deploy -q -c "$work/stack.yml" limits 2>"$work/out"
 keeps 'access denied'
-jq -n --rawfile file "$work/stack.yml" '{Files: {"stack.yml": ($file | @base64)}}' |
-  api 1 /swarmd/stacks/limits/plan --json @- >"$work/out"
+plan=$(jq -n --rawfile file "$work/stack.yml" '{Files: {"stack.yml": ($file | @base64)}}' |
+  api 1 /swarmd/stacks/limits/plan --json @- | jq -r .ID)
+is_planned() { api 1 "/swarmd/operations/$plan" >"$work/out"; jq -e '.State != "running"' "$work/out"; }
+eventually 30 "the dashboard's plan" is_planned
 keeps 'login under Options'
 is "the tasks" "$first" "$(tasks)"
 

@@ -34,7 +34,7 @@ shows 'httpd -f' top
 shows '^0\.0\.0\.0:[0-9]+$' port web 80
 shows home-web-1 stats --no-stream web
 prints stored exec -T web wget -qO- http://store </dev/null
-shows '^one$' run --rm -T --no-deps web printenv WORD </dev/null
+shows '^WORD=one$' run --rm -T --no-deps web env </dev/null
 succeeds cp db:/data/index.html "$work/copy"
 is "the copied file" stored "$(<"$work/copy")"
 WORD=two shows 'home-web-1 Recreated' up --detach
@@ -44,7 +44,9 @@ for step in pause:paused unpause:running stop:exited start:running restart:runni
   in_state() { [ "$(docker ps --all --filter name=home-web --format '{{.State}}' | uniq)" = "${step#*:}" ]; }
   eventually 10 "the state after compose ${step%:*}" in_state
 done
-shows '"action":"kill"' events --json --since 1h --until 0s
+# Compose reports the end of the stream as the error EOF.
+run events --json --since 1h --until 0s || says '^EOF$' "the end of the events"
+says '"action":"kill"' "the events"
 shows 'home-web-2 Removed' rm --force web
 shows 'home_data Removed' down --volumes
 is "what Compose left" "" "$(docker ps --all --quiet --filter name=home)$(docker network ls --quiet --filter name=home)"

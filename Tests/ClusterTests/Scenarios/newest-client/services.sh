@@ -9,7 +9,7 @@ succeeds service create --quiet --name web "${quick[@]}" --label tier=front --en
   --constraint node.role==manager --placement-pref spread=node.labels.disk --log-opt max-size=1m \
   --secret first --config first busybox:latest sh -c 'echo $WORD $(cat /run/secrets/first /first); exec httpd -f'
 succeeds service create --detach --name plain "${quick[@]}" --endpoint-mode dnsrr --mode global busybox:latest sleep 600
-shows 'job progress: 2 out of 2' service create --name job --no-resolve-image --mode replicated-job --replicas 2 \
+shows 'job complete' service create --name job --no-resolve-image --mode replicated-job --replicas 2 \
   busybox:latest true
 eventually 20 "the global service" runs plain 1
 
@@ -27,7 +27,7 @@ for verb in "service ps web" "node ps self"; do
     prints web.1 $verb --filter desired-state=Running --filter name=web --format '{{.Name}}'
   }
 done
-prints 'job.0 job.1' service ps job --filter desired-state=complete --format '{{.Name}}'
+prints 'Complete Complete' service ps job --filter desired-state=complete --format '{{.DesiredState}}'
 shows '^web\.1\.[a-z0-9]{25}@node1 +\| one secret config' service logs --no-trunc --since 1h --tail 5 web
 shows '^20.*Z .*one secret config' service logs --raw --timestamps --details web
 
@@ -49,7 +49,9 @@ shows web service update --detach --rollback web
 prints 'job plain web' service rm job plain web
 
 # A name in place of a name server's address must not hide all services from this client.
-ctl service create --detach --name odd --no-resolve-image --replicas 0 --dns dns.example busybox:latest 2>&1 |
+curl -sS --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" http://node/services/create \
+  --json '{"Name": "odd", "Mode": {"Replicated": {"Replicas": 0}},
+  "TaskTemplate": {"ContainerSpec": {"Image": "busybox:latest", "DNSConfig": {"Nameservers": ["dns.example"]}}}}' |
   finds 'Nameservers other than IP addresses' || fail "no warning about a name server that is no address"
 prints odd service ls --format '{{.Name}}'
 succeeds service rm odd

@@ -17,7 +17,10 @@ shows 'Swarm: locked' system info
 succeeds swarm unlock <<<"$key"
 eventually 20 "the unlocked manager" run node ls
 shows 'BEGIN CERTIFICATE' swarm ca
-shows 'BEGIN CERTIFICATE' swarm ca --rotate --quiet
+cp "$work/out" "$work/root"
+succeeds swarm ca --rotate --quiet
+succeeds swarm ca
+! cmp -s "$work/out" "$work/root" || fail "the root certificate was not rotated"
 shows 'left the swarm' swarm leave --force
 
 on=1

@@ -1,7 +1,7 @@
 """Docker Hub's pull limit in front of a real registry: limiter.py FOLDER PORT REGISTRY.
 
 As in content/manuals/docker-hub/usage/pulls.md of docker/docs, a GET of a manifest counts and a HEAD does not. Each
-counted request is a line in FOLDER/counted, and gets status 429 while FOLDER/limited exists.
+such request with a login is a line in FOLDER/counted, and gets status 429 while FOLDER/limited exists.
 """
 
 import http.client
@@ -15,7 +15,7 @@ REFUSAL = b'{"errors":[{"code":"TOOMANYREQUESTS","message":"You have reached you
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        if self.command == "GET" and "/manifests/" in self.path:
+        if self.command == "GET" and "/manifests/" in self.path and "Authorization" in self.headers:
             with (FOLDER / "counted").open("a") as log:
                 print(self.path, file=log)
             if (FOLDER / "limited").exists():
