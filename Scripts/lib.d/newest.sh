@@ -22,7 +22,7 @@ newest_programs() {
       debian_relink "$prefix/root" "$prefix/new/$program" || exit
       "$prefix/new/$program" --help >/dev/null 2>&1 || { echo "$program does not run"; exit 1; }
     done
-    rm -r "${prefix:?}"/root/usr/{bin,sbin,share} && mv "$prefix/new" "$prefix/bin"
+    rm -rf "${prefix:?}"/root/usr/{bin,sbin,share} && mv "$prefix/new" "$prefix/bin"
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian testing's $name" >&2; return 1; }
   echo "$prefix/bin"
 }
