@@ -16,8 +16,13 @@ struct AddressPresence {
     }
 
     /// Nil if nothing has changed. A new IPv6 address causes no repair, so those are read here.
-    mutating func update(_ host: ObservedHost, socket: NetlinkSocket) -> [String: Bool]? {
+    ///
+    /// A limited port that another program holds is listed as false, under a name such as `53/udp`.
+    mutating func update(_ observed: ObservedNetworking, socket: NetlinkSocket) -> [String: Bool]? {
         var (now, ipv6): ([String: Bool], [NetlinkIPv6.Address]?) = ([:], nil)
+        let host: ObservedHost = observed.host
+        let taken = (observed.hostRuleset?.limits ?? [:]).filter { !observed.reservedPorts.isSuperset(of: $1.sockets) }
+        for key in taken.keys.sorted().prefix(Self.maximumCount) { now[key.description] = false }
         for address in wanted {
             switch address {
             // Every node has those of loopback.

@@ -175,7 +175,7 @@ package actor KernelNetwork {
     }
 
     private func reportAddresses() {
-        guard let socket = host?.netlink, let found = presence.update(observed.host, socket: socket) else { return }
+        guard let socket = host?.netlink, let found = presence.update(observed, socket: socket) else { return }
         addressEvents.continuation.yield(found)
     }
 

@@ -19,7 +19,13 @@ struct HostPlanner {
         for port in ports {
             guard let limit = AddressLimit(port.policy.addresses) else { continue }
             let sockets: [PublishedPort.Key] = limit.sockets(
-                of: port.key, own: observed.host.addresses, hasIPv6: observed.ipv6.host.isEnabled)
+                of: port.key, own: observed.host.addresses, hasIPv6: observed.ipv6.host.isEnabled
+            ).filter { key in
+                // Another node's address is no conflict here. The rules are ready for it, as it may float.
+                guard let address = key.address, address.octets.0 != 127 else { return true }
+                let host: ObservedHost = observed.host
+                return host.addresses.contains(address) || host.localSubnets.contains { $0.contains(address) }
+            }
             ruleset.limits[port.key] = .init(ipv4: limit.ipv4, sockets: sockets)
         }
         let wanted: Set<PublishedPort.Key> = Set(ports.flatMap { ruleset.sockets(of: $0.key) })

@@ -101,6 +101,16 @@ private struct Installation {
             #expect(await runtime.condition(afterTrial: false) == RuntimeCondition())
         }
     }
+
+    /// As runc 1.3.3 in LXC (runc#4972). The shim runs it in the container's bundle.
+    @Test func `a runc that fails only on a default kernel setting is noticed`() async throws {
+        try await Installation.with { runtime, installation in
+            let real: String = try #require(Program.find("runc"))
+            let refusal = #"case "$*" in *" create "*) ! /bin/grep -q unprivileged_port config.json || exit; esac"#
+            try installation.install("runc", script: #"\#(refusal); exec \#(real) "$@""#)
+            #expect(await runtime.condition(afterTrial: true).fault != nil)
+        }
+    }
 }
 
 @Suite struct UpgradeRuleTests {

@@ -13,9 +13,9 @@ import Testing
         async throws
     {
         try await DatapathTests().withNode { node, network in
-            func serve(_ name: String, at host: String, in namespace: String) {
+            func serve(_ name: String, at host: String, port: Int = 53, in namespace: String) {
                 for kind in ["TCP4-LISTEN", "UDP4-RECVFROM"] {
-                    let server = "socat \(kind):53,bind=\(host),fork 'SYSTEM:read line; echo \(name)'"
+                    let server = "socat \(kind):\(port),bind=\(host),fork 'SYSTEM:read line; echo \(name)'"
                     // socat waits for a signal after each datagram, and this thread blocks signals.
                     node.keep(node.background("nsenter --net=\(namespace) env --default-signal \(server)"))
                 }
@@ -23,11 +23,11 @@ import Testing
             func answers(at host: String, _ run: (String) -> String) -> [String] {
                 ["TCP4", "UDP4"].map { run("sh -c 'echo x | socat - \($0):\(host):53 2>/dev/null'") }
             }
-            func apply(_ open: String) async -> NetworkReport {
+            func apply(_ open: String, port number: UInt16 = 53) async -> NetworkReport {
                 var desired = DesiredNetworking.example()
                 desired.publishedPorts = [TransportProtocol.tcp, .udp].map { transport in
                     var port = PublishedPort(
-                        transport: transport, publishedPort: 53, targetPort: 53, mode: mode,
+                        transport: transport, publishedPort: number, targetPort: 53, mode: mode,
                         backends: [address("10.0.0.21")])
                     port.policy.addresses = [IPSubnet(open)].compactMap { $0 }
                     return port
@@ -43,6 +43,10 @@ import Testing
             #expect(await eventually { answers(at: "127.0.0.54", node.host) == ["late", "late"] })
             #expect(await eventually { answers(at: "127.0.0.53", node.host) == ["stub", "stub"] })
             #expect(answers(at: "127.0.0.1", node.host) == ["", ""])
+            serve("other", at: "0.0.0.0", port: 54, in: "/run/netns/\(node.name)h")
+            #expect(await eventually { node.host("ss -Hlntu sport = :54").split(separator: "\n").count == 2 })
+            #expect(await apply("192.0.2.9", port: 54) == NetworkReport())
+            #expect(await apply(open, port: 54).ports.count == 2)
             for taken in ["127.0.0.53", "0.0.0.0/0"] {
                 #expect(await apply(taken).ports.count == 2)
                 #expect(await eventually { answers(at: "127.0.0.53", node.host) == ["stub", "stub"] })

@@ -42,6 +42,7 @@ import Testing
     @Test func `rules that miss our addresses or links, or follow a RETURN, are named`() {
         let deny = "-d 172.16.0.0/12 -m conntrack --ctstate NEW -j ufw-docker-logging-deny"
         #expect(notes(["-i docker0 -o docker0 -j ACCEPT", deny, "-j RETURN"]).count == 1)
+        #expect(notes(["-s 172.16.0.0/12 -j RETURN", deny]).first?.contains("drop the tasks' own") == true)
         #expect(notes([deny, "-d 169.254.64.0/18 -j DROP"]) == [])
         #expect(notes(["-i docker0 -d 10.0.0.0/8 -j REJECT"]).count == 1)
         #expect(notes(["-j RETURN", "-s 192.0.2.9/32 -j DROP"]).count == 1)

@@ -85,7 +85,8 @@ package struct DataPath: Sendable, Equatable, Codable {
                 "before other nodes join, run `swarmctl swarm init --force-new-cluster --advertise-addr \(address) "
                     + "--data-path-addr \(address)`"
             case .clearWithinNode, .clearBetweenNodes, .allEncrypted:
-                "have every node join with its private address (here `--advertise-addr \(address)`)"
+                "have every node join with its private address (here `--advertise-addr \(address) --data-path-addr "
+                    + "\(address)`)"
             }
         return .note(.routes, message, remedy: move + ", or " + Self.encryptionRemedy)
     }

@@ -17,8 +17,18 @@ struct CrunTrial {
     func failure(mountOptions: [String]) -> String? {
         try? FileManager.default.removeItem(atPath: directory)
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        let specification: String = TrialBundle.specification(
-            program: "/absent", root: "root", cgroup: cgroupParent + "/crun-trial", mountOptions: mountOptions)
+        let specification: String = """
+            {"ociVersion": "1.0.2", "root": {"path": "root"},
+             "process": {"args": ["/absent"], "cwd": "/", "user": {"uid": 0, "gid": 0}, "env": ["HOME=/"]},
+             "mounts": [
+               {"destination": "/proc", "type": "proc", "source": "proc"},
+               {"destination": "/dev", "type": "tmpfs", "source": "tmpfs"},
+               {"destination": "/file", "type": "bind", "source": \(JSONString.quoted(directory + "/config.json")),
+                "options": \(["rbind"] + mountOptions)}],
+             "linux": {"namespaces": [{"type": "mount"}, {"type": "pid"}],
+               "cgroupsPath": \(JSONString.quoted(cgroupParent + "/crun-trial")),
+               "resources": {"devices": [{"allow": false, "access": "rwm"}]}}}
+            """
         do throws(SwarmError) {
             try Directory.make(directory + "/root")
             try InPlaceFile.write(specification, to: directory + "/config.json", syncs: false)

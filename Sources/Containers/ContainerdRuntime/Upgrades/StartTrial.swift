@@ -1,6 +1,7 @@
 import ContainerdAPI
 import FoundationEssentials
 import GRPCCore
+import Ports
 import SwarmCore
 import SwarmModel
 import SwiftProtobuf
@@ -35,17 +36,32 @@ struct StartTrial: Sendable {
 
     private var root: String { configuration.runDirectory + "/" + Self.id }
 
+    /// A default container's namespaces, kernel settings and filters, because a runtime may fail on any of them.
+    private func specification() throws(SwarmError) -> OCISpecification {
+        let request: ContainerRequest = ContainerRequest(
+            id: "\(Self.id)-\(UInt32.random(in: 0 ... .max))", name: Self.id, image: "",
+            spec: ContainerSpec(image: "", args: ["/file"]))
+        var result: OCISpecification = try SpecificationBuilder(
+            request: request, image: ImageConfiguration(), user: OCISpecification.User(uid: 0, gid: 0),
+            cgroupParent: configuration.cgroupParent, directory: root,
+            usesCgroupV2: ContainerdRuntimeService.usesCgroupV2, taskMounts: []
+        ).build()
+        result.root.path = root
+        result.mounts.removeAll { $0.type == "bind" }
+        result.mounts.append(.init(destination: "/file", type: "bind", source: "/bin/sh", options: ["rbind"]))
+        return result
+    }
+
     private func create(with runtime: NodeRuntimes.Runtime) async throws(SwarmError) {
         try Directory.make(root)
-        let cgroup: String = "\(configuration.cgroupParent)/\(Self.id)-\(UInt32.random(in: 0 ... .max))"
-        let specification: String = TrialBundle.specification(program: "/file", root: root, cgroup: cgroup)
+        let bytes: [UInt8] = try ImageService.encode(try specification())
         try await containerdOnce("Containers.Create") {
             _ = try await client.containers.create(
                 .with {
                     $0.container.id = Self.id
                     try configuration.select(runtime, in: &$0)
                     $0.container.spec.typeURL = "types.containerd.io/opencontainers/runtime-spec/1/Spec"
-                    $0.container.spec.value = Data(specification.utf8)
+                    $0.container.spec.value = Data(bytes)
                 }, options: ContainerdClient.quick)
         }
         try await containerdOnce("Tasks.Create") {

@@ -81,12 +81,20 @@ package struct UserChainReview {
         guard !blocked.contains(where: Self.uplinks.overlaps),
             let range = blocked.first(where: Self.dockerRange.overlaps)
         else { return nil }
-        return .note(
-            .firewall,
+        let missed: String =
             "the rules for \(range) in \(subject) have no effect on swarmd's published ports, whose packets go to "
-                + "\(Self.uplinks). Tasks also connect from that range",
-            remedy: "repeat them for that range. With ufw-docker, run `ufw-docker install --docker-subnets 10.0.0.0/8 "
-                + "172.16.0.0/12 192.168.0.0/16 \(Self.uplinks) fd00::/8 && ufw reload`")
+            + "\(Self.uplinks)"
+        let remedy: String =
+            "repeat the rules for that range. With ufw-docker, run `ufw-docker install --docker-subnets 10.0.0.0/8 "
+            + "172.16.0.0/12 192.168.0.0/16 \(Self.uplinks) fd00::/8 && ufw reload`"
+        let admitted: [IPv4Subnet] = rules.filter { !$0.mayBlock }
+            .compactMap { $0.options["-s"].flatMap { IPv4Subnet(String($0)) } }
+        guard admitted.contains(where: Self.dockerRange.overlaps), !admitted.contains(where: Self.uplinks.overlaps)
+        else { return .note(.firewall, missed, remedy: remedy) }
+        return .problem(
+            .firewall,
+            missed + ". They also drop the tasks' own connections to private addresses, which come from that range",
+            remedy: remedy)
     }
 
     private var missedLinks: Finding? {

@@ -52,7 +52,7 @@ struct ReachFindings {
         return findings
             + AddressCensus(of: service, in: context.store).gaps.map { gap in
                 var finding: ExplainFinding = context.finding(
-                    gap.isTotal ? .problem : .info, .ports, StatusReason.absentAddress.rawValue, gap.problem)
+                    gap.isTotal ? .problem : .info, .ports, gap.reason.rawValue, gap.problem)
                 finding.remedies = [gap.remedy]
                 return finding
             }

@@ -8,21 +8,27 @@ extension StatusReason {
 
 /// Whether the nodes have the addresses to which a service limits its published ports.
 struct AddressCensus {
-    /// A port with addresses that no node has.
+    /// A port with addresses that no node has, or has free.
     struct Gap {
         let port: PortConfig
         let addresses: [String]
         /// The port has no other address.
         let isTotal: Bool
+        /// A node has one of the addresses, but cannot reserve the port.
+        let isTaken: Bool
+
+        var reason: StatusReason { isTaken ? .portInUse : .absentAddress }
 
         var problem: String {
             let number: UInt32 = port.publishedPort.flatMap { $0 == 0 ? nil : $0 } ?? port.targetPort ?? 0
+            let absent: String = "which \(port.isHostMode ? "no node with a task of it" : "no running node") has"
             return "port \(number)/\(port.effectiveProtocol) is published on \(addresses.joined(separator: ", ")), "
-                + "which \(port.isHostMode ? "no node with a task of it" : "no running node") has"
+                + (isTaken ? "but another program on that node holds the port" : absent)
         }
 
         var remedy: String {
-            "Publish it on an address that `ip address` shows on a node; behind NAT, that is the private one."
+            guard !isTaken else { return "Stop that program, or publish another port." }
+            return "Publish it on an address that `ip address` shows on a node; behind NAT, that is the private one."
                 + (port.isHostMode ? " Or constrain the service to the node with that address." : "")
         }
     }
@@ -47,10 +53,15 @@ struct AddressCensus {
         for port in (service.endpoint.ports ?? service.spec.endpointSpec?.ports ?? []).prefix(TaskPort.maximumChecked) {
             let listed: [IPSubnet] = items.filter { $0.applies(to: port) }.map(\.subnet)
             let subnets: [IPSubnet] = listed.isEmpty ? common : listed
-            let states: [Bool?] = subnets.map { Self.isPresent($0, on: port.isHostMode ? own : all) }
+            let reports: [[String: Bool]] = port.isHostMode ? own : all
+            let name: String = "\(port.publishedPort ?? 0)/\(port.effectiveProtocol)"
+            let free: [[String: Bool]] = reports.map { $0[name] == false ? $0.mapValues { _ in false } : $0 }
+            let states: [Bool?] = subnets.map { Self.isPresent($0, on: free) }
             let absent: [String] = zip(subnets, states).filter { $0.1 == false }.map { Self.text($0.0) }
             if !absent.isEmpty {
-                gaps.append(Gap(port: port, addresses: absent, isTotal: absent.count == subnets.count))
+                let isTaken: Bool = states != subnets.map { Self.isPresent($0, on: reports) }
+                let isTotal: Bool = absent.count == subnets.count
+                gaps.append(Gap(port: port, addresses: absent, isTotal: isTotal, isTaken: isTaken))
             }
             if states.contains(nil) { unknown.append(port) }
             count += 1
@@ -68,7 +79,7 @@ struct AddressCensus {
             return other
         }
         var verdict: ServiceVerdict = ServiceVerdict(
-            isCutOff ? .unreachable : gap.isTotal ? .degraded : other.state, .absentAddress, gap.problem,
+            isCutOff ? .unreachable : gap.isTotal ? .degraded : other.state, gap.reason, gap.problem,
             remedy: gap.remedy)
         verdict.missingPorts = other.missingPorts
         return verdict

@@ -44,6 +44,13 @@ struct AbsentAddressTests {
         #expect(try swarm.finding("absent-address").message.contains("192.0.2.9"))
     }
 
+    @Test mutating func `a port that another program holds on its only address is unreachable`() throws {
+        try publish(on: "192.0.2.9:53", mode: "ingress")
+        let taken = ["192.0.2.9/32": true, "53/tcp": false]
+        #expect(try states(own: ["192.0.2.9/32": false], other: taken) == "unreachable unreachable")
+        #expect(try swarm.finding("port-in-use").message.contains("192.0.2.9"))
+    }
+
     @Test mutating func `a port that has another address is degraded`() throws {
         try publish(on: "127.0.0.1:53,192.0.2.9:53", mode: "host")
         #expect(try states(own: ["192.0.2.9/32": false], other: nil) == "running degraded")

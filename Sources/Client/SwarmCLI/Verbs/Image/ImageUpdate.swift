@@ -54,9 +54,15 @@ struct ImageUpdate {
             }
         }
         do { return try await resolve(last) } catch {
+            let remedy: String =
+                switch error.refusal {
+                case .limit?: "Try again later."
+                case .loginRefused?, .loginRequired?:
+                    "If it is private, run `swarmctl login \(last.domain)`, and give --with-registry-auth."
+                case nil: "For one that the nodes have without a registry, give --image and --no-resolve-image."
+                }
             throw CommandFailure(
-                "cannot look up \(last.familiar): \(error.message)\nThe image of \(name) is unchanged. For one that "
-                    + "the nodes have without a registry, give --image and --no-resolve-image.")
+                "cannot look up \(last.familiar): \(error.message)\nThe image of \(name) is unchanged. \(remedy)")
         }
     }
 

@@ -89,9 +89,9 @@ struct EncryptionChecks: Sendable {
 }
 
 extension DoctorReport {
-    /// Keeps the order of the checks. A taken port or a broken runtime replaces the line that all is well.
+    /// Keeps the order of the checks. A taken port or a problem replaces the line that all is well.
     func adding(_ more: [Finding]) -> DoctorReport {
-        let overruled = more.filter { $0.check == .ports || $0.check == .runtime && $0.status == .problem }.map(\.check)
+        let overruled = more.filter { $0.check == .ports || $0.status == .problem }.map(\.check)
         let all = findings.filter { $0.status != .ok || !overruled.contains($0.check) } + more
         var report = self
         report.findings = Finding.Check.allCases.flatMap { check in all.filter { $0.check == check } }
