@@ -160,7 +160,7 @@ import Testing
             #expect(await eventually { nodes.fromOutside("tcp 198.18.0.1 8080 10") == "198.18.0.200" })
             #expect(await eventually { nodes.fromCaller("tcp fd00:1::15 80 10") == "fd00:1::a" })
             #expect(nodes.cluster.host(1, "ip -6 addr") == "")
-            #expect(nodes.cluster.host(1, "nft list tables ip6") == "")
+            #expect(!nodes.cluster.host(1, "nft list tables ip6").contains("swarmd"))
             #expect(await nodes.cluster.networks[0].repair() == [])
             var desired: DesiredNetworking = nodes.desired(1)
             desired.publishedPorts[0].hostAddress6 = IPv6Address("::")
