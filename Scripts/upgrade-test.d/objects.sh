@@ -4,7 +4,7 @@ objects_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # The feature level of each release, and of this tree.
 declare -A release_levels=([0.1]=1 [0.2]=5 [0.3]=11 [0.4]=16)
 # shellcheck disable=SC2034
-tree_level=16
+tree_level=17
 # Whether `release` has the objects of extensions.sh, those of volumes.sh and credentials.sh, and those of applications.sh.
 has_extensions() { [ "${release_levels[$release]}" -ge 5 ]; }
 has_volumes() { [ "${release_levels[$release]}" -ge 11 ]; }

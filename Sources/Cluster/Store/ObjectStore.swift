@@ -31,6 +31,8 @@ package struct ObjectStore: Sendable {
     var downNodes: TreeSet<ObjectID> { get { fields.downNodes } _modify { yield &fields.downNodes } }
     /// What the planner found out about this history; travels with snapshots, is no part of images.
     package var settled: SettledServices { get { fields.settled } _modify { yield &fields.settled } }
+    /// Empty outside the simulator.
+    package var mutations: PlanMutations { get { fields.mutations } _modify { yield &fields.mutations } }
     /// The index at which a service or one of its tasks last changed.
     var changedAt: TreeDictionary<ObjectID, UInt64> { get { fields.changedAt } _modify { yield &fields.changedAt } }
     /// The entries of `changedAt` as a set, which can be compared quickly with an earlier version of itself.
@@ -134,6 +136,7 @@ package struct ObjectStore: Sendable {
         var removableTasks: TreeSet<ObjectID> = []
         var downNodes: TreeSet<ObjectID> = []
         var settled: SettledServices = SettledServices()
+        var mutations: PlanMutations = []
         var changedAt: TreeDictionary<ObjectID, UInt64> = [:]
         var serviceChanges: TreeSet<ServiceChange> = []
         var surroundingsChangedAt: UInt64 = 0

@@ -172,7 +172,7 @@ import Testing
         let harmless: Set<Substring> = [
             "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
             "cron", "export", "failover", "peer", "health", "persist",
-            "placement", "rebalance", "reschedule", "backup", "volume", "primary", "fence",
+            "placement", "rebalance", "reschedule", "backup", "volume", "primary", "fence", "disruption",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }
         #expect(

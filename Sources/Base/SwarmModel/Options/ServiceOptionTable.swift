@@ -304,6 +304,11 @@ package struct ServiceOptionTable: Sendable {
         scope: .protection("the tasks of a silent node are replaced after the default time"),
         help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
 
+    package let disruptionMax = ServiceOption<UInt64?>(
+        "disruption.max", .optional(.number(1...30_000)), default: nil, since: .safeguards,
+        scope: .protection("a drain or an update can stop any number of its tasks at once"),
+        help: "A planned stop waits while this many of the service's tasks are out, for any reason")
+
     package let fenceAfter = ServiceOption(
         "fence.after", .durationOrOff(maximum: .seconds(3600)), default: nil, since: .failover,
         scope: .protection("a task on a node that is cut off can run beside its successor"), replacesTasks: true,
@@ -313,6 +318,11 @@ package struct ServiceOptionTable: Sendable {
         "volume.on-loss", .optional(.choice()), default: nil, since: .volumes,
         scope: .protection("the swarm's setting decides whether its tasks wait for lost volumes"),
         help: "If the node with a task's volume is lost: wait, start-empty or restore (default: the swarm's setting)")
+
+    package let volumeSingleWriter = ServiceOption(
+        "volume.single-writer", .bool, default: false, since: .safeguards,
+        scope: .protection("a second task can write to its volumes"),
+        help: "Let no second task write to a volume while one of the service's tasks does")
 
     package let volumeMaxAge = ServiceOption<Duration?>(
         "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil,
