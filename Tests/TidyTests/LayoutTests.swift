@@ -22,6 +22,19 @@ import Testing
         #expect(strays == [])
     }
 
+    /// The others write states that let a task run. Use `requestStop`.
+    @Test func `only one file stops tasks`() {
+        let write = #/\.desiredState(, [\w.?, ]+)?\)? = /#
+        let start = #/\.desiredState = (\.ready|\.running|max\(.*: \.running\)|min\(.*\.complete\))$/#
+        let writers = files.filter { file in
+            ["/Cluster/", "/Server/"].contains { file.path.contains($0) } && file.module != "Simulation"
+                && file.lines.contains {
+                    $0.containsBytes(of: ".desiredState") && $0.contains(write) && !$0.contains(start)
+                }
+        }.map { String($0.path.split(separator: "/").last ?? "") }
+        #expect(writers == ["StopRequests.swift"])
+    }
+
     /// They read the session or the machine itself. Extend `NodeView` instead of this list.
     @Test func `only these features use the node's driver`() {
         let users = files.filter { file in

@@ -185,6 +185,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
     /// True when it was to stop while its node was down: no other node sends it anything, and its successor does not
     /// wait for its end; ours, hidden from clients.
     package var isAbandoned: Bool? { get { fields.isAbandoned } _modify { yield &fields.isAbandoned } }
+    /// It was given up with its node, which keeps it running until the leader knows whether it has been replaced.
+    package var isResumable: Bool? { get { fields.isResumable } _modify { yield &fields.isResumable } }
     /// The restart delay that this task was given under `restart.max-delay`, in nanoseconds.
     package var restartBackoff: Int64? { get { fields.restartBackoff } _modify { yield &fields.restartBackoff } }
     /// True from when a replacement starts to run until every live node has confirmed that it routes to it.
@@ -288,6 +290,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
         var registryAuth: String?
         var defaultLogDriver: Driver?
         var isAbandoned: Bool?
+        var isResumable: Bool?
         var restartBackoff: Int64?
         var awaitsRouting: Bool?
         var isUnrouted: Bool?
@@ -335,7 +338,8 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
                 secretGeneration = "SecretGeneration", volumeWait = "VolumeWait", devices = "Devices",
                 edgePorts = "EdgePorts", requiredPorts = "RequiredPorts", stopsForVolume = "StopsForVolume",
                 assignedRole = "AssignedRole", isHandingOver = "HandingOver", imposedRules = "ImposedRules",
-                preemptor = "Preemptor", partnerID = "PartnerID", partnerRoom = "PartnerRoom", sidecars = "Sidecars"
+                preemptor = "Preemptor", partnerID = "PartnerID", partnerRoom = "PartnerRoom", sidecars = "Sidecars",
+                isResumable = "Resumable"
         }
     }
 

@@ -114,7 +114,7 @@ extension Assignment {
 
     init(withoutServicesOf store: ObjectStore, node nodeID: ObjectID) {
         self.init(nodeID: nodeID)
-        store.forEachTask(onNode: nodeID) { if $0.status.state >= .assigned { tasks.put($0) } }
+        store.forEachTask(onNode: nodeID) { if $0.status.state >= .assigned { tasks.put($0.asAssigned) } }
         var networkIDs: Set<ObjectID> = []
         var secretIDs: Set<ObjectID> = []
         var configIDs: Set<ObjectID> = []

@@ -219,7 +219,7 @@ package struct Dispatcher: Sendable {
                 !task.status.state.isTerminal, task.dependencies.allSatisfy({ session.sent[$0] != nil })
             else { return nil }
             guard session.sent[.task(id)] != task.version.index else { continue }
-            changes.add(.task(task), fingerprint: task.version.index)
+            changes.add(.task(task.asAssigned), fingerprint: task.version.index)
         }
         guard fitsOneUpdate(changes.delta, for: node) else { return nil }
         guard !changes.delta.isEmpty else { return [] }

@@ -15,6 +15,15 @@ package struct TaskChanges: Sendable {
 }
 
 extension SwarmTask {
+    /// The task as its node gets it. A stop cannot be taken back, so none is sent while the task may still resume.
+    var asAssigned: SwarmTask {
+        guard isResumable == true, desiredState == .shutdown else { return self }
+        var task: SwarmTask = self
+        task.desiredState = .running
+        task.isAbandoned = nil
+        return task
+    }
+
     /// The networks, secrets and configs that a node must hold to run the task.
     var dependencies: [AssignmentKey] {
         let networks = (networksAttachments ?? []).map { AssignmentKey.network($0.network.id) }

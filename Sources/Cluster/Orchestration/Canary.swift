@@ -25,7 +25,7 @@ extension Workspace {
                 task.isCanary = nil
                 draft.put(.task(task))
             } else {
-                want(.shutdown, of: task)
+                requestStop(task, for: .superseded)
             }
         }
         return service.forSlots
@@ -75,7 +75,8 @@ extension Workspace {
         // A failed task stays, so that it aborts the canary, and a quarantined one, so that it holds the step.
         while staying.count > needed, !staying.contains(where: { $0.isStopped || $0.quarantine != nil }), !draft.isFull
         {
-            want(.remove, of: staying.remove(at: staying.lastIndex { !$0.isServing } ?? staying.count - 1))
+            let surplus: SwarmTask = staying.remove(at: staying.lastIndex { !$0.isServing } ?? staying.count - 1)
+            requestStop(surplus, for: .superseded, removing: true)
         }
         let taken: Set<SlotKey> = Set(staying.map { SlotKey($0, isGlobal: service.spec.isGlobal) })
         let stable: [SlotKey: Slot] = staying.count < needed ? slots(of: service) : [:]
@@ -91,7 +92,7 @@ extension Workspace {
             staying.allSatisfy(\.isRoutedEverywhere) || staying.contains(where: \.isUnplaceable)
         for task in leaving where draft.accepts(.task, task.id) {
             let isServing: Bool = task.isRoutedEverywhere && store.nodes[task.nodeID ?? ""]?.status.state == "ready"
-            if isReplaced || !isServing { want(.shutdown, of: task) }
+            if isReplaced || !isServing { requestStop(task, for: .superseded) }
         }
         if draft.isFull { revisit(at: now) }
         return staying

@@ -13,7 +13,7 @@ extension Workspace {
         where task.isCurrent && (task.jobIteration != iteration || runsAgainElsewhere(task, of: service)) {
             // Also of what has ended: only then it becomes history, which is cut.
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-            want(.shutdown, of: task)
+            requestStop(task, for: .ended)
         }
         let all = slots(of: service).mapValues { slot in
             Slot(key: slot.key, tasks: slot.tasks.filter { $0.jobIteration == iteration })
@@ -49,7 +49,7 @@ extension Workspace {
                     last.isAbandoned == true && last.spec.restartCondition != "none" || last.isPreempted
                     || last.volumeWait == .arriving && !last.isCurrent && !last.hasFailed
                 guard isLost || RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
-                want(.shutdown, of: last)
+                requestStop(last, for: .ended)
                 if last.status.isInterrupted != true, !isLost {
                     backoff = RestartBackoff.delay(after: last, spec: service.spec)
                     startAfter = last.status.timestamp + (backoff ?? service.spec.taskTemplate.restartDelay)
@@ -72,7 +72,7 @@ extension Workspace {
     private mutating func dismissFailures(in slot: Slot) {
         let isDone = slot.tasks.contains { $0.status.state == .complete }
         for task in slot.current where task.isStopped && task.status.state != .complete {
-            if isDone || task.id != slot.newest?.id { want(.shutdown, of: task) }
+            if isDone || task.id != slot.newest?.id { requestStop(task, for: .ended) }
         }
     }
 
@@ -81,7 +81,7 @@ extension Workspace {
         for service in store.lostServices {
             for task in store.tasks(ofService: service) {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-                want(.remove, of: task)
+                requestStop(task, for: .serviceRemoved, removing: true)
             }
         }
         // Nobody will ever report of a node that was removed.
@@ -99,7 +99,11 @@ extension Workspace {
                 // What was to stop before its node went down may never have heard so.
                 guard isOverdue || task.desiredState >= .shutdown && task.isAbandoned != true else { continue }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-                if isOverdue { orphan(task, "node has been down for too long") } else { want(.shutdown, of: task) }
+                if isOverdue {
+                    orphan(task, "node has been down for too long")
+                } else {
+                    requestStop(task, for: .nodeLost)
+                }
             }
         }
     }

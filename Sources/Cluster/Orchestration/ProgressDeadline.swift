@@ -78,11 +78,11 @@ struct ProgressDeadline {
             return "is still pulling image \(image) or being prepared on node \(node)"
         case .ready where task.isStandby:
             if let old = store.tasks[task.replacement?.predecessor ?? ""],
-                let subject = MemberTurn.obstacle(to: old, in: store)
+                let subject = DisruptionBudget.answer(toStop: old, for: .update, in: store, at: lastProgress).subject
             {
                 return "waits for " + subject
             }
-            return "waits for a silent node, or for another task to serve, before the old task is stopped"
+            return "waits for a silent node before the old task is stopped"
         case .ready where task.status.awaitsStorage: return "is \(error)"
         case .ready where task.partnerID != nil && task.desiredState == .running:
             return "waits for its partner on node \(node)"

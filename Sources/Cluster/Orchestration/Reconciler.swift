@@ -35,6 +35,7 @@ package enum Reconciler {
                 work.consider(service)
             }
         }
+        work.recordHandOvers()
         if let next = work.store.nextRevisit { work.revisit(at: next) }
         if !work.draft.isFull { work.draft.settleNodes() }
         work.reap()
@@ -54,6 +55,7 @@ extension Workspace {
         begin(service)
         awaitsOtherService = service.spec.isOneOff
         let revisit = collectingRevisit { work in
+            if !service.spec.isJob { work.resumeTasks(of: service.forSlots) }
             work.assignRoles(of: service)
             guard work.reconcileVolumes(of: service), work.refreshOptions(of: service),
                 work.refreshQuarantine(of: service), work.refreshSidecarNeeds(of: service),
@@ -89,7 +91,8 @@ extension Workspace {
         advanceReplacements(of: service, allowsHandover: true)
         promote(service, to: .running)
         startMoves(of: service)
-        recordHandOvers(of: service)
+        handOverWithoutSidecar(in: service)
+        plannedServices.insert(service.id)
     }
 
     /// Replaces tasks whose node is lost, draining or no longer fits; a global service's are only stopped.
@@ -110,9 +113,12 @@ extension Workspace {
                 guard mustLeaveNode(task) || isUnfit || task.evictionDeadline != nil else { continue }
                 guard !draft.isFull else { return revisit(at: now) }
                 if !isUnfit, replaceBeforeEvicting(task, in: slot, of: service) { continue }
-                guard takeTurn(toStop: task) else { continue }
-                if isUnfit, !service.spec.isGlobal { draft.put(.task(task.noLongerMeetingConstraints)) }
-                want(.shutdown, of: task)
+                let node = store.nodes[task.nodeID ?? ""]
+                let cause: StopCause = node?.cannotStop(task) != false ? .nodeLost : isUnfit ? .misplacement : .drain
+                guard requestStop(task, for: cause, deadline: NodeDrain.deadline(of: task, on: node)) else { continue }
+                if isUnfit, !service.spec.isGlobal, let stopped = store.tasks[task.id] {
+                    draft.put(.task(stopped.noLongerMeetingConstraints))
+                }
                 if !service.spec.isGlobal, !slot.tasks.contains(where: { store.tasks[$0.id]?.isCurrent == true }) {
                     createTask(of: service, in: slot.key, desired: .ready)
                 }
@@ -130,7 +136,7 @@ extension Workspace {
                     revisit(at: due)
                     continue
                 }
-                want(.shutdown, of: task)
+                requestStop(task, for: .ended)
                 let hasSuccessor = slot.current.contains { $0.id != task.id && !$0.isStopped }
                 // With start-first, a slot's old and new task can end together. They get one replacement.
                 guard !hasSuccessor, task.id == slot.current.last?.id, isOpen(slot.key) else { continue }
@@ -167,7 +173,7 @@ extension Workspace {
                     continue
                 }
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-                want(state, of: task)
+                self.start(task, toCompletion: state == .complete)
             }
         }
     }
@@ -194,11 +200,13 @@ extension Workspace {
             guard draft.accepts(.service, service.id) else { return revisit(at: now) }
             draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))
         }
-        for victim in leaving.filter({ !$0.hasPrimary }) + leaving.filter(\.hasPrimary) {
-            if wanted > 0, victim.hasPrimary, !victim.live.allSatisfy({ takeTurn(toStop: $0) }) { continue }
+        let cause: StopCause = wanted > 0 ? .scaleDown : .scaleToZero
+        // The worst go first, so that the best is the one that stays if it is the last to serve.
+        for victim in leaving.reversed().filter({ !$0.hasPrimary }) + leaving.filter(\.hasPrimary) {
+            guard victim.live.allSatisfy({ mayStop($0, for: cause) }) else { continue }
             for task in victim.tasks {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-                want(.remove, of: task)
+                requestStop(task, for: cause, removing: true)
             }
         }
     }

@@ -32,7 +32,9 @@ extension Workspace {
         if giveUpOnFailures(movable, &service, config, isRollback: isRollback) { return }
         let open = outdated.filter { !$0.isGivenUp }.map(\.slot)
         let busy = movable.filter { isBusy($0, config) }
-        if open.isEmpty && busy.isEmpty && !isWatching(movable, config) {
+        // A slot that had no node before does not decide the update, once the new version was seen to serve.
+        let isProven = movable.contains { $0.task?.isRoutedEverywhere == true }
+        if open.isEmpty && busy.allSatisfy({ isProven && $0.isStillPending }) && !isWatching(movable, config) {
             if let held { return pauseUpdate(of: service, for: held) }
             if service.spec.options.hasPrimaryProbe, outdated.isEmpty, all.contains(where: \.slot.isRunning),
                 !all.contains(where: { $0.slot.live.contains { $0.role == .primary } })
@@ -42,33 +44,54 @@ extension Workspace {
             }
             return finish(service, movable, notReplaced: outdated)
         }
-        // The last serving task gives its turn to the slots that it waits for.
-        let last = LastServingTask(of: service, slots: all.map(\.slot), nodes: store.nodes)
-        // So does a member that waits for a slot that only this update can repair.
-        let needsRepair = service.spec.options.hasPrimaryProbe && open.contains { !$0.isBeingReplaced && isIdle($0) }
-        let taken = busy.count {
-            $0.task?.replacement.map(last.holdsBack) != true
-                && !(needsRepair && $0.task?.isStandby == true && !isIdle($0.slot))
-        }
+        let needsRepair = open.contains { !$0.isBeingReplaced && isIdle($0) }
+        let taken = busy.count { takesTurn($0, needsRepair: needsRepair) }
         let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - taken)
         // A task of the abandoned version that has not started must not start while it waits for its turn.
         func isUrgent(_ slot: Slot) -> Bool {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
         }
-        let startsFirst =
-            config.isStartFirst && !service.spec.isSidecar
-            || service.canary != nil && service.spec.exclusiveStorage.isEmpty
-        // A task on a node that new constraints exclude has no successor there, so it waits for one on another node.
-        let mayLeave = !service.spec.isGlobal || !startsFirst || !awaitsFirstTask(of: service)
-        let free = open.filter { !$0.isBeingReplaced && (mayLeave || !isExcluded($0, by: service)) }
+        var obstacle: String?
+        let free = open.filter { slot in
+            guard !slot.isBeingReplaced else { return false }
+            // A task on a node that new constraints exclude has no successor there to wait in its place.
+            guard isExcluded(slot, by: service), let task = slot.live.first(where: { isStopHeld($0, for: .update) })
+            else { return true }
+            obstacle = waitOfStop(of: task)
+            return false
+        }
         let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
         var ordered: [Slot] = others.filter(isIdle) + others.filter { !isIdle($0) }
-        ordered = ordered.filter { !$0.hasPrimary } + ordered.filter(\.hasPrimary)
+        ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
         let batch = urgent + ordered.prefix(max(0, room - urgent.count))
         let changes = draft.changes
-        let obstacle = replace(batch, of: &service, startFirst: startsFirst)
+        obstacle = replace(batch, of: &service, startFirst: service.startsFirst) ?? obstacle
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
+    }
+
+    /// Whether a busy slot counts against the parallelism. One that waits for other slots gives its turn to them.
+    private mutating func takesTurn(_ slot: UpdatedSlot, needsRepair: Bool) -> Bool {
+        guard let task = slot.task else { return true }
+        guard let replacement = task.replacement else { return !(usesStandbys && task.isUnplaceable) }
+        guard task.isStandby, let old = store.tasks[replacement.predecessor] else { return true }
+        switch answer(toStop: old, for: replacement.cause(ofStopping: old)).protection {
+        case .lastServingTask: return false
+        case .memberTurn, .disruptionMax: return !needsRepair
+        default: return true
+        }
+    }
+
+    /// The primary hands over once, and a slot on a silent node would hold all others up.
+    private func goesLast(_ slot: Slot) -> Bool {
+        var slot: Slot = slot
+        if case .partner(let id) = slot.key, let partner = store.tasks[id] { slot.tasks = [partner] }
+        return slot.hasPrimary
+            || slot.tasks.contains { $0.isServing && store.nodes[$0.nodeID ?? ""]?.status.state != "ready" }
+    }
+
+    private func waitOfStop(of task: SwarmTask) -> String? {
+        heldStops[task.id]?.answer.subject.map { "task \(task.displayName) waits for \($0)" }
     }
 
     /// Nothing is lost with a task that does not serve. One without a node may need the room of the others.
@@ -99,8 +122,13 @@ extension Workspace {
         guard var status = service.updateStatus else { return }
         var service = service
         let (isRollback, operation) = (status.isRollback, status.isRollback ? "rollback" : "update")
-        let late = slots.compactMap(\.task).filter { $0.missedDeadline == true && $0.isCurrent }
+        let pending: [SwarmTask] = slots.filter(\.isStillPending).compactMap(\.task)
+        let late = pending.count
+            + slots.compactMap(\.task).filter { $0.missedDeadline == true && $0.isCurrent }
             .count { $0.status.state < .running }
+        let cause: String? = status.cause ?? pending.first.map {
+            "task \($0.displayName) " + ProgressDeadline(of: service, in: store, since: now).blocker(of: $0)
+        }
         if let last = notReplaced.first?.attempts.last {
             let failure =
                 "task \(last.displayName) "
@@ -113,7 +141,7 @@ extension Workspace {
         } else {
             (status.state, status.completedAt) = (isRollback ? "rollback_completed" : "completed", now)
             status.setMessage("\(operation) completed")
-            if let cause = status.cause, isRollback || late > 0 {
+            if let cause, isRollback || late > 0 {
                 let count = late > 0 ? "\(late) of \(slots.count) tasks have not started: " : ""
                 let reason: StatusReason = isRollback ? .rolledBack : .missedDeadline
                 status.setMessage("\(operation) completed: \(count)\(cause)", reason)
@@ -131,6 +159,7 @@ extension Workspace {
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
         let usesStandby = usesStandbys
+        var held: String?
         for slot in slots {
             guard !draft.isFull else {
                 revisit(at: now)
@@ -138,9 +167,9 @@ extension Workspace {
             }
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
-            replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby)
+            held = replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby) ?? held
         }
-        awaitsOtherService = verdict != .available
+        if verdict != .available { awaitsOtherService = true }
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
         let waiting = "\(operation) is waiting for a free IP address on network "
         if case .full(let network) = verdict {
@@ -149,7 +178,7 @@ extension Workspace {
         } else if service.updateStatus?.reason == .noAddress {
             service.updateStatus?.setMessage("\(operation) in progress")
         }
-        return nil
+        return held
     }
 
     func isCurrentVersion(_ task: SwarmTask, of service: Service) -> Bool {
@@ -162,28 +191,20 @@ extension Workspace {
         return isExcluded(slot, by: service) ? [] : [last]
     }
 
-    /// Whether a global service is to get tasks on its eligible nodes, and none of them serves yet.
-    private mutating func awaitsFirstTask(of service: Service) -> Bool {
-        let all = slots(of: service)
-        let eligible: [Slot?] = store.nodes.sorted.filter {
-            $0.mayKeepTasks && $0.spec.availability == "active" && $0.satisfies(service.spec.taskTemplate.placement)
-        }.map { all[.node($0.id)] }
-        return !eligible.contains { $0?.current.contains(where: \.isServing) == true }
-            && eligible.contains { $0.map { RestartDecision.isRetired($0, spec: service.spec) } != true }
-    }
-
     /// Whether a global service's constraints rule out the slot's node.
     private func isExcluded(_ slot: Slot, by service: Service) -> Bool {
         guard case .node(let id) = slot.key else { return false }
         return store.nodes[id]?.satisfies(service.spec.taskTemplate.placement) != true
     }
 
-    private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) {
+    /// Returns what the slot waits for, if its task may not stop yet.
+    private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) -> String? {
         let isExcluded = isExcluded(slot, by: service)
-        if isExcluded, !slot.live.allSatisfy({ takeTurn(toStop: $0) }) { return }
         var old = isExcluded ? nil : slot.live.first
         if !startFirst, !usesStandby || old?.status.state ?? .new < .starting { old = nil }
-        for task in slot.current where task.id != old?.id { want(.shutdown, of: task) }
+        for task in slot.current where task.id != old?.id {
+            guard requestStop(task, for: .update) else { return waitOfStop(of: task) }
+        }
         var new: SwarmTask?
         if let old {
             let replacement = TaskReplacement(.update, startFirst ? .startFirst : .stopFirst, of: old.id)
@@ -192,9 +213,10 @@ extension Workspace {
             new = createTask(of: service, in: slot.key, desired: startFirst ? .running : .ready)
         }
         // A rollback must not wait for a port that only the abandoned version has opened.
-        guard var new, service.updateStatus?.isRollback != true else { return }
+        guard var new, service.updateStatus?.isRollback != true else { return nil }
         new.requiredPorts = RequiredPorts.of(new, in: slot)
         if new.requiredPorts != nil { draft.put(.task(new)) }
+        return nil
     }
 
     /// Whether a slot's new task still has to take traffic, or has not yet run for the delay between batches.
@@ -216,6 +238,12 @@ extension Workspace {
         return isWatching
     }
 
+    /// Such a task is meant to run on too, so its exit with 0 is no success. A migration's predecessor has ended.
+    private func hasReplacedRunningTask(_ task: SwarmTask) -> Bool {
+        guard let old = store.tasks[task.replacement?.predecessor ?? ""], old.runningSince != nil else { return false }
+        return old.status.state != .complete || task.handoverAt.map { $0 < old.status.timestamp } == true
+    }
+
     /// Counts tasks that failed within the monitoring time and acts as the failure action says.
     private mutating func giveUpOnFailures(
         _ renewed: [UpdatedSlot], _ service: inout Service, _ config: UpdateConfig, isRollback: Bool
@@ -229,9 +257,8 @@ extension Workspace {
             }
             // It has never been reachable, however long it ran.
             if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
-            guard [.failed, .rejected].contains(task.status.state), !task.status.isNodeUnsuitable else {
-                return false
-            }
+            let hasFailed = [.failed, .rejected].contains(task.status.state) && !task.status.isNodeUnsuitable
+            guard hasFailed || task.status.state == .complete && hasReplacedRunningTask(task) else { return false }
             guard let since = task.runningSince else { return true }
             return task.status.timestamp - since <= config.effectiveMonitor
         }
@@ -252,5 +279,12 @@ extension Workspace {
         }
         draft.put(.service(service))
         return true
+    }
+}
+
+extension Service {
+    /// Whether its update starts a new task before it stops the old one.
+    var startsFirst: Bool {
+        rolloutConfig.isStartFirst && !spec.isSidecar || canary != nil && spec.exclusiveStorage.isEmpty
     }
 }

@@ -25,21 +25,10 @@ struct ScaleDown {
         }
         // Quarantined slots serve nobody, so one other slot stays beside them.
         let kept: Int = max(min(wanted, 1), wanted - held.count)
-        var leaving: [Slot] = Array(ordered.dropFirst(kept))
-        // The last slot that serves stays until one of the remaining slots does, also while its task is replaced.
-        if wanted > 0, !(held + ordered.prefix(kept)).contains(where: serves),
-            let index = leaving.firstIndex(where: serves) ?? leaving.firstIndex(where: isTakingOver)
-        {
-            leaving.remove(at: index)
-        }
-        return leaving
+        return Array(ordered.dropFirst(kept))
     }
 
     private func serves(_ slot: Slot) -> Bool { slot.tasks.contains { $0.isServing(on: nodes[$0.nodeID ?? ""]) } }
-
-    private func isTakingOver(_ slot: Slot) -> Bool {
-        service.spec.options.placementSticky && slot.live.contains { $0.handoverAt != nil && $0.runningSince == nil }
-    }
 
     /// Lower is better: serving, serving on a silent node, running, not running.
     private func condition(of slot: Slot) -> Int {

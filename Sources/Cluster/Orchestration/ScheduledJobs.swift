@@ -55,7 +55,11 @@ extension Workspace {
                     revisit(at: now)
                     return true
                 }
-                want(state, of: task)
+                if state == .complete {
+                    start(task, toCompletion: true)
+                } else {
+                    requestStop(task, for: .ended, removing: !isKept)
+                }
             }
         }
         return isStopping
@@ -67,13 +71,13 @@ extension Workspace {
         guard progress.end == nil else { return revisit(at: now) }
         for task in progress.failed where task.isCurrent {
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
-            want(.shutdown, of: task)
+            requestStop(task, for: .ended)
         }
         // A run can be preempted any number of times.
         let preempted: [SwarmTask] = tasks.filter { $0.isPreempted && $0.isStopped && $0.desiredState != .remove }
         for task in preempted.sorted(by: { $0.createdAt < $1.createdAt }).dropLast(RunProgress.maximumKeptPreempted)
         where draft.accepts(.task, task.id) {
-            want(.remove, of: task)
+            requestStop(task, for: .ended, removing: true)
         }
         var service = job.service
         service.jobStatus?.jobIteration = ObjectVersion(index: run.number)
@@ -84,7 +88,7 @@ extension Workspace {
         // A task that has not started follows an update, which may be what lets it start.
         for task in progress.live where task.status.state < .assigned || task.desiredState == .ready {
             guard task.spec != service.spec.taskTemplate, !task.isHeld else { continue }
-            if draft.accepts(.task, task.id) { want(.remove, of: task) }
+            if draft.accepts(.task, task.id) { requestStop(task, for: .superseded, removing: true) }
             revisit(at: now)
         }
         for (key, failure) in progress.vacancies {
@@ -100,7 +104,7 @@ extension Workspace {
                 revisit(at: max(task.startAfter ?? now, now))
                 continue
             }
-            want(.complete, of: task)
+            start(task, toCompletion: true)
         }
     }
 }

@@ -87,7 +87,7 @@ extension Workspace {
         guard restoring, task.status.state < .starting, let old = slot.outdated.last(where: { $0.runningSince != nil }),
             !old.isCurrent, old.spec != task.spec || !old.runsVersion(of: service.spec), hasFiles(of: old)
         else { return }
-        want(.shutdown, of: task)
+        requestStop(task, for: .superseded)
         let version: Service = service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)
         createTask(of: version, in: slot.slot.key, desired: .ready)
     }

@@ -43,6 +43,14 @@ struct UpdatedSlot {
         return !task.isRoutedEverywhere || task.lacksRequiredPorts
     }
 
+    /// Whether ``task`` waits for a node, as the slot's last task of another version did.
+    var isStillPending: Bool {
+        guard let task, isWaiting, task.isUnplaceable, task.replacement == nil, let old = outdated.last else {
+            return false
+        }
+        return old.runningSince == nil && (old.nodeID == nil || old.slot == nil && old.status.containerStatus == nil)
+    }
+
     /// When the delay between batches ends for ``task``; nil unless it runs.
     func endOfDelay(_ config: UpdateConfig) -> Timestamp? {
         guard let task, task.status.state == .running else { return nil }

@@ -28,6 +28,11 @@ struct Workspace<Generator: RandomNumberGenerator> {
     var tasksAwaitingMove: Set<ObjectID> = []
     /// The primaries that this plan would stop if another task had the role.
     var tasksHandingOver: Set<ObjectID> = []
+    /// The services whose tasks this plan has looked at.
+    var plannedServices: Set<ObjectID> = []
+    var budget = DisruptionBudget()
+    /// By task.
+    var heldStops: [ObjectID: HeldStop] = [:]
 
     init(draft: StoreDraft, now: Timestamp, generator: Generator) {
         (self.draft, self.now, self.generator) = (draft, now, generator)
@@ -85,7 +90,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         case .partner(let id): task.partnerID = id
         }
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
-        task.desiredState = desired
+        task.desiredState = min(desired, .complete)
         task.isCanary = isCanary ? true : nil
         task.volumeNode = isCanary ? nil : volumeNodes[key]
         let shared = service.spec.writableStorage.filter { $0.access == .shared || service.spec.update.isStartFirst }
@@ -117,25 +122,10 @@ struct Workspace<Generator: RandomNumberGenerator> {
         return task
     }
 
-    /// Moves what is wanted of a task forward; a task that no agent knows of ends at once.
-    mutating func want(_ state: TaskState, of task: SwarmTask) {
-        var task = draft.store.tasks[task.id] ?? task
-        if state >= .shutdown, task.isHeld, store.services.contains(task.serviceID ?? "") { return }
-        if task.desiredState < state { task.desiredState = state }
-        if state >= .shutdown && !task.isStopped && !task.mayHoldLease {
-            if let node = task.nodeID, !store.nodes.contains(node) {
-                task.status.state = .orphaned
-                task.status.timestamp = now
-                task.status.message = "node was removed"
-            } else if task.status.state < .assigned {
-                task.status.state = .shutdown
-                task.status.timestamp = now
-                task.status.message = "shutdown"
-                task.status.setError(nil)
-            } else if store.nodes[task.nodeID ?? ""]?.cannotStop(task) == true {
-                task.isAbandoned = true
-            }
-        }
+    /// Lets a prepared task run, or a job's task run to its end.
+    mutating func start(_ known: SwarmTask, toCompletion: Bool) {
+        var task = draft.store.tasks[known.id] ?? known
+        task.desiredState = max(task.desiredState, toCompletion ? .complete : .running)
         draft.put(.task(task))
     }
 

@@ -21,9 +21,10 @@ package struct Scheduler {
 
     /// A plan's last step: what it decides is in the draft's actions, not in its store.
     /// - Parameter weight: of a stack's share. The empty name stands for the services outside stacks.
+    /// - Parameter preemptor: without one, no task makes room for another.
     package static func schedule(
         _ draft: inout StoreDraft, at now: Timestamp, loads: [ObjectID: NodeLoad] = [:],
-        weight: (String) -> Int = { _ in 1 }
+        preemptor: (any Preemptor)? = nil, weight: (String) -> Int = { _ in 1 }
     ) {
         var pending: [ObjectID: [(turn: Int, slot: Int, id: ObjectID)]] = [:]
         var (withVolumes, withStandbys): (Set<ObjectID>, Set<ObjectID>) = ([], [])
@@ -52,7 +53,7 @@ package struct Scheduler {
         }
         // A full draft hides the tasks that have waited.
         guard !hasRoom || hasWaited && scheduler.draft.isFull else { return draft = scheduler.draft }
-        var fair = FairPlacement(start)
+        var fair = FairPlacement(start, preemptor: preemptor)
         draft = fair.place(services.flatMap(tasks), weight: weight)
     }
 

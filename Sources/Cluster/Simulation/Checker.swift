@@ -142,7 +142,9 @@ struct Checker {
         for task in after.tasks.sorted {
             let old = before.tasks[task.id]
             guard old?.version != task.version else { continue }
-            if let old, task.status.state < old.status.state || task.desiredState < old.desiredState {
+            if let old,
+                task.status.state < old.status.state || task.desiredState < old.desiredState && old.isResumable != true
+            {
                 throw Violation(
                     text: "task \(task.id) goes back from \(old.status.state) to \(task.status.state)")
             }

@@ -93,6 +93,11 @@ package struct ObjectStore: Sendable {
     package func forEachTask(ofService id: ObjectID, _ body: (SwarmTask) -> Void) {
         for task in tasksByService.unordered(id) { tasks.visit(task, body) }
     }
+    /// Ends at the first match.
+    package func containsTask(ofService id: ObjectID, where matches: (SwarmTask) -> Bool) -> Bool {
+        tasksByService.unordered(id).contains { tasks[$0].map(matches) == true }
+    }
+
     /// Calls back with every task that was given to a node, in no order.
     package func forEachTask(onNode id: ObjectID, _ body: (SwarmTask) -> Void) {
         for task in tasksByNode.unordered(id) { tasks.visit(task, body) }

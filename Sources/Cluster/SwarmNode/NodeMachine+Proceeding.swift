@@ -309,6 +309,8 @@ extension StoreChange {
             return false
         }
         if new.status.roleReport != nil, new.status.state == .running { return false }
+        // The stop of another task may wait for this one.
+        if new.status.state == .running, new.options.disruptionMax != nil { return false }
         if new.partnerID != nil || new.sidecars != nil,
             new.status.state == .running || old.takesSidecars != new.takesSidecars
         {

@@ -25,7 +25,7 @@ package enum Planner {
         _ store: ObjectStore, at now: Timestamp, loads: [ObjectID: NodeLoad] = [:]
     ) -> [StoreAction] {
         var draft = StoreDraft(store, maximumActions: .max)
-        Scheduler.schedule(&draft, at: now, loads: loads)
+        Scheduler.schedule(&draft, at: now, loads: loads, preemptor: PreemptionStops(at: now))
         return draft.actions
     }
 
@@ -38,7 +38,9 @@ package enum Planner {
         var generator = SeededGenerator(seed: seed)
         let revisit = Reconciler.reconcile(&draft, at: now, using: &generator)
         Allocator.allocate(&draft, at: now, facts: facts)
-        Scheduler.schedule(&draft, at: now, loads: loads) { PolicySet(store).policy(of: $0).weight }
+        Scheduler.schedule(&draft, at: now, loads: loads, preemptor: PreemptionStops(at: now)) {
+            PolicySet(store).policy(of: $0).weight
+        }
         return Plan(
             actions: draft.actions, revisitAt: draft.isFull ? now : revisit, settled: draft.store.settled)
     }

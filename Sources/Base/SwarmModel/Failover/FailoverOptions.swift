@@ -16,8 +16,12 @@ package struct FailoverOptions {
 
     /// For settings that are safe, but do less than they seem to.
     package var warnings: [String] {
-        guard let lease = options.fenceAfter else { return [] }
         var found: [String] = []
+        let most: UInt64 = options.autoscaleMax ?? spec.replicas
+        if let limit = options.disruptionMax, !spec.isGlobal, most > 0, limit >= most {
+            found.append("disruption.max=\(limit) holds back no stop: set it below the number of replicas")
+        }
+        guard let lease = options.fenceAfter else { return found }
         if lease < Lease.advisedMinimum {
             found.append("with fence.after below 15s, an election or a restart of swarmd can kill the tasks")
         }

@@ -11,6 +11,11 @@ enum OptionApplicability {
                 "\(ServiceOptionTable.prefix)ready.* cannot be used: a job's tasks run to completion and get no "
                     + "traffic. Remove the labels")
         }
+        if options.disruptionMax != nil, spec.isJob || spec.isExternal {
+            problems.append(
+                "\(ServiceOptionTable.prefix)disruption.max cannot be used: only the tasks of a replicated or a global "
+                    + "service have planned stops. Remove the label")
+        }
         problems += AutoscaleRules.problems(of: spec)
         problems += PortAddress.problems(of: spec)
         problems += PersistOption.problems(of: spec)

@@ -45,3 +45,11 @@ struct RoleChoice {
         return .undecided
     }
 }
+
+extension Workspace {
+    mutating func assignRoles(of service: Service) {
+        let choice = RoleChoice(of: service.id, in: store, at: now)
+        for task in choice.changed { draft.put(.task(task)) }
+        if let time = choice.revisitAt { revisit(at: time) }
+    }
+}

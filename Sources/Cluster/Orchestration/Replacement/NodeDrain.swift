@@ -4,8 +4,13 @@ import SwarmModel
 
 /// Decides how a task on a drained node is replaced.
 enum NodeDrain {
-    /// The task stops after this time, whatever has become of its replacement.
+    /// The task asks to stop after this time, whatever has become of its replacement.
     static let replacementTimeout: Duration = .seconds(120)
+
+    /// From then on, a task that is still kept on its node is a problem.
+    static func deadline(of task: SwarmTask, on node: Node?) -> Timestamp? {
+        task.evictionDeadline ?? node.map { $0.updatedAt + replacementTimeout }
+    }
 
     /// Whether a slot of the service may run two tasks for a moment.
     static func allowsOverlap(_ service: Service, leaving task: SwarmTask) -> Bool {

@@ -30,7 +30,6 @@ extension Workspace {
         let all: [SlotKey: Slot] = slots(of: service)
         let busy: [Slot] = all.values.filter(\.isBeingReplaced).sorted { $0.key < $1.key }
         guard !busy.isEmpty else { return }
-        var last = LastServingTask(of: service, slots: all.values, nodes: store.nodes)
         for slot in busy {
             guard !draft.isFull else { return revisit(at: now) }
             guard let new = slot.tasks.first(where: \.isReplacing) ?? adoptReplacement(in: slot, of: service),
@@ -43,7 +42,7 @@ extension Workspace {
                 isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service),
                 isOutdated: !isCurrentVersion(new, of: service)
                     && (replacement.reason != .volume || service.updateStatus?.isPaused != true),
-                isHandoverHeld: !allowsHandover || last.holdsBack(replacement))
+                isHandoverHeld: !allowsHandover)
             switch rule.step {
             case .wait(let time): if let time { revisit(at: time) }
             case .cancel: endReplacement(by: new, as: .cancelled)
@@ -51,12 +50,15 @@ extension Workspace {
                 endReplacement(by: new, as: .failed)
                 if replacement.reason == .rebalance { recordFailedMove(of: new, cause) }
             case .complete:
-                if let old = rule.old, !takeTurn(toStop: old) {
+                if let old = rule.old,
+                    !requestStop(
+                        old, for: replacement.cause(ofStopping: old),
+                        deadline: old.evictionDeadline ?? replacement.deadline)
+                {
                     awaitTurn(of: old, replacedBy: new)
                     continue
                 }
                 endReplacement(by: new, as: .completed)
-                last.noteHandover(from: replacement.predecessor, in: slot.key)
             }
         }
     }
@@ -66,11 +68,11 @@ extension Workspace {
         guard new.replacement?.reason == .rebalance, let deadline = new.replacement?.deadline else { return }
         guard deadline <= now else { return revisit(at: deadline) }
         guard !new.status.claimsPrimary else { return }
-        recordFailedMove(of: new, "the old task waited for " + (MemberTurn.obstacle(to: old, in: store) ?? "its turn"))
+        recordFailedMove(of: new, "the old task waited for " + (heldStops[old.id]?.answer.subject ?? "its turn"))
         endReplacement(by: new, as: .failed)
     }
 
-    /// Records the outcome, and stops the one of the two tasks that has to go.
+    /// Records the outcome. Unless the replacement has completed, the new task stops.
     mutating func endReplacement(by successor: SwarmTask, as outcome: TaskReplacement.Outcome) {
         var task: SwarmTask = store.tasks[successor.id] ?? successor
         task.replacement?.outcome = outcome
@@ -81,9 +83,8 @@ extension Workspace {
             task.move?.state = hasMoved ? .completed : outcome == .failed ? .failed : .cancelled
         }
         draft.put(.task(task))
-        let leaving: SwarmTask? = outcome == .completed ? store.tasks[task.replacement?.predecessor ?? ""] : task
         // A task that has ended by itself is the restart policy's.
-        if let leaving, leaving.isLive { want(.shutdown, of: leaving) }
+        if outcome != .completed, task.isLive { requestStop(task, for: .superseded) }
     }
 
     /// Makes a replacement of two tasks that share a slot without one: after a canary's promotion, or after a leader
@@ -103,5 +104,18 @@ extension Workspace {
         }
         draft.put(.task(new))
         return new
+    }
+}
+
+extension TaskReplacement {
+    /// A drain of the predecessor's node takes over whatever replacement is under way.
+    func cause(ofStopping predecessor: SwarmTask) -> StopCause {
+        guard predecessor.evictionDeadline == nil else { return .drain }
+        switch reason {
+        case .update: return .update
+        case .drain: return .drain
+        case .rebalance: return .rebalance
+        case .volume: return .volumeCopy(isRequested: false)
+        }
     }
 }

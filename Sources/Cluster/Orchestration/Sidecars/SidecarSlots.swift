@@ -19,10 +19,10 @@ extension Workspace {
             }
             if !isKept {
                 if task.isReplacing { endReplacement(by: task, as: .cancelled) }
-                want(partner?.desiredState ?? .remove == .remove ? .remove : .shutdown, of: task)
+                requestStop(task, for: .partnerStopped, removing: partner?.desiredState ?? .remove == .remove)
             } else if partner?.desiredState == .ready, task.isLive, !isCurrentVersion(task, of: service) {
                 // It has not started, so it needs no turn in the update.
-                want(.shutdown, of: task)
+                requestStop(task, for: .superseded)
             }
         }
     }

@@ -59,8 +59,9 @@ extension Workspace {
             move.action == .move && move.volumes.contains { sources.contains($0.source) }
         }
         awaitsOtherService = true
-        guard busy < VolumePacing.maximumMovesPerSource, isTurn(of: group) else { return true }
-        for task in group.tasks { if case .waits = MemberTurn(of: task, in: store) { return true } }
+        guard busy < VolumePacing.maximumMovesPerSource, isTurn(of: group, for: .volumeCopy(isRequested: false)) else {
+            return true
+        }
         let new = NewVolumeOperation(id: Identifier.random(using: &generator), cause: reason.text, in: store, at: now)
         // A silent source, a backup or a quarantine only delays it.
         guard let move = try? new.move(group, to: target) else { return true }
@@ -87,23 +88,18 @@ extension Workspace {
             ?? targets.best(for: group, excluding: [])
     }
 
-    /// One slot of a service is interrupted at a time, and the next one only when the last runs again.
-    mutating func isTurn(of group: VolumeGroup) -> Bool {
+    /// A service has one move or scheduled backup at a time. `cause` is nil for one that interrupts no task.
+    mutating func isTurn(of group: VolumeGroup, for cause: StopCause?) -> Bool {
         let services: Set<ObjectID> = Set(group.members.map(\.service.id))
         let others: [String] = store.volumes.activeOperations.flatMap(\.names)
         guard !others.contains(where: { store.followers(ofVolume: $0).contains { services.contains($0.service) } })
         else { return false }
-        guard group.tasks.contains(where: \.isServing) else { return true }
-        let own: Set<ObjectID> = Set(group.tasks.map(\.id))
-        let starting: [SwarmTask] = services.sorted().flatMap(store.tasks(ofService:)).filter { task in
-            task.isLive && !own.contains(task.id) && task.startAfter == nil && task.status.state < .running
-                && !task.isUnplaceable
+        guard let cause else { return true }
+        return !group.tasks.contains { task in
+            let node: Node? = store.nodes[task.nodeID ?? ""]
+            let deadline: Timestamp? = node?.mayKeepTasks == false ? NodeDrain.deadline(of: task, on: node) : nil
+            return isStopHeld(task, for: cause, deadline: deadline)
         }
-        guard let latest = starting.map(\.updatedAt).max(), latest + VolumePacing.startTimeout > now else {
-            return true
-        }
-        revisit(at: min(latest, now) + VolumePacing.startTimeout)
-        return false
     }
 
     private mutating func edit(_ group: VolumeGroup, _ change: (inout TrackedVolume) -> Void) {

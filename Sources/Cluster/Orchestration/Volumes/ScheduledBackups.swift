@@ -88,7 +88,7 @@ extension Workspace {
     /// A backup that cannot start is in the volume's history as a failed one.
     private mutating func startBackup(of volume: TrackedVolume, _ settings: VolumeBackupSettings) -> Bool {
         let group = VolumeGroup(of: [volume.name], in: store)
-        guard isTurn(of: group) else { return false }
+        guard isTurn(of: group, for: settings.mode.stopCause(isRequested: false)) else { return false }
         if let last = volume.backups.last, last.series == settings.series, last.endedAt <= now,
             now < last.endedAt + Self.turnDelay
         {

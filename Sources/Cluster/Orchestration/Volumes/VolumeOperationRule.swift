@@ -56,11 +56,7 @@ struct VolumeOperationRule {
             }
             guard operation.result != nil else { return .wait() }
             guard operation.nextPhase == .stopping else { return .advance }
-            if let end = endOfWaitForOtherSlot, end > now, unprepared == nil { return .wait(until: end) }
-            let member: String? = waitingMembers(in: store).first.map {
-                "the turn or the hand-over of task \($0.displayName)"
-            }
-            return awaiting(unprepared ?? member, for: Self.taskTimeout)
+            return awaiting(unprepared ?? heldStop, for: Self.taskTimeout)
         case .stopping:
             // Only a restore goes on without its source. A lost task writes to a copy that is given up.
             let running: [SwarmTask] = holders.filter {
@@ -73,25 +69,30 @@ struct VolumeOperationRule {
         }
     }
 
-    /// A task that did not serve when its automatic move began may now be the only one that does.
-    private var endOfWaitForOtherSlot: Timestamp? {
-        guard operation.action == .move, !operation.isRequested else { return nil }
-        let own: Set<ObjectID> = Set((group.tasks + holders).map(\.id))
-        let starting: [SwarmTask] = holders.filter(\.isServing).flatMap { task -> [SwarmTask] in
-            let others: [SwarmTask] = store.tasks(ofService: task.serviceID ?? "").filter { !own.contains($0.id) }
-            guard !others.contains(where: \.isServing) else { return [] }
-            return others.filter {
-                $0.desiredState == .running && $0.status.state < .running && $0.startAfter == nil
-                    && $0.volumeClaims != nil && $0.volumeWait == nil
+    /// A wait that ends by itself does not make the operation fail.
+    private var heldStop: String? {
+        for task in tasksToStop {
+            let answer = DisruptionBudget.answer(toStop: task, for: stopCause, in: store, at: now)
+            if case .wait(_, _, .some) = answer { continue }
+            if let subject = answer.subject {
+                return "the stop of task \(task.displayName), which waits for \(subject)"
             }
         }
-        return starting.map(\.createdAt).filter { $0 <= now }.max().map { $0 + VolumePacing.startTimeout }
+        return nil
     }
+
+    var stopCause: StopCause {
+        operation.action == .restore ? .dataUnavailable : .volumeCopy(isRequested: operation.isRequested)
+    }
+
+    /// When a wait that has begun with the operation's last change makes it fail.
+    var deadline: Timestamp { lastChange + Self.taskTimeout }
+    private var lastChange: Timestamp { min(store.resources[operation.id]?.updatedAt ?? now, now) }
 
     /// The time counts from the operation's last change.
     private func awaiting(_ subject: String?, for limit: Duration) -> Step {
         guard let subject else { return .advance }
-        let deadline: Timestamp = min(store.resources[operation.id]?.updatedAt ?? now, now) + limit
+        let deadline: Timestamp = lastChange + limit
         return deadline > now
             ? .wait(until: deadline) : .fail("waited \(GoDuration.format(limit.wholeNanoseconds)) for \(subject)")
     }
@@ -103,13 +104,9 @@ struct VolumeOperationRule {
             .filter { task in task.isCanary != true && holders.contains { $0.id == task.id } }
     }
 
-    /// The tasks that a move would stop now, if it were their ``MemberTurn``.
-    func waitingMembers(in store: ObjectStore) -> [SwarmTask] {
-        guard operation.action == .move, operation.phase == .preparing, operation.result != nil, unprepared == nil
-        else {
-            return []
-        }
-        return holders.filter { MemberTurn(of: $0, in: store) != .free }
+    /// The tasks whose stop is all that the operation still needs for its next phase.
+    var tasksToStop: [SwarmTask] {
+        operation.nextPhase == .stopping && operation.result != nil && unprepared == nil ? holders : []
     }
 
     /// What must happen before the tasks are stopped.

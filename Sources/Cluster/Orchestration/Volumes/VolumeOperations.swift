@@ -36,11 +36,10 @@ extension Workspace {
     private mutating func advance(_ stored: VolumeOperation) {
         let rule = VolumeOperationRule(stored, in: draft.base, at: now)
         var operation: VolumeOperation = stored
-        // Another move of this plan may have taken the turn.
-        let members: [SwarmTask] = rule.waitingMembers(in: store)
-        for task in members { _ = takeTurn(toStop: task) }
+        // The rule reads the stored state, and another operation of this plan may have taken the turn.
+        let held: Int = rule.tasksToStop.count { !mayStop($0, for: rule.stopCause, deadline: rule.deadline) }
         switch rule.step {
-        case .advance where !members.isEmpty: break
+        case .advance where held > 0: break
         case .wait(let time): if let time { revisit(at: time) }
         case .fail(let reason): return draft.finish(operation, error: reason, at: now)
         case .cancel: return draft.finish(operation, error: VolumeOperation.noLongerNeeded, at: now)
@@ -69,7 +68,7 @@ extension Workspace {
 
     /// Stops a task, and leaves a successor in its slot. Jobs and canaries refill their slots themselves.
     mutating func replaceAtOnce(_ task: SwarmTask, of service: Service) {
-        want(.shutdown, of: task)
+        requestStop(task, for: .dataUnavailable)
         guard !service.spec.isJob, task.isCanary != true, let slot = task.slot,
             slots(of: service)[.number(slot)]?.current.isEmpty != false
         else { return }

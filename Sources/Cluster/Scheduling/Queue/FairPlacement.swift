@@ -10,6 +10,7 @@ struct FairPlacement {
     private static let maximumSearches: Int = 64
 
     private var scheduler: Scheduler
+    private let preemptor: (any Preemptor)?
     private var placers: [ObjectID: ServicePlacer] = [:]
     /// The ledger without the room that is held by preemptions and for higher priorities.
     private var serviceRoom: NodeLedger
@@ -20,7 +21,8 @@ struct FairPlacement {
     private var searchesLeft: [[ObjectID?]: Int] = [:]
     private var queued: Set<[ObjectID?]> = []
 
-    init(_ scheduler: Scheduler) {
+    init(_ scheduler: Scheduler, preemptor: (any Preemptor)?) {
+        self.preemptor = preemptor
         (self.scheduler, serviceRoom, jobRoom) = (scheduler, scheduler.ledger, scheduler.ledger)
     }
 
@@ -109,14 +111,14 @@ struct FairPlacement {
         let full = placer.fullNodes(for: task, boundTo: node, after: predecessors, ledger, scheduler.locations)
         guard !full.positions.isEmpty else { return nil }
         search = search ?? RoomSearch(in: scheduler.draft.store, scheduler.ledger)
+        let found: RoomSearch.Room? = search?.room(for: task, on: full.positions, ledger, fits: full.fits) {
+            preemptor?.allowed(among: $0, in: scheduler.draft) ?? []
+        }
         // Unless the task would really start, its victims would return and be preempted again.
-        guard let found = search?.room(for: task, on: full.positions, ledger, fits: full.fits),
-            accepts(task, placer, by: room(for: task).without(found.leaving))
-        else { return nil }
-        for var victim in found.victims {
-            (victim.desiredState, victim.preemptor) = (.shutdown, task.id)
-            scheduler.draft.put(.task(victim))
-            search?.update(victim, at: found.position)
+        guard let found, accepts(task, placer, by: room(for: task).without(found.leaving)) else { return nil }
+        for victim in found.victims {
+            preemptor?.preempt(victim, for: task.id, in: &scheduler.draft)
+            search?.update(scheduler.draft.store.tasks[victim.id] ?? victim, at: found.position)
         }
         jobRoom.hold(for: task, at: found.position)
         if found.isPreempted {

@@ -36,9 +36,11 @@ struct RoomSearch {
         }
     }
 
-    /// `nodes` lack only room. `fits` says whether the task suits one of them by a ledger.
+    /// `nodes` lack only room. `fits` says whether the task suits one of them by a ledger, and `allowed`
+    /// which tasks may be preempted together.
     func room(
-        for task: SwarmTask, on nodes: [Int], _ ledger: NodeLedger, fits: (Int, NodeLedger) -> Bool
+        for task: SwarmTask, on nodes: [Int], _ ledger: NodeLedger, fits: (Int, NodeLedger) -> Bool,
+        allowed: ([SwarmTask]) -> [SwarmTask]
     ) -> Room? {
         var (ledger, best): (NodeLedger, Room?) = (ledger, nil)
         let priority: Int = task.priority
@@ -49,7 +51,7 @@ struct RoomSearch {
                 ledger.fewest(of: tasks, beside: others, at: position) { fits(position, $0) }
             }
             let stopping: [SwarmTask] = all.filter { !$0.takesRoom }
-            let lower: [SwarmTask] = all.filter { $0.takesRoom && $0.yields(to: priority, of: task.serviceID) }
+            let lower: [SwarmTask] = allowed(all.filter { $0.takesRoom && $0.yields(to: priority, of: task.serviceID) })
             let jobs: [SwarmTask] = all.filter {
                 $0.takesRoom && $0.jobIteration != nil && !$0.yields(to: priority, of: task.serviceID)
             }

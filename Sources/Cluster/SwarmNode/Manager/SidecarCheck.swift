@@ -82,14 +82,21 @@ struct SidecarCheck {
                 "service \(partner.name) cannot have the sidecar \(sidecar.name): \(obstacle). Give the sidecar "
                     + "another partner, or remove it")
         }
-        guard let storage = sidecar.writableStorage.first else { return [] }
         let options: ServiceOptions = partner.options
+        var warnings: [String] = []
+        if options.hasPrimaryProbe, options.primaryHandOver == nil {
+            warnings.append(
+                "the primary of \(partner.name) gets no traffic while its sidecar \(sidecar.name) fails or is "
+                    + "replaced. Set primary.hand-over, so that the role can move")
+        }
+        guard let storage = sidecar.writableStorage.first else { return warnings }
         let risks: [(Bool, String)] = [
             (partner.update.isStartFirst, "start-first runs two of its tasks in a slot"),
             (!options.canarySteps.isEmpty, "a canary runs two of its tasks in a slot"),
             (options.rebalance, "rebalancing runs two of its tasks in a slot"),
             (options.fenceAfter != nil, "fence.after guards only the partner's own process"),
         ]
-        return risks.filter(\.0).map { "sidecar \(sidecar.name) of \(partner.name) writes to \(storage), and \($0.1)" }
+        return warnings
+            + risks.filter(\.0).map { "sidecar \(sidecar.name) of \(partner.name) writes to \(storage), and \($0.1)" }
     }
 }

@@ -92,6 +92,16 @@ struct VolumeRequests {
                 .invalidArgument, "the mode command needs a service that writes to it, and --command of 1 to 4096 bytes"
             )
         }
+        // A backup that stops tasks waits for its turn, and one that pauses them begins at once.
+        for task in settings.mode == .pause ? group.tasks : [] {
+            let answer = DisruptionBudget.answer(
+                toStop: task, for: .backupPause(isRequested: true), in: store, at: time)
+            guard let subject = answer.subject else { continue }
+            throw SwarmError(
+                .conflict,
+                "a pause of task \(task.displayName) has to wait for \(subject). Try again later, or use --mode stop, "
+                    + "which waits")
+        }
         return try new.backup(volume, in: group, settings)
     }
 

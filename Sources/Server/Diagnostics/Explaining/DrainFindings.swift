@@ -14,6 +14,10 @@ struct DrainFindings {
         let successors = replacements(for: own)
         let late = successors.filter { !$0.task.isUp }
         var findings = remaining.isEmpty ? [] : [holding(remaining)]
+        let services: Set<ObjectID> = Set(remaining.filter(\.isWanted).compactMap(\.serviceID))
+        for service in services.sorted().compactMap({ context.store.services[$0] }) {
+            findings += StopFindings(service: service, context: context).findings { $0.nodeID == node.id }
+        }
         if !late.isEmpty { findings.append(notRunning(late)) }
         if findings.isEmpty {
             let scope = context.audience.isLimited ? " for your stacks" : ""

@@ -1,17 +1,16 @@
-import Orchestration
 import Reports
 import Store
 import SwarmCore
 import SwarmModel
 
-/// Which task is a service's primary, why none is, and why a member has not stopped yet.
+/// Which task is a service's primary, or why none is.
 struct PrimaryFindings {
     let service: Service
     let context: ExplainContext
 
     var findings: [ExplainFinding] {
         guard let census = RoleCensus(of: service, in: context.store) else { return [] }
-        return [roles(census)].compactMap(\.self) + census.members.compactMap(turn)
+        return [roles(census)].compactMap(\.self)
     }
 
     private func roles(_ census: RoleCensus) -> ExplainFinding? {
@@ -48,26 +47,5 @@ struct PrimaryFindings {
             return "the probe has not run yet, or takes longer than ready.timeout"
         }
         return report.probeFailure.map { "the probe fails with " + context.shown($0) } ?? "it passes, but is not ready"
-    }
-
-    private func turn(of task: SwarmTask) -> ExplainFinding? {
-        let isLeaving: Bool =
-            task.isHandingOver == true || context.store.nodes[task.nodeID ?? ""]?.spec.availability == "drain"
-            || context.store.tasks(ofService: service.id).contains {
-                $0.isReplacing && $0.replacement?.predecessor == task.id
-            }
-        guard isLeaving, let subject = MemberTurn.obstacle(to: task, in: context.store) else { return nil }
-        let isFailing: Bool = task.status.roleReport?.handOverFailure != nil
-        var finding: ExplainFinding = context.finding(
-            isFailing ? .problem : .waiting, .stop, isFailing ? "hand-over-failed" : "awaits-turn",
-            "task \(context.label(task)) is to stop, and waits for \(context.shown(subject))", tasks: [task])
-        let removal: String = context.update(
-            service.spec.name, "--label-rm \(ServiceOptionTable.prefix)primary.hand-over")
-        finding.remedies = [
-            task.isHandingOver == true
-                ? "To stop the primary without a hand-over, run \(removal)."
-                : "Members stop one at a time. If the other one cannot return, scale the service down."
-        ]
-        return finding
     }
 }

@@ -21,6 +21,7 @@ struct ServiceExplanation {
         findings += restarts.failures(in: survey.slots, isJob: service.spec.isJob) + restarts.finished(survey.slots)
         findings += WaitFindings(context: context).findings(live)
         findings += PrimaryFindings(service: service, context: context).findings
+        findings += StopFindings(service: service, context: context).findings()
         findings += EgressFindings(service: service, context: context).findings
         let reach = ReachFindings(context: context)
         findings += reach.ports(of: live.map(\.task)) + reach.routes(of: service)
@@ -28,7 +29,7 @@ struct ServiceExplanation {
         let runs = RunFindings(service, context)
         findings += runs?.findings ?? []
         let others = [
-            PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks, surplus,
+            PendingFindings(context: context).unnumberedPorts(of: service), withoutTasks,
             service.spec.isSidecar
                 ? nil
                 : PlacementFindings(context: context).finding(
@@ -60,14 +61,6 @@ struct ServiceExplanation {
         let wanted: UInt64 = spec.isGlobal ? UInt64(filled) : context.store.replicas(of: spec)
         return "\(running) of \(Wording.count(wanted, "task")) running"
             + (serving < running ? ", \(serving) serving" : "") + canaries
-    }
-
-    private var surplus: ExplainFinding? {
-        let tasks: [SwarmTask] = survey.slots.compactMap { $0.tasks.first(where: \.isWanted) }
-        let serving: [SwarmTask] = service.spec.isSidecar ? [] : tasks.filter(\.isServing)
-        guard service.spec.replicas > 0, tasks.count > service.spec.replicas, serving.count == 1 else { return nil }
-        let message: String = "the scale-down keeps \(context.label(serving[0])) until another task serves"
-        return context.finding(.info, .scheduling, "last-serving-task", message, tasks: serving)
     }
 
     private var withoutTasks: ExplainFinding? {

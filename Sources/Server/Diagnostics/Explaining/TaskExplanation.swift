@@ -29,6 +29,10 @@ struct TaskExplanation {
 
     var explanation: Explanation {
         var findings = WaitFindings(context: context).findings([SlottedTask(task: task, slot: slot)])
+        if let service = context.store.services[task.serviceID ?? ""], !task.hasEnded {
+            let ids: Set<ObjectID?> = [task.id, task.isReplacing ? task.replacement?.predecessor : nil]
+            findings += StopFindings(service: service, context: context).findings { ids.contains($0.id) }
+        }
         findings += ReachFindings(context: context).ports(of: [task])
         findings += PathFindings(context: context).findings(of: [task])
         findings += task.hasEnded || !task.isWanted ? ownEnd : predecessorsEnd

@@ -82,7 +82,8 @@ struct WaitFindings {
         switch wait {
         case .restartDelay: entry.task.startAfter
         case .predecessor: StopWait(of: entry.task, among: entry.slot, in: context.store)?.deadline
-        case .replacement: entry.task.role == nil ? entry.task.evictionDeadline : nil
+        case .replacement:
+            entry.task.role == nil && entry.task.options.disruptionMax == nil ? entry.task.evictionDeadline : nil
         default: nil
         }
     }
@@ -101,6 +102,8 @@ struct WaitFindings {
             return last.map { "\($0.displayName): \(context.shown($0.status.err ?? ""))" } ?? status.err
         case .handover where task.role != nil, .replacement where task.role != nil:
             return "members stop one at a time, and the primary last"
+        case .handover where task.options.disruptionMax != nil, .replacement where task.options.disruptionMax != nil:
+            return "tasks stop only while disruption.max allows it"
         case .silentNode where task.mayHoldLease, .downNode where task.mayHoldLease:
             return
                 "it is replaced once its lease of \(Wording.duration(task.options.fenceAfter ?? .zero)) has surely "
@@ -132,7 +135,9 @@ struct WaitFindings {
             let reason = task.quarantine?.reason.map { " (\($0))" } ?? ""
             return "cut off from its networks \(context.ago(task.quarantine?.since ?? context.now))\(reason)"
         case .silentNode, .downNode:
-            return "last reported as \(status.state.name)" + (task.isWanted ? "" : "; it stops when the node returns")
+            let fate: String = task.isResumable == true ? "goes on unless it has been replaced" : "stops"
+            return "last reported as \(status.state.name)"
+                + (task.isWanted ? "" : "; when the node returns, it \(fate)")
         }
     }
 

@@ -30,8 +30,15 @@ struct VolumeActions: Sendable {
             throw SwarmError(.invalidArgument, "Staging is true or false")
         }
         try await trackIfNeeded()
-        return try await submit(
+        var response: VolumeResponse = try await submit(
             .backup(volume: name, target: body.target, mode: mode, command: body.command, usesStaging: usesStaging))
+        let primary: SwarmTask? = VolumeGroup(of: [name], in: scope.store).tasks.first { $0.role == .primary }
+        if let primary, body.command == nil, mode ?? primary.options.effectiveBackupMode == .pause {
+            response.warnings.append(
+                "the backup pauses \(primary.displayName), which is the primary, and that can cause a failover. "
+                    + "--mode stop hands the role over first, and --command interrupts nothing")
+        }
+        return response
     }
 
     func restore(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {

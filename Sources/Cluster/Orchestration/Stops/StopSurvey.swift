@@ -1,0 +1,31 @@
+package import Store
+package import SwarmCore
+package import SwarmModel
+
+/// The stops of a service's tasks that are held back. It plans on a copy, so it has the planner's own answers.
+package struct StopSurvey {
+    private static let maximumActions: Int = 500
+
+    /// By the names of their tasks.
+    package let held: [HeldStop]
+
+    package init(of service: Service, in store: ObjectStore, at now: Timestamp) {
+        var work = Workspace(
+            draft: StoreDraft(store, maximumActions: Self.maximumActions), now: now, generator: SeededGenerator(seed: 0)
+        )
+        work.advanceVolumeOperations()
+        // That reads every task of the swarm, and only these protections can hold such a stop for long.
+        if service.spec.options.disruptionMax != nil || service.spec.options.hasPrimaryProbe {
+            work.findWhatNoLongerFits()
+        }
+        if !service.spec.isJob { work.consider(service) }
+        var found: [HeldStop] = work.heldStops.values.filter {
+            $0.task.serviceID == service.id && work.store.tasks[$0.task.id]?.isCurrent == true
+        }
+        if found.contains(where: { $0.cause == .update }) {
+            let deadline: Timestamp? = ServiceSurvey(of: service, in: store, at: now).deadline
+            for index in found.indices where found[index].cause == .update { found[index].deadline = deadline }
+        }
+        held = found.sorted { ($0.task.displayName, $0.task.id) < ($1.task.displayName, $1.task.id) }
+    }
+}
