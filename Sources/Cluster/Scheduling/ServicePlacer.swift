@@ -118,6 +118,7 @@ struct ServicePlacer {
                 ?? .node(position)
         }
         if let position = task.volumeNode.flatMap({ ledger.positions[$0] }),
+            volumes?.isGivenUp != true || ledger.isAvailable[position],
             let decision = decide(task, withVolumesAt: position, kinds[index].filters, ledger, locations.store)
         {
             return decision

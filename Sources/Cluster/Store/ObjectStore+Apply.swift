@@ -120,6 +120,8 @@ extension ObjectStore {
             {
                 return
             }
+            if case .service(let former)? = before { volumes.notePrimary(former, exists: false) }
+            if case .service(let new)? = after { volumes.notePrimary(new, exists: true) }
             let mounts: [VolumeMount] = after == nil ? [] : VolumeMount.all(of: service)
             for other in volumes.replace(mountsOf: service.id, with: mounts) { noteChange(of: other, at: index) }
             for (id, new) in ServiceUsage.changes(by: service, isRemoved: after == nil, in: self) {

@@ -98,8 +98,9 @@ package struct VolumeChecks {
     private func loss(_ text: VolumeText) -> Finding? {
         guard text.health.isLost else { return nil }
         let isAwaited: Bool = text.health.isAwaited
+        let hold: String = text.verdict.text.map { "; " + $0 } ?? ""
         return finding(
-            isProblem: isAwaited, text.place + (isAwaited ? ", and a task waits for it" : ""),
+            isProblem: isAwaited, text.place + (isAwaited ? ", and a task waits for it" : "") + hold,
             text.choices.joined(separator: " "))
     }
 

@@ -92,6 +92,14 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var restoreObstacle: String?
     /// That has been tried for the present loss, and is not tried again.
     package var hasRestoreFailed: Bool?
+    /// While its node is silent: the longest `reschedule.after` of its writers during that silence, in nanoseconds.
+    package var lossDelay: Int64?
+    /// Set while its slot is the one that was its service's primary last.
+    package var primarySince: Timestamp?
+    /// The member began empty, or has lost the role of the primary, and has not been a ready replica since.
+    package var isBehind: Bool?
+    /// The nodes that have had the current copy beside its own node, and so have an image of that node's disk.
+    package var clones: [ObjectID]?
 
     package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)
@@ -124,6 +132,11 @@ package struct TrackedVolume: ResourcePayload, Equatable {
         (copy, self.origin, self.hasData) = (new, origin, hasData)
         (isMissing, isExternal, moveFailure, movedFrom) = (false, false, nil, nil)
         (restoreObstacle, hasRestoreFailed) = (nil, nil)
+        lossDelay = nil
+        if origin == .failover || origin == .empty {
+            primarySince = nil
+            isBehind = true
+        }
         setOwner(owner)
     }
 

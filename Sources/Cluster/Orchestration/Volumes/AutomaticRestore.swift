@@ -64,8 +64,9 @@ extension Workspace {
     private mutating func planRestore(of group: VolumeGroup) {
         let volumes: [TrackedVolume] = group.volumes.filter(\.hasData)
         let holders: [SwarmTask] = volumes.flatMap { store.tasks(claiming: $0.name, on: $0.node ?? "") }
-        guard volumes.contains(where: store.isLost), store.volumes.survey == nil,
-            !holders.contains(where: \.mayHoldLease),
+        let holds: [LossVerdict.Hold?] = volumes.filter(store.isLost).map { LossVerdict(of: $0, in: store).hold }
+        // The objections below name a service that has not asked for the restore.
+        guard !holds.isEmpty, holds.allSatisfy({ $0 == nil || $0 == .choice }), store.volumes.survey == nil,
             volumes.allSatisfy({ store.volumes.activeOperation(on: $0.name) == nil })
         else { return }
         // Only a lack of room is worth another attempt. The backup's age limits their number.

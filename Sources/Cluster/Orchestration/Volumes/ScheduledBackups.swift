@@ -8,6 +8,8 @@ extension Workspace {
     /// After its backup, a schedule leaves a volume to the others for this long, or one that is always due would keep
     /// it.
     private static var turnDelay: Duration { .seconds(1) }
+    /// A backup that is due waits this long for an election before it counts as missed.
+    private static var electionDelay: Duration { .seconds(10) }
 
     /// Returns false if the draft is full.
     mutating func planBackups(of service: Service) -> Bool {
@@ -62,10 +64,33 @@ extension Workspace {
         }
         let name: String? = members.first { $0.slot == primary?.slot }?.volume.name
         run(service.spec.options.backupSchedule, \.scheduledAt, of: series, on: keeper) { work, _ in
-            guard let volume = work.store.volumes[name ?? ""] else { return false }
+            guard let volume = work.store.volumes[name ?? ""] else {
+                work.noteMissedBackup(of: service, series, on: keeper, at: target)
+                return false
+            }
             return work.startBackup(
                 of: volume, VolumeBackupSettings(target: target, service: service, isScheduled: true))
         }
+    }
+
+    /// Records one failure for each time that the schedule waits for a primary. The backup stays due.
+    private mutating func noteMissedBackup(
+        of service: Service, _ series: BackupSeries, on keeper: String, at target: String
+    ) {
+        guard var record = store.volumes[keeper], let last = record[series].scheduledAt,
+            let due = try? Schedule(service.spec.options.backupSchedule ?? "").next(after: last),
+            !record.backups.contains(where: { $0.series == series && $0.startedAt >= due }),
+            !store.tasks(ofService: service.id).contains(where: {
+                $0.role == .primary && store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
+            })
+        else { return }
+        guard due + Self.electionDelay <= now else { return revisit(at: due + Self.electionDelay) }
+        var result = BackupResult(startedAt: now, endedAt: now, target: target, mode: .command)
+        result.error = "it was missed, because \(service.spec.name) had no primary. It is made once there is one"
+        result.errorWithoutOutput = result.error
+        result.series = series
+        record.add(result)
+        draft.put(record)
     }
 
     /// Calls `start` if the schedule is due. That returns false if it has to wait.

@@ -17,8 +17,10 @@ extension Workspace {
             recordStart(of: task)
             guard task.isLive, let slot = task.slot else { continue }
             let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
-            for var record in names.compactMap({ store.volumes[$0] }) where !record.separateServices.isEmpty {
+            for var record in names.compactMap({ store.volumes[$0] })
+            where !record.separateServices.isEmpty || record.lossDelay != nil || task.options.rescheduleAfter != nil {
                 record.separateServices.removeAll { $0 == service.spec.name }
+                record.lossDelay = LossVerdict.delayToKeep(for: record, in: store)
                 draft.put(record)
             }
             if task.volumeWait == .arriving || task.isReplacing && task.replacement?.reason == .volume {
@@ -35,6 +37,7 @@ extension Workspace {
         {
             awaitsOtherService = true
         }
+        recordRoles(of: service, tasks)
         planRestores(of: service, tasks)
         return planMoves(of: service) && planBackups(of: service)
     }
@@ -97,7 +100,9 @@ extension Workspace {
     /// Whether a scale-down has left the service's only task on another node's copy. The recorded one is not given up.
     private func hasLeftData(of name: String, on node: Node, _ service: Service) -> Bool {
         guard let record = store.volumes[name], record.hasData, record.node != node.id else { return false }
-        return record.services.contains(service.spec.name) && store.lossPolicy(ofVolume: name) == .wait
+        let verdict = LossVerdict(of: record, in: store)
+        return record.services.contains(service.spec.name)
+            && (verdict.policy != .startEmpty || verdict.hold != nil && verdict.hold != .inReach)
     }
 
     /// Records the volume of a task that was placed without a record: by an earlier release, or as one of several

@@ -165,7 +165,7 @@ extension StoreDraft {
                 record?.movedCopies = []
             }
             record?.replaceCopy(with: copy, origin: .staged, on: node, hasData: true)
-            if operation.action == .move { record?.movedFrom = stored?.history }
+            if operation.action == .move { record?.movedFrom = stored?.history } else { record?.isBehind = nil }
             if let snapshot = operation.restore?.snapshot,
                 let index = stored?.backups.lastIndex(where: { $0.snapshot.map(snapshot.hasPrefix) == true })
             {

@@ -21,6 +21,8 @@ struct TaskVolumes {
     private(set) var subject: String
     private(set) var owner: ObjectID?
     private(set) var rule: Rule = .anywhere(preferred: nil)
+    /// A user has given the data up, so nothing waits for its former node.
+    private(set) var isGivenUp: Bool = false
 
     /// Nil if the task has no tracked volume.
     init?(of task: SwarmTask, in store: ObjectStore) {
@@ -43,7 +45,7 @@ struct TaskVolumes {
         for name in names {
             guard let operation = store.volumes.activeOperation(on: name), operation.action != .move else { continue }
             subject = name
-            let isInPlace: Bool = store.volumes[name].map { store.isBinding($0) && !isLost($0, in: store) } ?? false
+            let isInPlace: Bool = store.volumes[name].map { store.isBinding($0) && !store.isLost($0) } ?? false
             guard operation.excludesTasks || !isInPlace else { continue }
             return .waits(.temporary, operation.action == .backup ? "is being backed up" : "is being restored")
         }
@@ -70,14 +72,18 @@ struct TaskVolumes {
                     + "`swarmctl volume adopt --node NODE \(subject)`, or run `swarmctl volume start-empty \(subject)`")
         }
         for record in records where store.isBinding(record) {
-            let policy: VolumeLossPolicy = store.lossPolicy(ofVolume: record.name)
-            if isLost(record, in: store), policy == .startEmpty, store.lossPolicy(of: service) == policy { continue }
+            let verdict = LossVerdict(of: record, in: store)
+            if verdict.allows(.startEmpty), store.lossPolicy(of: service) == .startEmpty { continue }
             (subject, owner) = (record.name, record.node)
-            if isLost(record, in: store) || policy == .wait && store.isLost(record) {
+            if verdict.isTimed, verdict.policy == .startEmpty, let text = verdict.text {
+                return .waits(.temporary, "is on \(record.hostname), which is not available: \(text)")
+            }
+            guard verdict.hold == .inReach || verdict.isTimed && !store.isLost(record) else {
                 return .waits(.dataLost, Self.choices(for: record, in: store))
             }
             binding.append(record)
         }
+        isGivenUp = records.contains { $0.origin == .empty && !$0.hasData }
         guard let last = binding.last, let node = last.node else {
             return .anywhere(preferred: found ?? records.first { !$0.hasData }?.node ?? nodeOfReader(in: store))
         }
@@ -89,21 +95,17 @@ struct TaskVolumes {
         return .withData(on: node, mayReturn: mayReturn && !task.isReplacing)
     }
 
-    /// By the task's own `reschedule.after`. Draining a silent node gives it up at once.
-    private func isLost(_ record: TrackedVolume, in store: ObjectStore) -> Bool {
-        guard !record.isMissing, let node = store.nodes[record.node ?? ""] else { return true }
-        return node.hasLost(task) || node.status.state != "ready" && node.spec.availability == "drain"
-    }
-
     static func choices(for record: TrackedVolume, in store: ObjectStore) -> String {
         let state: String =
             record.isMissing
             ? "is gone from \(record.hostname)"
             : "is on \(record.hostname), which \(store.nodes.contains(record.node ?? "") ? "is lost" : "was removed")"
-        if record.restoreObstacle == nil, store.maximumBackupAge(ofVolume: record.name) != nil {
-            return "\(state): its newest backup is restored once the old task's lease has ended"
+        let verdict = LossVerdict(of: record, in: store)
+        if record.restoreObstacle == nil, verdict.policy == .restore, verdict.isTimed || verdict.hold == nil {
+            return "\(state): \(verdict.text ?? "its newest backup is about to be restored")"
         }
-        let obstacle: String = record.restoreObstacle.map { ", and is not restored because " + $0 } ?? ""
+        let obstacle: String =
+            verdict.text.map { "; " + $0 } ?? record.restoreObstacle.map { ", and is not restored because " + $0 } ?? ""
         return "\(state)\(obstacle): wait for it, or run `swarmctl volume restore \(record.name)` or "
             + "`swarmctl volume start-empty \(record.name)`"
     }
@@ -122,6 +124,7 @@ struct TaskVolumes {
             var record: TrackedVolume =
                 draft.store.volumes[name]
                 ?? TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: task.id), origin: .existing)
+            if draft.store.volumes[name] == nil, service.spec.options.hasPrimaryProbe { record.isBehind = true }
             record.append(service.spec.name, to: \.services)
             if record.stack == nil, let stack, name.hasPrefix(stack + "_") { record.stack = stack }
             if let move = draft.store.volumes.activeOperation(on: name), move.action == .move {

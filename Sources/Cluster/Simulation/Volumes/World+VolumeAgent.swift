@@ -108,7 +108,7 @@ extension World {
             return answer(call, isServed: false)
         }
         let id: ObjectID = nodes[call.node].id
-        guard VolumeReportIntake(call.report, from: id).changes(checker.truth),
+        guard VolumeReportIntake(call.report, from: id, at: clocks(of: call.manager).1).changes(checker.truth),
             let request = try? LeaderCommand.volume(.report(node: id, call.report)).request()
         else { return answer(call, isServed: true) }
         let ticket: UInt64 = clients.begin(.other, at: call.manager)

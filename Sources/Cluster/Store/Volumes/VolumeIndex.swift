@@ -20,6 +20,8 @@ package struct VolumeIndex: Sendable {
     private var namesByNode = MultiIndex()
     private var mountsByService: TreeDictionary<ObjectID, [VolumeMount]> = [:]
     private var servicesByKey = MultiIndex()
+    /// The IDs of the services with a `primary.*` probe, and of the records of their last primaries.
+    private var primariesByStack = MultiIndex()
     package private(set) var survey: VolumeSurvey?
 
     package subscript(name: String) -> TrackedVolume? { records[name] }
@@ -27,6 +29,21 @@ package struct VolumeIndex: Sendable {
     /// By name.
     package var all: [TrackedVolume] { records.values.sorted { $0.name < $1.name } }
     package func owned(by node: ObjectID) -> [TrackedVolume] { namesByNode[node].compactMap { records[$0] } }
+
+    /// Whether the stack has a service with a `primary.*` probe. A record says so too, because the services of a stack
+    /// are removed and created one by one.
+    func hasPrimary(inStack stack: String) -> Bool { !primariesByStack.unordered(stack).isEmpty }
+
+    mutating func notePrimary(_ service: Service, exists: Bool) {
+        guard let stack = service.spec.labels?[StackLabel.namespace], service.spec.options.hasPrimaryProbe else {
+            return
+        }
+        if exists {
+            primariesByStack.insert(service.id, under: stack)
+        } else {
+            primariesByStack.remove(service.id, under: stack)
+        }
+    }
 
     /// The volumes that no service names, and whose records say nothing about data.
     package var disposableNames: [String] {
@@ -77,11 +94,13 @@ package struct VolumeIndex: Sendable {
             if let record = try? old?.spec.payload(as: TrackedVolume.self) {
                 records[record.name] = nil
                 namesByNode.remove(record.name, under: record.node ?? "")
+                if record.primarySince != nil { primariesByStack.remove(old?.id ?? "", under: record.stack ?? "") }
                 names = [record.name]
             }
             if let record = try? new?.spec.payload(as: TrackedVolume.self) {
                 records[record.name] = record
                 namesByNode.insert(record.name, under: record.node ?? "")
+                if record.primarySince != nil { primariesByStack.insert(new?.id ?? "", under: record.stack ?? "") }
                 names = [record.name]
             }
         case VolumeOperation.kind:

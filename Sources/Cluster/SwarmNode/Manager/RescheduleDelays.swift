@@ -2,7 +2,7 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// The `reschedule.after` values of the tasks that are on a silent node or wait for it.
+/// The `reschedule.after` values of the tasks that are on a silent node or wait for it, and of its volumes.
 ///
 /// Only the leader can measure silence, on its monotonic clock. It stores the longest delay that has expired in the
 /// node's status, and the planner derives the rest.
@@ -19,6 +19,9 @@ struct RescheduleDelays {
         }
         store.forEachTask(onNode: node, add)
         store.forEachPendingTask { if $0.volumeNode == node { add($0) } }
+        for volume in store.volumes.owned(by: node) {
+            if let delay = LossVerdict.delay(of: volume, in: store) { delays.insert(delay) }
+        }
     }
 
     /// The next value of ``NodeStatus/expiredDelay``. A nil `silence` is endless.

@@ -1,13 +1,21 @@
 package import Store
-import SwarmCore
+package import SwarmCore
 package import SwarmModel
 
 /// Brings the swarm's records in line with what a node has on its disk.
 package struct VolumeReportIntake {
+    /// A machine that has joined again may find its former ID ready for this long.
+    private static let longestOverlap: Duration = .seconds(120)
+
     private let report: VolumeReport
     private let nodeID: ObjectID
+    private let now: Timestamp
 
-    package init(_ report: VolumeReport, from node: ObjectID) { (self.report, nodeID) = (report, node) }
+    package init(_ report: VolumeReport, from node: ObjectID, at now: Timestamp) {
+        self.report = report
+        self.nodeID = node
+        self.now = now
+    }
 
     /// Most reports say nothing new, and need no write.
     package func changes(_ store: ObjectStore) -> Bool {
@@ -55,8 +63,14 @@ package struct VolumeReportIntake {
             found.replaceCopy(with: held.copy, origin: nil, on: node, hasData: true)
             return found
         }
+        if record.node != nodeID, record.clones?.contains(nodeID) == true,
+            held.copy.generation <= record.copy.generation
+        {
+            return nil
+        }
         if held.copy == record.copy {
-            guard record.node == nodeID || hasReplaced(record.node, node, in: store) else { return nil }
+            guard record.node == nodeID || store.volumes.survey != nil && hasReplaced(record.node, node, in: store)
+            else { return takingOver(record, on: node, in: store) }
             (record.origin, record.hasData, record.isMissing) = (nil, true, false)
             record.setOwner(node)
             return record
@@ -69,6 +83,22 @@ package struct VolumeReportIntake {
         } else {
             record.replaceCopy(with: held.copy, origin: nil, on: node, hasData: true)
         }
+        return record
+    }
+
+    /// The node has the current copy, but is not its node. It may be the same machine under a new ID, or a clone.
+    private func takingOver(_ stored: TrackedVolume, on node: Node, in store: ObjectStore) -> TrackedVolume? {
+        var record: TrackedVolume = stored
+        let former: Node? = store.nodes[record.node ?? ""]
+        if former?.status.state == "ready", !record.isMissing, node.createdAt + Self.longestOverlap < now {
+            record.clones = ((record.clones ?? []) + [nodeID]).suffix(TrackedVolume.maximumListLength)
+            return record
+        }
+        guard hasReplaced(record.node, node, in: store) else { return nil }
+        if case .silence = LossVerdict(of: record, in: store).hold, former?.status.hasLeft != true { return nil }
+        // With a new generation, no other image of the same disk can take the volume over after this one.
+        record.replaceCopy(with: stored.copy.successor(id: "on-" + nodeID), origin: .existing, on: node, hasData: true)
+        record.movedFrom = stored.history
         return record
     }
 

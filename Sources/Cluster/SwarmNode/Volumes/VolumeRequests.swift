@@ -63,7 +63,7 @@ struct VolumeRequests {
             cluster.volumeOnLoss = policy
             if policy == .wait { draft.require(.volumes) }
             draft.put(.cluster(cluster))
-        case .report(let node, let report): VolumeReportIntake(report, from: node).apply(to: &draft)
+        case .report(let node, let report): VolumeReportIntake(report, from: node, at: time).apply(to: &draft)
         }
         return nil
     }
@@ -195,6 +195,7 @@ struct VolumeRequests {
             with: volume.copy.successor(id: id), origin: origin, on: store.nodes[node ?? ""],
             hasData: origin == .existing)
         volume.movedCopies = []
+        if origin == .existing { volume.isBehind = nil }
         draft.put(volume)
     }
 

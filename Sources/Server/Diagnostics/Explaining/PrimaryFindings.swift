@@ -19,11 +19,21 @@ struct PrimaryFindings {
             var finding: ExplainFinding = context.finding(
                 verdict.state == .starting ? .waiting : .problem, .health, "no-primary", verdict.message ?? "",
                 tasks: census.members)
-            finding.details = context.lines(census.members) { "\(context.labelWithNode($0)): \(reason(against: $0))" }
+            let records = MemberRecords(of: service, in: context.store)
+            finding.details = context.lines(census.members) {
+                "\(context.labelWithNode($0)): \(reason(against: $0, records))"
+            }
             finding.remedies = [
                 "The tasks elect their primary themselves. Check the primary.* probe, and read "
                     + "`swarmctl service logs \(Wording.quoted(service.spec.name))`."
             ]
+            guard let slot = records.lastPrimary,
+                let last = context.volumes(named: records.volumes(inSlot: slot).map(\.name)).first
+            else { return finding }
+            finding.details.append("\(service.spec.name).\(slot) was the primary last: \(last.place).")
+            finding.remedies.append(
+                "Bring \(service.spec.name).\(slot) back first, since it has the newest data. To go on without that, "
+                    + "run \(last.command("start-empty")).")
             return finding
         }
         let message: String = "the primary is \(context.labelWithNode(primary))"
@@ -39,13 +49,20 @@ struct PrimaryFindings {
         return finding
     }
 
-    private func reason(against task: SwarmTask) -> String {
+    private func reason(against task: SwarmTask, _ records: MemberRecords) -> String {
         guard context.store.nodes[task.nodeID ?? ""]?.status.state == "ready" else {
             return "its node does not respond"
         }
         guard let report = task.status.roleReport else {
             return "the probe has not run yet, or takes longer than ready.timeout"
         }
-        return report.probeFailure.map { "the probe fails with " + context.shown($0) } ?? "it passes, but is not ready"
+        if let failure = report.probeFailure { return "the probe fails with " + context.shown(failure) }
+        guard task.isServing else { return "it passes, but is not ready" }
+        return switch ClaimDoubt(about: task, records, in: context.store, at: context.now) {
+        case .isBehind: "it passes, but has not copied the last primary, so its data is empty or older"
+        case .isNew(let end):
+            "it passes, but has just started, and waits \(Wording.duration(end - context.now)) for the last primary"
+        case nil: "it passes"
+        }
     }
 }

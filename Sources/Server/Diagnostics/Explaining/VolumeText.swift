@@ -38,7 +38,19 @@ struct VolumeText {
     }
 
     /// For lost data: wait, restore, or start empty.
-    var choices: [String] { [waiting, restoring, "Give the data up with \(command("start-empty"))."] }
+    var choices: [String] {
+        let warning: String = volume.primarySince == nil ? "" : " It is that of the last primary, and so the newest."
+        return [waiting, restoring, "Give the data up with \(command("start-empty")).\(warning)"]
+    }
+
+    var verdict: LossVerdict { LossVerdict(of: volume, in: store) }
+
+    /// The place of data that is out of reach, and until when it is kept.
+    var loss: String {
+        place
+            + (verdict.text.map { "; " + $0 } ?? volume.restoreObstacle.map { ", and is not restored because " + $0 }
+                ?? "")
+    }
 
     private var waiting: String {
         guard let owner else { return "Let \(node) join the swarm again, with its data directory." }
@@ -48,7 +60,7 @@ struct VolumeText {
     }
 
     private var restoring: String {
-        guard let backup = volume.lastGoodBackup else {
+        guard let backup = BackupCoverage(store).withSharedResults(volume).lastGoodBackup else {
             return "The swarm knows no backup of \(volume.name). If a target has one, restore it with "
                 + "\(command("restore --target NAME"))."
         }

@@ -22,7 +22,9 @@ struct VolumeWaitFindings {
         switch wait {
         case .dataLost: addChoices(to: &finding)
         case .needsMove: addObstacles(to: &finding)
-        case .temporary: addSurvey(to: &finding)
+        case .temporary:
+            addDelays(to: &finding)
+            addSurvey(to: &finding)
         case .arriving:
             finding.reason = "volume-arriving"
             finding.details = context.lines(tasks) { "\(context.labelWithNode($0)) starts once the move is complete." }
@@ -35,15 +37,13 @@ struct VolumeWaitFindings {
     }
 
     private func addChoices(to finding: inout ExplainFinding) {
-        let lost: [VolumeText] = volumes.filter(\.health.isLost)
-        let open: [VolumeText] = lost.filter { $0.operation?.action != .restore && !awaitsLease($0) }
+        let all: [VolumeText] = volumes.filter { $0.health.isLost || $0.verdict.text != nil }
+        // The last primary's node is the one to bring back first.
+        let lost: [VolumeText] =
+            all.filter { $0.volume.primarySince != nil } + all.filter { $0.volume.primarySince == nil }
+        let open: [VolumeText] = lost.filter { $0.operation?.action != .restore && !awaitsRestore($0) }
         finding.reason = "volume-lost"
-        finding.details = context.lines(lost) {
-            $0.place + ($0.volume.restoreObstacle.map { ", and is not restored because " + $0 } ?? "")
-        }
-        if lost.contains(where: awaitsLease) {
-            finding.details.append("The newest backup is restored once the old task's lease has ended.")
-        }
+        finding.details = context.lines(lost, \.loss)
         guard !open.isEmpty || lost.isEmpty else { return }
         (finding.severity, finding.remedies) = (.problem, context.choices(for: open))
         guard let service = context.store.services[tasks[0].serviceID ?? ""], !open.isEmpty,
@@ -54,9 +54,18 @@ struct VolumeWaitFindings {
             "If it is only a cache, always start empty with \(context.update(service.spec.name, label)).")
     }
 
-    private func awaitsLease(_ text: VolumeText) -> Bool {
-        text.operation == nil && text.volume.restoreObstacle == nil
-            && context.store.maximumBackupAge(ofVolume: text.volume.name) != nil
+    private func awaitsRestore(_ text: VolumeText) -> Bool {
+        let verdict: LossVerdict = text.verdict
+        return text.operation == nil && text.volume.restoreObstacle == nil && verdict.policy == .restore
+            && (verdict.isTimed || verdict.hold == nil)
+    }
+
+    private func addDelays(to finding: inout ExplainFinding) {
+        let delayed: [VolumeText] = volumes.filter { $0.verdict.text != nil }
+        finding.details = context.lines(delayed, \.loss)
+        finding.remedies = context.first(delayed.filter { $0.verdict.policy == .startEmpty }).map {
+            "To give the data up now, run \($0.command("start-empty"))."
+        }
     }
 
     private func addSurvey(to finding: inout ExplainFinding) {

@@ -25,6 +25,13 @@ struct RoleCensus {
     var primary: SwarmTask? { members.first { $0.role == .primary } }
     var rivals: [SwarmTask] { members.filter { $0.role == .rival } }
 
+    /// Whether the service has had the time to elect a primary, and has none that the leader hears.
+    func lacksPrimary(of service: Service, at now: Timestamp) -> Bool {
+        guard service.spec.isGlobal || service.spec.replicas > 0, !hasOtherTasks else { return false }
+        guard !members.isEmpty else { return service.createdAt + Self.electionTime <= now }
+        return [.down, .unknown].contains(verdict(at: now)?.state)
+    }
+
     /// Nil if the roles are in order.
     func verdict(at now: Timestamp) -> ServiceVerdict? {
         guard let primary else {

@@ -34,10 +34,11 @@ struct VerdictTests {
     @Test mutating func `a service is down without a primary, and degraded with two`() throws {
         swarm.create(replicas: 2) { $0.labels = ["com.swarmd.primary.cmd": "role"] }
         swarm.startTasks()
-        #expect(try verdict() == "starting no-primary")
+        #expect(try verdict() == "starting no-primary" && PrimaryChecks(swarm.store, at: swarm.now).findings.isEmpty)
         swarm.report(try swarm.task(), .running) { $0.roleReport = RoleReport(probeFailure: "cmd: exit code 127") }
         swarm.advance(31)
         #expect(try verdict() == "down no-primary" && swarm.finding("no-primary").details[0].hasSuffix("code 127"))
+        #expect(PrimaryChecks(swarm.store, at: swarm.now).findings.map(\.status) == [.problem])
         for name in ["web.1", "web.2"] { swarm.report(try swarm.task(name), .running) { $0.roleReport = RoleReport() } }
         #expect(try verdict() == "running")
         swarm.advance(3)

@@ -30,6 +30,7 @@ struct DoctorFeature: DaemonFeature {
         return await Task.detached {
             let missing: [String] = VolumeChecks.programs.filter { Program.find($0) == nil }
             return VolumeChecks(node: node, tasks: tasks, store: store, missingPrograms: missing, at: now).findings
+                + (store.map { PrimaryChecks($0, at: now).findings } ?? [])
         }.value
     }
 }

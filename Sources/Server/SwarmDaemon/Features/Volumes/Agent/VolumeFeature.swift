@@ -119,7 +119,7 @@ final class VolumeFeature: DaemonFeature {
         async throws(SwarmError) -> VolumeOrders
     {
         var store: ObjectStore = known
-        if VolumeReportIntake(report, from: id).changes(store) {
+        if VolumeReportIntake(report, from: id, at: node.context.clock.timestamp()).changes(store) {
             try await node.view.write(LeaderCommand.volume(.report(node: id, report)).request())
             store = try await node.driver.read()
         }
