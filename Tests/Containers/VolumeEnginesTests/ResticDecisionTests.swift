@@ -81,6 +81,26 @@ import Testing
         #expect(throws: SwarmError(.conflict, "")) { try ids() }
     }
 
+    @Test func `a replicated database's newest dump is found by any member's volume`() {
+        func dump(_ id: String, _ volume: String, of service: String, _ tag: String = "") -> ResticSnapshot {
+            snapshot(id, "03-01T0\(id)", "volume=\(volume)", "mode=command", "schedule=\(service)", "target=t", tag)
+        }
+        var all = [
+            dump("1", "db-1", of: "db"), dump("2", "db-2", of: "db"), snapshot("3", "03-01T03", "volume=db-3"),
+            dump("4", "shard-1", of: "shard"), dump("5", "shard-2", of: "shard"),
+        ]
+        func latest(_ volume: String, known: Set<String> = [], writers: Set<String> = []) -> String? {
+            let pool = ServiceDumps(all, known: known).snapshots(for: volume, writers: writers, among: all)
+            return ServiceDumps.latest(for: volume, among: pool)?.id
+        }
+        #expect(latest("db-1", known: ["db"]) == "2" && latest("db-4", known: ["db"], writers: ["db"]) == "2")
+        #expect(latest("db-1") == "1" && ServiceDumps.newerDump(than: all[0], among: all) != nil)
+        all.append(dump("6", "db-2", of: "db", ResticSnapshot.memberTag))
+        #expect(latest("db-1") == "6" && latest("db-3", writers: ["db"]) == "3")
+        #expect(latest("shard-1", writers: ["shard"]) == "4")
+        #expect(ServiceDumps(all, known: []).withoutFormerMembers(all).map(\.id) == ["2", "3", "4", "5", "6"])
+    }
+
     @Test func `a stack's name cannot add a tag`() {
         let tags = ResticSnapshot.tags(volume: "db", stack: "é,volume=x %", mode: .stop, operation: "1", bytes: nil)
         #expect(!tags.joined().contains(","))

@@ -81,6 +81,8 @@ package struct VolumeBackupList: Sendable, Codable, Equatable {
         package var bytes: Int64?
         /// The ID of the swarm that made the snapshot, if that is another.
         package var otherSwarm: String?
+        /// The volume under which a replicated database's dump is saved, if that is another member's.
+        package var otherVolume: String?
         package var error: String?
         package var warning: String?
         /// Such as `schedule of db` or `on request`; nil for a snapshot of release 0.3.
@@ -94,6 +96,7 @@ package struct VolumeBackupList: Sendable, Codable, Equatable {
         enum CodingKeys: String, CodingKey {
             case id = "ID", time = "Time", mode = "Mode", bytes = "Bytes", otherSwarm = "OtherSwarm"
             case error = "Error", warning = "Warning", series = "Series", isPinned = "Pinned", removedBy = "RemovedBy"
+            case otherVolume = "OtherVolume"
         }
     }
 

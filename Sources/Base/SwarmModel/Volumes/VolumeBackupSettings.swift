@@ -57,6 +57,8 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
     package var service: ObjectID?
     /// Nil if an earlier release began the backup, which then removes nothing.
     package var series: BackupSeries?
+    /// The service has a `primary.*` probe, so the dump stands for all its members.
+    package var isOfMember: Bool?
     /// False if restic reads the volumes themselves.
     package var usesStaging: Bool?
     /// The backup fails instead of freezing the writers for longer.
@@ -68,6 +70,7 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
         (self.target, self.service, usesStaging) = (target, service?.id, options.backupStaging)
         (mode, command) = (options.effectiveBackupMode, options.backupCommand)
         series = BackupSeries(service: service?.spec.name ?? "", isScheduled: isScheduled, target: target)
+        isOfMember = options.hasPrimaryProbe ? true : nil
         maximumPauseNanoseconds = options.backupMaxPause.wholeNanoseconds
     }
 

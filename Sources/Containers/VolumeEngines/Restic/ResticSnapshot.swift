@@ -8,6 +8,8 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     static let pinTag: String = "swarmd-pin"
     /// Marks a first pass over files in use, which only shortens the final one.
     static let preliminaryTag: String = "swarmd-preliminary"
+    /// Marks a snapshot of a service with a `primary.*` probe.
+    package static let memberTag: String = "swarmd-member"
     /// The file that holds a command's output.
     package static let dumpName: String = "dump"
 
@@ -34,6 +36,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package var stack: String? { value("stack") }
     package var mode: String? { value("mode") }
     package var isDump: Bool { mode == BackupMode.command.rawValue }
+    var isOfMember: Bool { tags.contains(Self.memberTag) }
     /// The room that the volume took, without its holes. Nil for a dump.
     package var bytes: Int64? { value("bytes").flatMap { Int64($0) } }
     /// See `TrackedVolume.history`.
@@ -53,6 +56,9 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
 
     /// The tags that all snapshots of a volume have.
     package static func tags(volume: String) -> [String] { [ownTag, tag("volume", volume)] }
+
+    /// The tags that all dumps have.
+    package static var dumpTags: [String] { [ownTag, tag("mode", BackupMode.command.rawValue)] }
 
     package static func tags(
         volume: String, stack: String?, mode: BackupMode, operation: ObjectID, bytes: Int64?, history: String? = nil

@@ -26,11 +26,12 @@ package struct StackMoment: Sendable {
             if let latest = own.last { usable.append((name, own, latest)) }
             if early.isEmpty {
                 warnings.append("volume \(name) is not restored: it has no snapshot from that time")
-            } else if early.last?.isDump == true {
+            } else if let dump = early.last, dump.isDump {
+                let flag: String = limit == nil ? "" : "--snapshot \(dump.id.prefix(8)) "
                 warnings.append(
                     "volume \(name) \(own.isEmpty ? "is not restored: it has only dumps" : "has a newer dump"). Get "
-                        + "one with `swarmctl volume restore --as NAME \(name)`, and load it with the database's "
-                        + "client")
+                        + "one with `swarmctl volume restore \(flag)--as NAME \(name)`, and load it with the "
+                        + "database's client")
             }
         }
         guard let oldest = usable.min(by: { time($0.latest) < time($1.latest) }) else {

@@ -34,7 +34,7 @@ enum VolumeBackupsVerb {
             ]
             let series: [String?] = [
                 entry.id == nil ? nil : entry.series ?? "earlier release", entry.isPinned == true ? "pinned" : nil,
-                entry.removedBy.map { "backup.keep=\($0) would remove it" },
+                entry.otherVolume.map { "volume " + $0 }, entry.removedBy.map { "backup.keep=\($0) would remove it" },
             ]
             let cells: [String: String] = [
                 "ID": String(entry.id?.prefix(8) ?? ""), "Target": list.target, "Mode": entry.mode,

@@ -110,7 +110,9 @@ enum VolumeOperationWait {
             for line in operation.resultLines { invocation.console.print(line.printable) }
             return
         }
-        if let snapshot = operation.snapshots[invocation.arguments.first ?? ""] {
+        // A replicated database's dump may be under another member's volume.
+        let other: String? = operation.action == .verify ? operation.snapshots.values.min() : nil
+        if let snapshot = operation.snapshots[invocation.arguments.first ?? ""] ?? other {
             invocation.console.print(snapshot.printable)
         }
     }

@@ -55,7 +55,8 @@ struct VolumeActions: Sendable {
             saved = try scope.oldCopy(id, of: name, given: await ask(scope.liveNodes))
         } else {
             let found: SnapshotFinder.Found = try await SnapshotFinder(api).find(name, body, scope)
-            let source = VolumeOperation.Restore(volume: name, target: found.target, snapshot: found.snapshot.id)
+            let source = VolumeOperation.Restore(
+                volume: found.snapshot.volume ?? name, target: found.target, snapshot: found.snapshot.id)
             saved = .init(source: source, stack: found.snapshot.stack, isDump: found.snapshot.isDump)
             (time, warnings) = (
                 found.snapshot.time, found.warnings + [scope.store.doubt(about: found.snapshot)].compactMap(\.self)

@@ -82,6 +82,7 @@ struct BackupUpload: Sendable {
         ResticSnapshot.tags(
             volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes,
             history: job.histories[source.name]) + (settings.series.map(ResticSnapshot.tags(of:)) ?? [])
+            + (settings.isOfMember == true ? [ResticSnapshot.memberTag] : [])
     }
 
     /// Returns a warning if it fails: the new snapshots are good all the same.

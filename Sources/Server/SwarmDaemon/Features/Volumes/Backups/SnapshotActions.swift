@@ -17,7 +17,8 @@ struct SnapshotActions: Sendable {
         let timeout: Int64? = try body.timeout.map { text throws(SwarmError) in try GoDuration.parse(text) }
         let node: ObjectID? = try body.node.map(volume.scope.node)
         let found: SnapshotFinder.Found = try await find(body)
-        let source = VolumeOperation.Restore(volume: volume.name, target: found.target, snapshot: found.snapshot.id)
+        let source = VolumeOperation.Restore(
+            volume: found.snapshot.volume ?? volume.name, target: found.target, snapshot: found.snapshot.id)
         var response: VolumeResponse = try await volume.submit(
             .verify(source, node: node, command: body.command, timeoutNanoseconds: timeout))
         (response.snapshot, response.snapshotTime) = (found.snapshot.id, found.snapshot.time)
@@ -60,6 +61,7 @@ struct SnapshotActions: Sendable {
     }
 
     private func objection(toForgetting snapshot: ResticSnapshot) -> String? {
+        if let other = snapshot.volume, other != volume.name { return "it is of volume \(other). Name that one" }
         if snapshot.isPinned == true { return "it is pinned. Run `swarmctl volume unpin` first" }
         if !snapshot.host.hasPrefix(store.cluster?.id ?? "") { return "another swarm made it. Use `restic forget`" }
         if store.volumes[volume.name]?.lastGoodBackup?.snapshot.map(snapshot.id.hasPrefix) == true {
@@ -88,7 +90,7 @@ struct SnapshotActions: Sendable {
         try await work(keeper, found.snapshot)
         if withWholeBackup, let operation = found.snapshot.operation {
             for other in try await finder.everything(at: found.target, volume.scope)
-            where other.operation == operation && other.volume != volume.name {
+            where other.operation == operation && other.volume != found.snapshot.volume {
                 try await work(keeper, other)
             }
         }

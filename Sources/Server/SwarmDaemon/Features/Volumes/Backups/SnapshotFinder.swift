@@ -18,6 +18,8 @@ struct SnapshotFinder: Sendable {
         var volume: String
         var targetName: String
         var target: BackupTarget
+        /// Asks for other volumes' dumps too. An older manager would take them for the volume's own.
+        var withDumps: Bool?
     }
 
     static let call = NodeCall<AnyManager, Query, [ResticSnapshot]>(
@@ -34,9 +36,10 @@ struct SnapshotFinder: Sendable {
     /// The snapshot that the request names, or else the latest. Other stacks' snapshots do not exist for the caller.
     func find(_ volume: String, _ request: VolumeRequest, _ scope: VolumeScope) async throws(SwarmError) -> Found {
         let name: String = try Self.targetName(request.target, for: volume, in: scope.store)
-        let all: [ResticSnapshot] = try await snapshots(of: volume, at: name, in: scope.store)
+        let all: [ResticSnapshot] = try await snapshotsAndDumps(of: volume, at: name, in: scope.store)
+            .filter { scope.principal.covers(stack: $0.stack) }
         let choice = SnapshotChoice(
-            all.filter { scope.principal.covers(stack: $0.stack) }, of: "volume \(volume) at backup target \(name)")
+            scope.store.snapshots(for: volume, among: all), of: "volume \(volume) at backup target \(name)")
         if let id = request.snapshot, id != "latest" {
             guard request.swarm == nil else {
                 throw SwarmError(.invalidArgument, "a snapshot's ID says which swarm made it: leave out --swarm")
@@ -44,7 +47,17 @@ struct SnapshotFinder: Sendable {
             return Found(target: name, snapshot: try choice.snapshot(beginningWith: id))
         }
         let (own, warnings) = try choice.snapshots(ofSwarm: request.swarm, in: scope.store.cluster)
-        return Found(target: name, snapshot: own[own.count - 1], warnings: warnings)
+        let latest: ResticSnapshot = ServiceDumps.latest(for: volume, among: own) ?? own[own.count - 1]
+        var found = Found(target: name, snapshot: latest, warnings: warnings)
+        if let other = latest.volume, other != volume {
+            found.warnings.append("using the newest dump of \(latest.series?.service ?? ""), which is of volume \(other)")
+        }
+        // Nothing says whether the service of a dump from release 0.4 was replicated, once it has been removed.
+        let isDeployed: Bool = scope.store.services.named(latest.series?.service ?? "") != nil
+        if let warning = ServiceDumps.newerDump(than: latest, among: isDeployed ? own : all) {
+            found.warnings.append(warning)
+        }
+        return found
     }
 
     /// All that the caller may see at a target, oldest first.
@@ -74,15 +87,15 @@ struct SnapshotFinder: Sendable {
                 : "choose the backup target with --target: \(all.joined(separator: ", "))")
     }
 
-    /// The complete snapshots, oldest first.
+    /// The volume's complete snapshots and all volumes' dumps, oldest first.
     ///
     /// The volume's node is asked for a directory, which this manager may not have, and if restic is missing here. It
     /// gets the secrets only of a target that the volume uses.
-    func snapshots(of volume: String, at name: String, in store: ObjectStore) async throws(SwarmError)
+    func snapshotsAndDumps(of volume: String, at name: String, in store: ObjectStore) async throws(SwarmError)
         -> [ResticSnapshot]
     {
         let target = try store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self)
-        let query = Query(volume: volume, targetName: name, target: target)
+        let query = Query(volume: volume, targetName: name, target: target, withDumps: true)
         if target.isDirectory || ResticRepository.installedProgram == nil, let node = store.volumes[volume]?.node,
             store.nodes[node] != nil, !store.isNodeDown(node),
             Self.targets(usedBy: volume, in: store).contains(where: { $0.lowercased() == name.lowercased() }),
@@ -98,7 +111,12 @@ struct SnapshotFinder: Sendable {
     ) async throws(SwarmError) -> [ResticSnapshot] {
         let repository: ResticRepository = try context.repository(query.targetName, query.target)
         return try await listings.pass(query.targetName) { () throws(SwarmError) in
-            try await repository.snapshots(ofVolume: query.volume).suffix(limit)
+            let all: [ResticSnapshot] = try await repository.snapshots(
+                tagged: [ResticSnapshot.tags(volume: query.volume)]
+                    + (query.withDumps == true ? [ResticSnapshot.dumpTags] : []))
+            let own: [ResticSnapshot] = all.filter { $0.volume == query.volume }.suffix(limit)
+            let others: [ResticSnapshot] = all.filter { $0.volume != query.volume }.suffix(limit)
+            return (own + others).sorted { ($0.time, $0.id) < ($1.time, $1.id) }
         }
     }
 
@@ -111,6 +129,18 @@ struct SnapshotFinder: Sendable {
 }
 
 extension ObjectStore {
+    func dumps(among all: [ResticSnapshot]) -> ServiceDumps {
+        let names: Set<String> = Set(all.compactMap(\.series?.service))
+        return ServiceDumps(all, known: names.filter { services.named($0)?.spec.options.hasPrimaryProbe == true })
+    }
+
+    /// The volume's own, and the dumps of the other members if it belongs to a replicated database.
+    func snapshots(for volume: String, among all: [ResticSnapshot]) -> [ResticSnapshot] {
+        let writers: [String] = volumes.users(of: volume).filter { $0.mount.isWritable && $0.mount.isPerSlot }
+            .compactMap { services[$0.service]?.spec.name }
+        return dumps(among: all).snapshots(for: volume, writers: Set(writers), among: all)
+    }
+
     /// A warning, if the snapshot is the one that has failed its volume's last verification.
     func doubt(about snapshot: ResticSnapshot) -> String? {
         guard let record = volumes[snapshot.volume ?? ""], let failed = record.failedVerification,

@@ -18,21 +18,30 @@ enum SnapshotListRoute {
             let target: String = try SnapshotFinder.targetName(request.value("target"), for: volume, in: store)
             var (snapshots, failure): ([ResticSnapshot], SwarmError?) = ([], nil)
             do throws(SwarmError) {
-                snapshots = try await SnapshotFinder(api).snapshots(of: volume, at: target, in: store)
+                snapshots = try await SnapshotFinder(api).snapshotsAndDumps(of: volume, at: target, in: store)
             } catch { failure = error }
-            snapshots.removeAll { !principal.covers(stack: $0.stack) }
+            snapshots = store.snapshots(for: volume, among: snapshots.filter { principal.covers(stack: $0.stack) })
             let scope = VolumeScope(principal, store)
             var results: [BackupResult] = record?.backups ?? []
+            if failure == nil, principal.stacks == nil, store.volumes.activeOperation(on: volume) == nil,
+                let last = results.lastIndex(where: { $0.error == nil }), let id = results[last].snapshot,
+                !snapshots.contains(where: {
+                    $0.id.hasPrefix(id) || $0.volume == volume && $0.time > results[last].endedAt
+                })
+            {
+                results[last].error = "its snapshot \(id) is no longer at the target"
+                results[last].errorWithoutOutput = results[last].error
+            }
+            let shared: [BackupResult] = record.map(BackupCoverage(store).withSharedResults)?.backups ?? []
+            results += shared.filter { $0.mode == .command && record?.backups.contains($0) == false }
             for (index, result) in results.enumerated() {
                 results[index].error = result.error(withOutput: scope.seesOutput && !scope.isShared(volume))
             }
-            if failure == nil, principal.stacks == nil, store.volumes.activeOperation(on: volume) == nil,
-                let last = results.lastIndex(where: { $0.error == nil }), let id = results[last].snapshot,
-                !snapshots.contains(where: { $0.id.hasPrefix(id) || $0.time > results[last].endedAt })
-            {
-                results[last].error = "its snapshot \(id) is no longer at the target"
-            }
             var list = merged(snapshots, results, target: target, swarm: store.cluster?.snapshotHost)
+            let members: [String?: String] = Dictionary(snapshots.map { ($0.id, $0.volume ?? "") }) { one, _ in one }
+            for (index, entry) in list.backups.enumerated() where members[entry.id] != volume {
+                list.backups[index].otherVolume = members[entry.id]
+            }
             for snapshot in snapshots {
                 guard let doubt = store.doubt(about: snapshot),
                     let index = list.backups.firstIndex(where: { $0.id == snapshot.id })

@@ -32,10 +32,16 @@ struct StackRestore: Sendable {
         let unused: Set<String> = Set(own.compactMap(\.volume)).filter {
             !services.isEmpty && scope.store.followers(ofVolume: $0).isEmpty
         }
-        let moment = try StackMoment(own.filter { !unused.contains($0.volume ?? "") }, until: limit)
+        let used: [ResticSnapshot] = own.filter { !unused.contains($0.volume ?? "") }
+        let dumps: ServiceDumps = scope.store.dumps(among: used)
+        let early: [ResticSnapshot] = used.filter {
+            dumps.service(of: $0) == nil || $0.time.inWholeSeconds <= limit ?? $0.time
+        }
+        let moment = try StackMoment(dumps.withoutFormerMembers(early), until: limit)
         var response = StackRestoreResponse()
         response.warnings =
-            warnings + moment.warnings + gaps(besides: Set(own.compactMap(\.volume)))
+            warnings + moment.warnings
+            + gaps(besides: Set(own.compactMap(\.volume)), Set(early.compactMap(dumps.service)))
             + unused.sorted().map { "volume \($0) is not restored: no service follows it now" }
         response.warnings += moment.snapshots.compactMap(scope.store.doubt(about:))
         let parts: [VolumeCommand.Part] = try await parts(of: moment.snapshots, at: targets, on: node)
@@ -74,9 +80,9 @@ struct StackRestore: Sendable {
             ? known.sorted() : [try SnapshotFinder.targetName(asked, for: "", in: scope.store)]
     }
 
-    /// Names the stack's data that has no snapshot.
-    private func gaps(besides saved: Set<String>) -> [String] {
-        let verdicts: [MountVerdict] = services.flatMap { service in
+    /// Names the stack's data that has no snapshot. One dump stands for all members of the `dumped` services.
+    private func gaps(besides saved: Set<String>, _ dumped: Set<String>) -> [String] {
+        let verdicts: [MountVerdict] = services.filter { !dumped.contains($0.spec.name) }.flatMap { service in
             BackupCoverage(scope.store).slots(of: service).flatMap {
                 MountJudge(service, in: scope.store).verdicts(slot: $0)
             }
