@@ -39,6 +39,7 @@ struct Checker {
     var leaving: Set<String> = []
     var routes = RouteCheck()
     var writers = WriterCheck()
+    var losses = DataLossCheck()
 
     // MARK: Tasks on their nodes
 

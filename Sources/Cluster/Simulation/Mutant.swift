@@ -1,6 +1,7 @@
 import Consensus
 import Dispatching
 import Membership
+import Store
 import SwarmNode
 
 /// A planted fault; each must be noticed by some seed, or the checkers prove nothing.
@@ -13,6 +14,10 @@ package enum Mutant: String, Sendable, CaseIterable {
     case answersFromSpeculation, waitsForNoConfirmation
     case votesTwice, servesReadsUnconfirmed, appliesBeforeCommit, losesRefutations, keepsOldAddresses
     case skipsFinalPass
+    case stopsQuarantinedTask, stopsLastServingTask, stopsMembersTogether
+    case skipsHandOver, ignoresDisruptionMax, judgesSidecarAlone
+    case allowsSecondWriter, movesBesideOneOff
+    case givesUpDataWithoutPrimary, givesUpDataWithoutMajority, givesUpDataEarly
 
     /// Whether the fixed seeds are too tame to notice it soon.
     private var needsVariety: Bool {
@@ -57,6 +62,17 @@ package enum Mutant: String, Sendable, CaseIterable {
         case .appliesBeforeCommit: plan.raftMutations = .appliesBeforeCommit
         case .losesRefutations: plan.gossipMutations = .losesRefutations
         case .keepsOldAddresses: plan.gossipMutations = .keepsOldAddresses
+        case .stopsQuarantinedTask: plan.planMutations = .stopsQuarantinedTask
+        case .stopsLastServingTask: plan.planMutations = .stopsLastServingTask
+        case .stopsMembersTogether: plan.planMutations = .stopsMembersTogether
+        case .skipsHandOver: plan.planMutations = .skipsHandOver
+        case .ignoresDisruptionMax: plan.planMutations = .ignoresDisruptionMax
+        case .judgesSidecarAlone: plan.planMutations = .judgesSidecarAlone
+        case .allowsSecondWriter: plan.planMutations = .allowsSecondWriter
+        case .movesBesideOneOff: plan.planMutations = .movesBesideOneOff
+        case .givesUpDataWithoutPrimary: plan.planMutations = .givesUpDataWithoutPrimary
+        case .givesUpDataWithoutMajority: plan.planMutations = .givesUpDataWithoutMajority
+        case .givesUpDataEarly: plan.planMutations = .givesUpDataEarly
         }
     }
 }

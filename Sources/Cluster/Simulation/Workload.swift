@@ -35,7 +35,7 @@ package enum Workloads {
         all["jobs"] = JobWorkload()
         all["autoscaling"] = AutoscalingWorkload()
         all["placement"] = PlacementWorkload()
-        all["features"] = FeatureWorkload()
+        all[FeatureWorkload.name] = FeatureWorkload()
         all["volumes"] = VolumeWorkload()
         all[FailoverWorkload.name] = FailoverWorkload()
         all["sharing"] = SharingWorkload()
@@ -76,6 +76,8 @@ extension World {
         checker.writers.noteLostNodes(in: store)
         var after: ObjectStore = store
         _ = after.apply(Transaction(actions: plan.actions, time: time), at: store.index + 1)
+        try TrafficCheck.checkPlan(from: store, to: after, at: time, in: self)
+        try checker.losses.checkPlan(from: store, to: after, in: self)
         for workload in workloads { try workload.checkPlan(from: store, to: after, at: time, in: self) }
     }
 

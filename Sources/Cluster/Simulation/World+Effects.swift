@@ -15,8 +15,9 @@ extension World {
         let boot = nodes[node].boot
         switch effect {
         case .persist(let batch): write(batch, of: node)
-        case .plan(let store, let facts, let limit, let seed):
+        case .plan(var store, let facts, let limit, let seed):
             let (_, time) = clocks(of: node)
+            store.mutations = plan.planMutations
             var result = Planner.plan(store, at: time, facts: facts, maximumActions: limit, seed: seed)
             spoil(&result)
             try showWorkloads(result, from: store, at: time)

@@ -51,7 +51,8 @@ extension World {
             }
         }
         return unsettledServices(store) ?? unsettledContainers(store) ?? unsettledVolumes(store)
-            ?? workloads.compactMap { $0.unsettled(store) }.first
+            ?? workloads.compactMap { $0.unsettled(store) }.first ?? RecoveryCheck.unsettled(store)
+            ?? SimulatedFailover.wrongRoute(in: self)
     }
 
     /// Somebody who is sought where it is no more.

@@ -56,6 +56,7 @@ package struct World {
     static let assignmentWriteNanoseconds: Int64 = 100_000_000
     /// What arrives in this time may share a step.
     static let turnNanosecondsMax = 3_000_000
+    static let nodeMemory: Int64 = 8 << 30
 
     package let seed: UInt64
     package let plan: WorldPlan
@@ -95,8 +96,8 @@ package struct World {
         for index in 0..<(plan.managers + plan.workers) { nodes.append(SimulatedNode(index: index)) }
         if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .base } }
         workloads = plan.workloads.compactMap { Workloads.all[$0] }
-        for index in nodes.indices where plan.workloads.contains(FailoverWorkload.name) {
-            nodes[index].drift = pick([-20, 0, 20])
+        if plan.workloads.contains(where: [FailoverWorkload.name, FeatureWorkload.name].contains) {
+            for index in nodes.indices { nodes[index].drift = pick([-20, 0, 20]) }
         }
         network.draw(using: &generator, hasFaults: plan.hasFaults)
     }
@@ -325,6 +326,11 @@ package struct World {
 
     // MARK: Starting and stopping
 
+    /// Random faults last a few seconds, and would hardly ever take a node down with the default delay.
+    var replacementDelay: Duration {
+        plan.hasFaults && seed % 3 != 0 ? .zero : ClusterSetup().dispatch.replacementDelay
+    }
+
     func address(of node: Int) -> PeerAddress {
         PeerAddress(host: "10.\(nodes[node].moves).0.\(node + 1)", port: 7946)
     }
@@ -354,8 +360,7 @@ package struct World {
         if !plan.sharesSteps { setup.batchesMax = 4 }
         // So do its times on a LAN.
         if plan.sharesSteps { setup.raft.pace(electionTimeout: .milliseconds(700)) }
-        // Random faults last a few seconds, and would hardly ever take a node down with the default delay.
-        if plan.hasFaults, seed % 3 != 0 { setup.dispatch.replacementDelay = .zero }
+        setup.dispatch.replacementDelay = replacementDelay
         setup.raft.trailingEntriesMax = 8
         setup.raft.snapshotPieceBytesMax = 2
         // Every other life of a leader sends what its nodes are to hold by a few objects at a time.
@@ -405,7 +410,7 @@ package struct World {
         description.hostname = nodes[node].id
         description.featureLevel = reportedLevel(of: node)
         description.platform = Platform(architecture: "x86_64", os: "linux")
-        description.resources = Resources(nanoCPUs: 8_000_000_000, memoryBytes: 8 << 30)
+        description.resources = Resources(nanoCPUs: 8_000_000_000, memoryBytes: Self.nodeMemory)
         return description
     }
 

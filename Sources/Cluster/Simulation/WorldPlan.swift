@@ -1,6 +1,7 @@
 package import Consensus
 package import Dispatching
 package import Membership
+package import Store
 package import SwarmNode
 
 /// What a run is made of; everything else follows from the seed.
@@ -24,6 +25,7 @@ package struct WorldPlan: Sendable {
     package var raftMutations: RaftMutations = []
     package var gossipMutations: MembershipMutations = []
     package var dispatchMutations: DispatchMutations = []
+    package var planMutations: PlanMutations = []
     package var worldMutations: WorldMutations = []
 
     package init() {}

@@ -9,12 +9,13 @@ import SwarmNode
 enum FeatureVerb: CaseIterable {
     case deploy, deployFaulty, deployWithOption, deployWithoutOptions, setOption, removeOption, protect
     case scale, autoscale, promote, rollBack, rollBackToRevision, rebalance, remove
-    case quarantine, release, quota, drain
+    case quarantine, release, quota, drain, restart, constrain, rotateSecret, commandJob
+    case run, addGuest, removeGuest, operateOnVolume, setLossPolicy
 
     /// Nil if the verb does not apply to the service now.
     func request(for service: Service, _ drawn: DrawnService, _ world: inout World) throws -> ControlRequest? {
         let store: ObjectStore = world.checker.truth
-        let features: [String] = OptionGenerator.features.keys.sorted()
+        let features: [String] = OptionGenerator.ownFeatures
         let feature: String = world.pick(features)
         let tasks: [SwarmTask] = store.tasks(ofService: service.id).filter { !$0.status.state.isTerminal }
         var (spec, options): (ServiceSpec, ServiceUpdateOptions) = (service.spec, ServiceUpdateOptions())
@@ -60,16 +61,49 @@ enum FeatureVerb: CaseIterable {
             return try id.map(LeaderCommand.release)?.request()
         case .quota:
             if let removal = Self.quotaRemoval(in: store) { return removal }
-            let quota = StackPolicy(memoryBytes: world.pick([256 << 20, 1 << 30]))
+            var quota = StackPolicy(memoryBytes: world.pick([256 << 20, 1 << 30]))
+            quota.allowTo = world.pick([nil, "10.0.0.0/8,internet"])
             return .resource(.create(try CustomResourceSpec(name: DrawnService.stack, quota)))
         case .drain:
             let drained: [ObjectID] = store.nodes.sorted.filter { $0.spec.availability != "active" }.map(\.id)
-            let candidates: [ObjectID] = drained + (drained.count < 2 ? tasks.compactMap(\.nodeID) : [])
+            let candidates: [ObjectID] = drained + (drained.count < 3 ? tasks.compactMap(\.nodeID) : [])
             guard !candidates.isEmpty, var node = store.nodes[world.pick(candidates)] else { return nil }
             node.spec.availability = drained.contains(node.id) ? "active" : world.pick(["drain", "drain", "pause"])
             return .updateNode(id: node.id, version: node.version.index, node.spec)
+        case .restart: spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) + 1
+        case .constrain:
+            let node: ObjectID? = spec.taskTemplate.placement == nil ? tasks.compactMap(\.nodeID).first : nil
+            spec.taskTemplate.placement = node.map { Placement(constraints: ["node.hostname!=\($0)"]) }
+        case .rotateSecret:
+            guard let secret = store.secrets.named(SharingWorkload.secret) else { return nil }
+            var new = SecretSpec(name: SharingWorkload.secret, data: world.pick(["eA==", "eQ==", "eg=="]))
+            new.labels = [ServiceAction.label: "rotate"]
+            return try LeaderCommand.rotateSecret(secret.id, version: secret.version.index, new).request()
+        case .commandJob:
+            guard spec.isJob else { return nil }
+            let command = JobCommand(world.pick([.trigger, .retry, .cancel]), serviceIDs: [service.id])
+            return try LeaderCommand.job(command).request()
+        case .run: return try GuestWriter.oneOff(of: service, in: world)
+        case .addGuest:
+            return Self.volume(of: service, &world).map { GuestWriter.service(on: $0.name, isJob: world.chance(500)) }
+        case .removeGuest:
+            return store.services.sorted.first(where: GuestWriter.isGuest).map { .removeService(id: $0.id) }
+        case .operateOnVolume:
+            guard let volume = Self.volume(of: service, &world) else { return nil }
+            return try world.pick(VolumeVerb.operations + [.move, .backUp, .backUp]).request(for: volume, &world)
+        case .setLossPolicy:
+            return try LeaderCommand.volume(.setLossPolicy(world.pick([.wait, .startEmpty]))).request()
         }
         return .updateService(id: service.id, version: service.version.index, spec, options)
+    }
+
+    private static func volume(of service: Service, _ world: inout World) -> TrackedVolume? {
+        let store: ObjectStore = world.checker.truth
+        let names: [String] = (store.sidecars(of: service) + [service]).flatMap { owner in
+            (1...3).flatMap { store.trackedVolumes(of: owner, slot: $0) }
+        }
+        let volumes: [TrackedVolume] = names.compactMap { store.volumes[$0] }
+        return volumes.isEmpty ? nil : world.pick(volumes)
     }
 
     static func quotaRemoval(in store: ObjectStore) -> ControlRequest? {

@@ -5,7 +5,7 @@ import SwarmModel
 /// In a value, `VERSION` stands for the version of the service's image, and `OTHER` for another service.
 package struct OptionGenerator: Sendable {
     package let values: [String]
-    /// The rows without which this one is refused or has no effect.
+    /// The rows without which this one is refused or has no effect, as `KEY` or `KEY=VALUE`.
     package let needs: [String]
 
     private init(_ values: String..., needs: [String] = []) { (self.values, self.needs) = (values, needs) }
@@ -32,8 +32,10 @@ package struct OptionGenerator: Sendable {
         "primary.cmd": .init("is-primary"),
         "primary.interval": .init("200ms", needs: ["primary.http"]),
         "primary.hand-over": .init("switch", needs: ["primary.http"]),
+        "disruption.max": .init("1", "1", "2"),
+        "volume.single-writer": .init("true"),
         "fence.after": .init("5s", "8s"),
-        "volume.max-age": .init("1h"),
+        "volume.max-age": .init("1h", needs: ["volume.on-loss=restore", "fence.after"] + backups),
         "update.deadline": .init("4s", "15s"),
         "update.require-listening": .init("false"),
         "canary.steps": .init("25%:500ms,50%:1s", "10%:3s", "0%:manual", "50%:manual,100%:1s"),
@@ -111,19 +113,18 @@ package struct OptionGenerator: Sendable {
         "api.scrape-port": .init("9324", needs: ["api.role"]),
     ]
 
-    /// The keys of each feature that a service can store, except those of failover. They rule out most others, so
-    /// ``FailoverWorkload`` has services for them. Priorities need the full nodes of ``SharingWorkload``, and
-    /// ``SidecarWorkload`` adds sidecars to the services of any workload.
+    /// The keys of each feature. A verb sets `do`, which is not stored.
     static let features: [String: [String]] = Dictionary(
-        grouping: ServiceOptionTable.rows.filter { ![.failover, .sharing].contains($0.level) }.map(\.key).filter {
-            $0 != "do" && !$0.hasPrefix("sidecar.")
-        }, by: feature
-    )
+        grouping: ServiceOptionTable.rows.map(\.key).filter { $0 != "do" }, by: feature)
 
-    /// The first part of a key. Each placement option is a feature of its own.
+    /// Their options are on another service, which a verb creates beside the drawn one.
+    static let companions: [String] = ["run", "sidecar"]
+    static let ownFeatures: [String] = features.keys.filter { !companions.contains($0) }.sorted()
+
+    /// The first part of a key. Each option for placement or volumes is a feature of its own.
     static func feature(of key: String) -> String {
         if let related = ["identity.audience": "container", "peer.share": "failover"][key] { return related }
-        return key.hasPrefix("placement.") ? key : String(key.prefix { $0 != "." })
+        return ["placement.", "volume."].contains(where: key.hasPrefix) ? key : String(key.prefix { $0 != "." })
     }
 }
 

@@ -7,9 +7,15 @@ import SwarmNode
 /// Three stacks whose services and jobs ask for more memory than the nodes have, with priorities and egress lists.
 struct SharingWorkload: Workload {
     private static let stacks: [String] = ["red", "green", "blue"]
-    private static let secret: String = "password"
+    static let secret: String = "password"
 
     private(set) var check: QueueCheck = QueueCheck()
+
+    static var secretCreation: ControlRequest { .createSecret(SecretSpec(name: secret, data: "eA==")) }
+
+    static func reference(to id: ObjectID) -> SecretReference {
+        SecretReference(secretID: id, secretName: secret, file: ReferencedFile(name: secret))
+    }
 
     static func owns(_ service: Service) -> Bool {
         !service.spec.isSidecar && stacks.contains(service.spec.labels?[StackLabel.namespace] ?? "")
@@ -21,7 +27,7 @@ struct SharingWorkload: Workload {
         let (store, stack): (ObjectStore, String) = (world.checker.truth, world.pick(Self.stacks))
         world.endContainers(named: stack + "_job", chance: 400, failures: 100)
         guard let secret = store.secrets.named(Self.secret) else {
-            return try world.ask(manager, .other, .createSecret(SecretSpec(name: Self.secret, data: "eA==")))
+            return try world.ask(manager, .other, Self.secretCreation)
         }
         let spec: ServiceSpec = Self.spec(world.pick(["web", "job", "job"]), of: stack, secret: secret.id, &world)
         guard let service = store.services.named(spec.name) else {
@@ -96,9 +102,7 @@ struct SharingWorkload: Workload {
             spec.mode.replicatedJob = ReplicatedJobMode(maxConcurrent: 4, totalCompletions: world.pick([6, 12]))
         }
         spec.taskTemplate.containerSpec = ContainerSpec(image: "busybox:\(world.below(2))")
-        spec.taskTemplate.containerSpec?.secrets = [
-            SecretReference(secretID: id, secretName: secret, file: ReferencedFile(name: secret))
-        ]
+        spec.taskTemplate.containerSpec?.secrets = [reference(to: id)]
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "any", delay: 500_000_000)
         spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "front")]
         spec.taskTemplate.resources = ResourceRequirements(

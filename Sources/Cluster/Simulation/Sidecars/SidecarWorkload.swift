@@ -83,6 +83,10 @@ struct SidecarWorkload: Workload {
         let behavior: SimulatedApplication.Behavior = world.chance(850) ? .good : world.pick([.missing, .crashing])
         let image: String = SimulatedApplication(version: "v\(world.steps)", behavior: behavior).image
         spec.taskTemplate.containerSpec = ContainerSpec(image: image)
+        if spec.name.hasPrefix("shipper-"), partner.mode.replicated != nil {
+            let name: String = "\(VolumeWorkload.volumePrefix)\(spec.name)-{{.Task.Slot}}"
+            spec.taskTemplate.containerSpec?.mounts = [Mount(source: name, target: "/spool")]
+        }
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "any", delay: 500_000_000)
         spec.taskTemplate.resources = ResourceRequirements(
             limits: .init(memoryBytes: 16 << 20), reservations: world.chance(500) ? Resources(nanoCPUs: 1_000_000) : nil

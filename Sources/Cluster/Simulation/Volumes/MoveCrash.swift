@@ -27,6 +27,7 @@ extension World {
     /// After the agreed state has moved forward.
     mutating func observeVolumes(since before: ObjectStore) {
         let store: ObjectStore = checker.truth
+        checker.losses.observe(store, at: now)
         guard store.volumes.count > 0 else { return }
         if !volumes.isReminding { schedule(.volumes(.reminder), after: 3_000_000_000) }
         volumes.isReminding = true

@@ -84,17 +84,11 @@ struct VolumeDataCheck {
         }
     }
 
-    /// No plan leaves acknowledged writes behind, unless the policy allows it or no manager could know of them.
-    func checkPlan(from before: ObjectStore, to after: ObjectStore, mayLose: (String) -> Bool) throws(Violation) {
-        for old in before.volumes.all where old.name.hasPrefix(VolumeWorkload.volumePrefix) {
-            let new: TrackedVolume? = after.volumes[old.name]
-            guard new?.copy != old.copy || new?.node != old.node else { continue }
-            if after.volumes.operation(id: new?.copy.id ?? "")?.phase == .completed, new?.copy != old.copy { continue }
-            let key = Key(name: old.name, copy: old.copy.id)
-            let isUnseen: Bool = !old.hasData && unfenced.isSuperset(of: writers[key] ?? [])
-            guard expected(key)?.isEmpty == false, !isUnseen, !mayLose(old.name) else { continue }
-            throw Violation(text: "the data of volume \(old.name) on \(old.hostname) is given up")
-        }
+    /// Whether the record's copy has acknowledged writes that a manager could know of.
+    func hasKnownWrites(_ record: TrackedVolume) -> Bool {
+        let key = Key(name: record.name, copy: record.copy.id)
+        let isUnseen: Bool = !record.hasData && unfenced.isSuperset(of: writers[key] ?? [])
+        return expected(key)?.isEmpty == false && !isUnseen
     }
 
     /// What a node has deleted is on some other disk, and so is every record's data.

@@ -8,6 +8,8 @@ enum VolumeVerb: CaseIterable {
     case deploy, deployFaulty, constrain, rollBack, scale, remove, schedule, drain
     case move, backUp, restore, restoreAll, verify, startEmpty, cancel
 
+    static let operations: [VolumeVerb] = [.move, .backUp, .restore, .restoreAll, .verify, .startEmpty, .cancel]
+
     /// Nil if the verb does not apply to the service now.
     func request(for service: Service, _ kind: VolumeWorkload.Kind, _ world: inout World) throws -> ControlRequest? {
         let store: ObjectStore = world.checker.truth
@@ -37,9 +39,14 @@ enum VolumeVerb: CaseIterable {
             node.spec.availability = drained == nil ? "drain" : "active"
             return .updateNode(id: node.id, version: node.version.index, node.spec)
         case .move, .backUp, .restore, .restoreAll, .verify, .startEmpty, .cancel:
-            return try volume.flatMap { command(for: $0, &world) }.map(LeaderCommand.volume)?.request()
+            return try volume.flatMap { try request(for: $0, &world) }
         }
         return .updateService(id: service.id, version: service.version.index, spec, options)
+    }
+
+    /// For one of ``operations``.
+    func request(for volume: TrackedVolume, _ world: inout World) throws -> ControlRequest? {
+        try command(for: volume, &world).map(LeaderCommand.volume)?.request()
     }
 
     private func latest(of name: String, _ world: World) -> VolumeOperation.Restore? {

@@ -75,21 +75,14 @@ struct VolumeWorkload: Workload {
     {
         for service in after.services.sorted where owns(service) { try SlotCheck.check(service, in: after) }
         try MountVerdictCheck.checkBackups(from: before, to: after)
-        try world.volumes.check.checkPlan(from: before, to: after, mayLose: Kind.startEmpty.volumes.contains)
     }
 
-    /// Gives up only the data of nodes that have left for good.
     func windDown(in world: inout World, through leader: Int) throws(Violation) {
         let store: ObjectStore = world.checker.truth
         for service in store.services.sorted where owns(service) {
             try Self.endSchedule(of: service, in: &world, through: leader)
         }
-        for volume in store.volumes.all where volume.name.hasPrefix(Self.volumePrefix) {
-            guard let node = volume.node, !store.nodes.contains(node),
-                let request = try? LeaderCommand.volume(.startEmpty(volume: volume.name, node: nil)).request()
-            else { continue }
-            try world.ask(leader, .other, request)
-        }
+        try Self.giveUpRemovedNodes(in: &world, through: leader)
         if var node = store.nodes[world.volumes.drainedAtRest ?? ""], node.spec.availability != "drain" {
             node.spec.availability = "drain"
             try world.ask(leader, .changeNode, .updateNode(id: node.id, version: node.version.index, node.spec))
@@ -161,6 +154,17 @@ struct VolumeWorkload: Workload {
             let spec = try? CustomResourceSpec(name: target, payload)
         else { return }
         try world.ask(manager, .other, .resource(.create(spec)))
+    }
+
+    /// Gives up only the data of nodes that have left for good.
+    static func giveUpRemovedNodes(in world: inout World, through leader: Int) throws(Violation) {
+        let store: ObjectStore = world.checker.truth
+        for volume in store.volumes.all {
+            guard let node = volume.node, !store.nodes.contains(node),
+                let request = try? LeaderCommand.volume(.startEmpty(volume: volume.name, node: nil)).request()
+            else { continue }
+            try world.ask(leader, .other, request)
+        }
     }
 
     /// Nothing may be written at rest.

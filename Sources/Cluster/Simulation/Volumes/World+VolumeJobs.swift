@@ -77,7 +77,10 @@ extension World {
     }
 
     private func hasWriter(_ name: String, on node: Int) -> Bool {
-        users(of: name, on: node).contains { $0.info.state == .running }
+        users(of: name, on: node).contains { container in
+            container.info.state == .running
+                && container.info.request?.spec.mounts?.contains { $0.source == name && $0.readOnly != true } == true
+        }
     }
 
     /// The node would refuse the pass, but the planner must not rely on that.
@@ -96,7 +99,8 @@ extension World {
     /// Checks what a container finds on its tracked volumes.
     mutating func startWriting(_ id: String, on node: Int) throws(Violation) {
         guard let task = nodes[node].containers[id]?.task else { return }
-        for claim in nodes[node].machine?.agent.volumeClaims(ofTask: task) ?? [] {
+        let claims: [VolumeClaim] = nodes[node].machine?.agent.volumeClaims(ofTask: task) ?? []
+        for claim in claims + (try unclaimedVolumes(of: id, on: node, beside: claims)) {
             guard let directory = nodes[node].volumeDisk.volumes[claim.name] else { continue }
             try volumes.check.checkAlone(task, with: claim, on: node, in: self)
             try volumes.check.start(on: directory.data, as: claim)
@@ -107,6 +111,24 @@ extension World {
         try writeToVolumes(on: node)
     }
 
+    /// A one-off command means its service's data, whether or not it has a claim.
+    private func unclaimedVolumes(of id: String, on node: Int, beside claims: [VolumeClaim]) throws(Violation)
+        -> [VolumeClaim]
+    {
+        guard let container = nodes[node].containers[id], container.assigned?.options.runOf != nil else { return [] }
+        var found: [VolumeClaim] = []
+        for mount in container.info.request?.spec.mounts ?? [] where mount.readOnly != true {
+            guard let record = checker.truth.volumes[mount.source ?? ""], record.hasData,
+                record.name.hasPrefix(VolumeWorkload.volumePrefix), !claims.contains(where: { $0.name == record.name })
+            else { continue }
+            guard nodes[node].volumeDisk.volumes[record.name]?.marker?.copy == record.copy else {
+                throw Violation(text: "\(container.info.name) writes to another copy of volume \(record.name)")
+            }
+            found.append(record.claim)
+        }
+        return found
+    }
+
     /// Each running container of the node writes once.
     mutating func writeToVolumes(on node: Int) throws(Violation) {
         guard !nodes[node].volumeDisk.isEmpty else { return }
@@ -114,6 +136,8 @@ extension World {
         where container.info.state == .running {
             for (claim, directory) in container.volumes {
                 let current: VolumeDisk.Directory? = nodes[node].volumeDisk.volumes[claim.name]
+                let mounts: [Mount] = container.info.request?.spec.mounts ?? []
+                guard !mounts.contains(where: { $0.source == claim.name && $0.readOnly == true }) else { continue }
                 guard current?.id == directory, let copy = current?.marker?.copy else { continue }
                 let write: Int = try volumes.check.write(to: copy, of: claim.name, by: container.task, checker.truth)
                 nodes[node].volumeDisk.volumes[claim.name]?.data.append(write)

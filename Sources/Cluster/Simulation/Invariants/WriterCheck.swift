@@ -1,9 +1,11 @@
+import Dispatching
 import Ports
 import Store
 import SwarmCore
 import SwarmModel
+import SwarmNode
 
-/// No exclusive volume or persisted file has two running containers.
+/// No exclusive volume or persisted file has two running containers that write to it.
 ///
 /// It knows an exclusive volume by its name, so it does not share a mistake with the planner.
 struct WriterCheck {
@@ -26,8 +28,22 @@ struct WriterCheck {
                 let held: Set<String> = Self.holdings(of: old, on: other.index, world.checker.truth)
                 guard old.task != new.task, let name = held.intersection(wanted).min() else { continue }
                 guard other.index == node || unfenced.isDisjoint(with: [old.task, new.task]) else { continue }
+                guard !Self.mayShare(old, new, on: other) else { continue }
                 throw Violation(text: "\(name) has two writers: \(old.info.name) and \(new.info.name)")
             }
+        }
+    }
+
+    /// Two services that name one volume ask for sharing, unless one of them forbids it.
+    private static func mayShare(
+        _ old: SimulatedNode.Container, _ new: SimulatedNode.Container, on node: SimulatedNode
+    ) -> Bool {
+        let owners: [String?] = [old, new].map { $0.assigned?.options.runOf ?? $0.assigned?.serviceName }
+        guard owners[0] != owners[1] else { return false }
+        let known: TaskList? = node.machine?.agent.assignment?.tasks
+        return ![old, new].contains { container in
+            container.assigned?.options.volumeSingleWriter == true
+                && known?.contains { $0.id == container.task && $0.options.volumeSingleWriter } == true
         }
     }
 
@@ -36,7 +52,7 @@ struct WriterCheck {
     ) -> Set<String> {
         var names: Set<String> = []
         for mount in container.info.request?.spec.mounts ?? [] {
-            guard let source = mount.source, source.contains(exclusiveMark) else { continue }
+            guard let source = mount.source, source.contains(exclusiveMark), mount.readOnly != true else { continue }
             names.insert("\(source) on \(mount.volumeOptions == nil ? "node-\(node)" : "the server")")
         }
         if let task = container.assigned, task.options.persistFile != nil,
