@@ -28,9 +28,24 @@ struct VolumeSpecCheck {
                 for change in retentions(of: service, in: changed.store) where principal.role >= .operator {
                     if change.series.retention(in: old) != change.keep { change.confirm(in: &records) }
                 }
+                if let old { shortenWaits(of: service, from: old, in: &records) }
                 outcome.actions += records.actions
                 outcome.warn(retentions(of: service, in: records.store).map(\.text))
             default: break
+            }
+        }
+    }
+
+    /// Only an update that sets `reschedule.after`, and leaves the version alone, asks to end a present wait sooner.
+    private func shortenWaits(of service: Service, from old: ServiceSpec, in draft: inout StoreDraft) {
+        guard let delay = service.spec.options.rescheduleAfter, delay != old.options.rescheduleAfter,
+            StandingPolicy.isSameVersion(old, service.spec),
+            service.updateStatus?.isRollback != true || service.updateStatus == store.services[service.id]?.updateStatus
+        else { return }
+        for slot in BackupCoverage(store).slots(of: service) {
+            for var record in store.trackedVolumes(of: service, slot: slot).compactMap({ store.volumes[$0] }) {
+                record.lossDelay = nil
+                draft.put(record)
             }
         }
     }

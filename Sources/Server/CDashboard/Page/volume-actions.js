@@ -138,7 +138,7 @@ export function snapshotButtons(page, snapshot) {
       title: `${label} snapshot ${id}?`, label, fields: own, done: `${label}ned snapshot ${id}`,
       body: h("p", Pinned ? "The retention may then remove it." : "The retention never removes a pinned snapshot."),
     }), { small: true, key: "pin" }),
-    !OtherSwarm && !Pinned && action("Delete", "forget", "maintain", () => ask(page, "forget", {
+    !OtherSwarm && !snapshot.OtherVolume && !Pinned && action("Delete", "forget", "maintain", () => ask(page, "forget", {
       title: `Delete snapshot ${id}?`, label: "Delete", isDestructive: true, fields: own, done: "Deleted the snapshot",
       body: notice("warn", `This deletes the snapshot of ${dateTime(Time)} from ${page.target}. It cannot be undone.`),
     })),

@@ -10,9 +10,9 @@ import { snapshotButtons } from "./volume-actions.js";
 /** @typedef {import("./volume-actions.js").VolumePage} VolumePage */
 
 /** @param {any} backup @returns {Child} */
-function notes({ Error: error, Warning, OtherSwarm, Series, Mode, RemovedBy }) {
+function notes({ Error: error, Warning, OtherSwarm, OtherVolume, Series, Mode, RemovedBy }) {
   return [error, Warning, Series, Mode === "command" && "A command's output", OtherSwarm && "Made by another swarm",
-    RemovedBy && `The shorter retention ${RemovedBy} would remove it`,
+    OtherVolume && `Saved under ${OtherVolume}`, RemovedBy && `The shorter retention ${RemovedBy} would remove it`,
   ].map((text) => text && h("div.muted", capitalize(text)));
 }
 

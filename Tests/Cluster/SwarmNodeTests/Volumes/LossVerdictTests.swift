@@ -26,7 +26,7 @@ extension PlacementSwarm {
 
 /// `db` has its data on n1, and gives it up after ten minutes.
 @Suite struct LossVerdictTests {
-    enum Verb: CaseIterable { case nothing, force, scaleToZero, scaleToTwo, rollBack, recreate, drain, addReader }
+    enum Verb: CaseIterable { case nothing, force, scaleToZero, scaleToTwo, removeDelay, recreate, drain, addReader }
 
     private var swarm = PlacementSwarm(nodes: 3, onLoss: .startEmpty)
 
@@ -42,7 +42,7 @@ extension PlacementSwarm {
             guard verb == .scaleToZero || options["fence.after"] == nil else { break }
             try swarm.update("db") { $0.scale(to: verb == .scaleToZero ? 0 : 2) }
             try swarm.update("db") { $0.scale(to: 1) }
-        case .rollBack: try swarm.update("db") { $0.labels?[ServiceOptionTable.prefix + "reschedule.after"] = nil }
+        case .removeDelay: try swarm.update("db") { $0.labels?[ServiceOptionTable.prefix + "reschedule.after"] = nil }
         case .recreate:
             try swarm.submit(.removeService(id: try swarm.service("db").id))
             try create(options)
@@ -103,15 +103,19 @@ extension PlacementSwarm {
         #expect(try swarm.volume().node != "n1" && swarm.task("db").isServing)
     }
 
-    @Test mutating func `a shorter delay applies to the next outage`() throws {
-        try create(["reschedule.after": "10m"])
+    @Test(arguments: [false, true])
+    mutating func `a shorter delay ends the wait, unless a rollback brings it`(isRollback: Bool) throws {
+        try create(["reschedule.after": "20s"])
+        try swarm.update("db") { $0.set("reschedule.after", "10m") }
         try swarm.silence("n1", for: 30)
-        try swarm.update("db") { $0.set("reschedule.after", "20s") }
+        var (service, options) = (try swarm.service("db"), ServiceUpdateOptions())
+        service.spec.set("reschedule.after", "20s")
+        options.rollback = isRollback
+        try swarm.submit(.updateService(id: service.id, version: service.version.index, service.spec, options))
         try swarm.silence("n1", for: 60)
+        #expect(try (swarm.volume().node == "n1") == isRollback)
         try swarm.changeNode("n1") { $0.status = NodeStatus(state: "ready") }
-        #expect(swarm.counts("db") == [1, 0, 0])
-        try swarm.silence("n1", for: 20)
-        #expect(try swarm.volume().node != "n1")
+        #expect(try swarm.volume().lossDelay == nil)
     }
 
     // MARK: Clones

@@ -50,7 +50,7 @@ struct SnapshotFinder: Sendable {
         let latest: ResticSnapshot = ServiceDumps.latest(for: volume, among: own) ?? own[own.count - 1]
         var found = Found(target: name, snapshot: latest, warnings: warnings)
         if let other = latest.volume, other != volume {
-            found.warnings.append("using the newest dump of \(latest.series?.service ?? ""), which is of volume \(other)")
+            found.warnings.append("using the service's newest dump, which is saved under volume \(other)")
         }
         // Nothing says whether the service of a dump from release 0.4 was replicated, once it has been removed.
         let isDeployed: Bool = scope.store.services.named(latest.series?.service ?? "") != nil
