@@ -94,6 +94,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var hasRestoreFailed: Bool?
     /// While its node is silent: the longest `reschedule.after` of its writers during that silence, in nanoseconds.
     package var lossDelay: Int64?
+    /// The end of the time that its node gets to return too, after most members were out. Endless while they are.
+    package var keptUntil: Timestamp?
     /// Set while its slot is the one that was its service's primary last.
     package var primarySince: Timestamp?
     /// The member began empty, or has lost the role of the primary, and has not been a ready replica since.
@@ -133,6 +135,7 @@ package struct TrackedVolume: ResourcePayload, Equatable {
         (isMissing, isExternal, moveFailure, movedFrom) = (false, false, nil, nil)
         (restoreObstacle, hasRestoreFailed) = (nil, nil)
         lossDelay = nil
+        keptUntil = nil
         if origin == .failover || origin == .empty {
             primarySince = nil
             isBehind = true

@@ -17,10 +17,14 @@ extension Workspace {
             recordStart(of: task)
             guard task.isLive, let slot = task.slot else { continue }
             let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
-            for var record in names.compactMap({ store.volumes[$0] })
-            where !record.separateServices.isEmpty || record.lossDelay != nil || task.options.rescheduleAfter != nil {
+            for var record in names.compactMap({ store.volumes[$0] }) {
+                let hasOutage: Bool = record.lossDelay != nil || record.keptUntil != nil || task.volumeWait != nil
+                guard hasOutage || !record.separateServices.isEmpty || task.options.rescheduleAfter != nil else {
+                    continue
+                }
                 record.separateServices.removeAll { $0 == service.spec.name }
-                record.lossDelay = LossVerdict.delayToKeep(for: record, in: store)
+                record = LossVerdict.noteOutage(of: record, in: store, at: now)
+                if let end = record.keptUntil, end < Timestamp(nanoseconds: .max) { revisit(at: end) }
                 draft.put(record)
             }
             if task.volumeWait == .arriving || task.isReplacing && task.replacement?.reason == .volume {

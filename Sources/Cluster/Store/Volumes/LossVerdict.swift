@@ -1,4 +1,4 @@
-import SwarmCore
+package import SwarmCore
 package import SwarmModel
 
 /// Whether the swarm may give up a volume's data by itself now, for an empty start or an automatic restore.
@@ -19,7 +19,12 @@ package struct LossVerdict: Equatable {
         case noPrimary(String)
         /// Until half of the named service's members are back.
         case mostMembersOut(String)
+        /// Until ``TrackedVolume/keptUntil``.
+        case othersReturning
     }
+
+    /// After an outage of most members, their nodes return one by one, and at first with the statuses from before.
+    private static let returnAllowance: Duration = .seconds(60)
 
     /// What the volume's services ask for.
     package let policy: VolumeLossPolicy
@@ -32,6 +37,7 @@ package struct LossVerdict: Equatable {
         hold =
             Self.waitForNode(of: volume, restores: restores, in: store)
             ?? (policy == .wait ? .choice : Self.waitForMembers(of: volume, in: store))
+            ?? (volume.keptUntil == nil ? nil : .othersReturning)
     }
 
     package func allows(_ action: VolumeLossPolicy) -> Bool { policy == action && hold == nil }
@@ -39,7 +45,7 @@ package struct LossVerdict: Equatable {
     /// Whether the hold ends by itself as time passes.
     package var isTimed: Bool {
         switch hold {
-        case .silence, .lease: true
+        case .silence, .lease, .othersReturning: true
         case .inReach, .choice, .noPrimary, .mostMembersOut, nil: false
         }
     }
@@ -55,6 +61,7 @@ package struct LossVerdict: Equatable {
         case .lease: "\(action) once the old task's lease has ended"
         case .noPrimary(let service): "it is kept while \(service) has no primary to copy from"
         case .mostMembersOut(let service): "it is kept while most members of \(service) are out"
+        case .othersReturning: "\(action) once the other members have been back for a minute"
         case .inReach, .choice, nil: nil
         }
     }
@@ -64,18 +71,27 @@ package struct LossVerdict: Equatable {
         delays(of: volume, in: store).compactMap(\.self).max()
     }
 
-    /// What ``TrackedVolume/lossDelay`` should be.
-    package static func delayToKeep(for volume: TrackedVolume, in store: ObjectStore) -> Int64? {
-        guard let node = store.nodes[volume.node ?? ""], node.status.state != "ready" else { return nil }
-        return delay(of: volume, in: store)?.wholeNanoseconds
+    /// The record with what later verdicts must remember of the present outage.
+    package static func noteOutage(of volume: TrackedVolume, in store: ObjectStore, at now: Timestamp) -> TrackedVolume
+    {
+        var record: TrackedVolume = volume
+        record.lossDelay = nil
+        record.keptUntil = nil
+        guard let node = store.nodes[volume.node ?? ""], node.status.state != "ready" else { return record }
+        record.lossDelay = delay(of: volume, in: store)?.wholeNanoseconds
+        let hold: Hold? = LossVerdict(of: volume, in: store).hold
+        if hold?.isForMembers == true, writers(of: volume, in: store).contains(where: { $0.areMostOut(in: store) }) {
+            record.keptUntil = Timestamp(nanoseconds: .max)
+        } else if let end = volume.keptUntil, end > now {
+            record.keptUntil = min(end, now + returnAllowance)
+        }
+        return record
     }
 
     /// Nil stands for the default, which is until the node is down.
     private static func delays(of volume: TrackedVolume, in store: ObjectStore) -> [Duration?] {
-        let writers: [Duration?] = store.followers(ofVolume: volume.name).filter(\.mount.isWritable).map {
-            store.services[$0.service]?.spec.options.rescheduleAfter
-        }
-        return (writers.isEmpty ? [nil] : writers) + (volume.lossDelay.map { [.nanoseconds($0)] } ?? [])
+        let asked: [Duration?] = writers(of: volume, in: store).map(\.service.spec.options.rescheduleAfter)
+        return (asked.isEmpty ? [nil] : asked) + (volume.lossDelay.map { [.nanoseconds($0)] } ?? [])
     }
 
     private static func waitForNode(of volume: TrackedVolume, restores: Bool, in store: ObjectStore) -> Hold? {
@@ -97,33 +113,59 @@ package struct LossVerdict: Equatable {
     }
 
     private static func waitForMembers(of volume: TrackedVolume, in store: ObjectStore) -> Hold? {
-        for user in store.followers(ofVolume: volume.name) where user.mount.isWritable {
-            guard let service = store.services[user.service] else { continue }
-            let hasProbe: Bool = service.spec.options.hasPrimaryProbe
-            let needsMajority: Bool = isMember(user, of: service, in: store)
-            guard hasProbe || needsMajority else { continue }
-            let others: [SwarmTask] = store.tasks(ofService: service.id).filter {
-                $0.isServing && $0.slot != user.slot ?? $0.slot && store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
-            }
-            if hasProbe, !others.contains(where: { $0.role == .primary }),
-                !store.mutations.contains(.givesUpDataWithoutPrimary)
+        for writer in writers(of: volume, in: store) {
+            if writer.service.spec.options.hasPrimaryProbe, !store.mutations.contains(.givesUpDataWithoutPrimary),
+                !writer.otherMembers(in: store).contains(where: { $0.role == .primary })
             {
-                return .noPrimary(service.spec.name)
+                return .noPrimary(writer.service.spec.name)
             }
-            if needsMajority, UInt64(Set(others.map(\.slot)).count * 2) < service.spec.replicas,
-                !store.mutations.contains(.givesUpDataWithoutMajority)
+            if writer.isInDatabase(in: store), !store.mutations.contains(.givesUpDataWithoutMajority),
+                writer.areMostOut(in: store)
             {
-                return .mostMembersOut(service.spec.name)
+                return .mostMembersOut(writer.service.spec.name)
             }
         }
         return nil
     }
 
-    /// Whether the volume is one of several that a service of a replicated database's stack has, one for each slot.
-    private static func isMember(_ user: VolumeIndex.User, of service: Service, in store: ObjectStore) -> Bool {
+    private static func writers(of volume: TrackedVolume, in store: ObjectStore) -> [WritingSlot] {
+        store.followers(ofVolume: volume.name).filter(\.mount.isWritable).compactMap { user in
+            store.services[user.service].map { WritingSlot(service: $0, user: user) }
+        }
+    }
+}
+
+extension LossVerdict.Hold {
+    fileprivate var isForMembers: Bool {
+        switch self {
+        case .noPrimary, .mostMembersOut: true
+        case .inReach, .silence, .lease, .choice, .othersReturning: false
+        }
+    }
+}
+
+/// The slot of a service that writes to a volume.
+private struct WritingSlot {
+    let service: Service
+    let user: VolumeIndex.User
+
+    /// The other slots' tasks that serve on a node that the leader hears.
+    func otherMembers(in store: ObjectStore) -> [SwarmTask] {
+        store.tasks(ofService: service.id).filter {
+            $0.isServing && $0.slot != user.slot ?? $0.slot && store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
+        }
+    }
+
+    func areMostOut(in store: ObjectStore) -> Bool {
+        UInt64(Set(otherMembers(in: store).map(\.slot)).count * 2) < service.spec.replicas
+    }
+
+    /// Whether it is one of several slots with a volume each, in a replicated database's stack.
+    func isInDatabase(in store: ObjectStore) -> Bool {
         guard let slot = user.slot, let stack = service.spec.labels?[StackLabel.namespace],
             store.volumes.hasPrimary(inStack: stack)
         else { return false }
+        // A service that has been scaled down to one still has the others' records.
         return service.spec.replicas > 1 || store.volumes[user.mount.name(inSlot: slot == 1 ? 2 : 1)] != nil
     }
 }

@@ -58,6 +58,17 @@ import Testing
         #expect(givenUp.isEmpty && swarm.counts("db") == [1, 1, 1, 0] && swarm.counts("etcd") == [1, 1, 1, 0])
     }
 
+    @Test mutating func `the last node gets a minute more once most members are back`() throws {
+        try lose("n1", "n2")
+        swarm.advance(3600)
+        try swarm.revive("n1")
+        try probe(passing: 1)
+        swarm.advance(59)
+        #expect(givenUp.isEmpty)
+        swarm.advance(2)
+        #expect(givenUp == ["db-2", "etcd-2"])
+    }
+
     @Test mutating func `the stack's other members are kept while its primary service is being recreated`() throws {
         try lose("n1", "n2")
         for name in ["db", "etcd"] { try swarm.submit(.removeService(id: try swarm.service(name).id)) }
