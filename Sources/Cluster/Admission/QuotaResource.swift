@@ -91,7 +91,7 @@ enum QuotaResource: CaseIterable {
         func batch(_ config: UpdateConfig) -> Int64 {
             config.parallelism == 0 ? count : min(count, Int64(clamping: config.parallelism))
         }
-        var surge = [spec.update, spec.rollback].filter(\.isStartFirst).map(batch).max() ?? 0
+        var surge = [spec.update, spec.rollback].filter(spec.startsFirst(under:)).map(batch).max() ?? 0
         if let share = spec.options.canarySteps.map(\.share).max() {
             // After the last step, a start-first update replaces the stable tasks.
             surge = max(surge, batch(spec.update), (Int64(share.hundredths) * count + 9_999) / 10_000)

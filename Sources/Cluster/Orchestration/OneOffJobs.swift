@@ -4,12 +4,14 @@ import SwarmModel
 
 /// What the job of `service run` needs beyond other jobs.
 extension Workspace {
-    /// Gives the job its service's present lists and quarantine, because it has that service's secrets and rights.
+    /// Gives the job its service's present lists, protections and quarantine, because it has that service's secrets,
+    /// rights and data.
     func followParent(_ job: inout Service) {
-        guard let parent = job.spec.options.runOf.flatMap(store.services.named),
-            parent.spec.labels?[StackLabel.namespace] == job.spec.labels?[StackLabel.namespace]
-        else { return }
-        for label in [AllowRule.label, EgressRule.label] { job.spec.labels?[label] = parent.spec.labels?[label] }
+        guard let parent = store.parent(of: job.spec) else { return }
+        let fence: String = ServiceOptionTable.prefix + "fence.after"
+        for label in [AllowRule.label, EgressRule.label, SingleWriterOption.label, fence] {
+            job.spec.labels?[label] = parent.spec.labels?[label]
+        }
         if job.quarantine == nil || job.quarantine?.isInherited == true {
             job.quarantine = parent.quarantine?.inherited
         }

@@ -93,7 +93,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         task.desiredState = min(desired, .complete)
         task.isCanary = isCanary ? true : nil
         task.volumeNode = isCanary ? nil : volumeNodes[key]
-        let shared = service.spec.writableStorage.filter { $0.access == .shared || service.spec.update.isStartFirst }
+        let shared = service.spec.writableStorage.filter { $0.access == .shared || service.spec.startsFirst }
         task.sharedPaths = shared.isEmpty ? nil : shared.map(\.target)
         task.startAfter = startAfter
         task.restartBackoff = backoff?.wholeNanoseconds

@@ -112,6 +112,7 @@ package struct Scheduler {
     func choose(for task: inout SwarmTask, _ placer: inout ServicePlacer, by room: NodeLedger) -> Choice {
         let predecessors = placer.predecessors(of: task, in: draft.store)
         let volumes = TaskVolumes(of: task, in: draft.store)
+        if let node = volumes?.nodeOfCommand { task.spec.placement = Placement(constraints: ["node.id==\(node)"]) }
         let wait = draft.store.volumeAwaited(byBystander: task).map {
             ServicePlacer.Decision.waitsForVolume("no suitable node (volume \($0) is being copied)", .temporary)
         }

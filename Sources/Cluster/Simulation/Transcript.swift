@@ -62,6 +62,7 @@ extension World {
         case .networkApplied(let version, _, _): "network \(version)"
         case .unreachable(let nodes): "unreachable \(nodes.sorted())"
         case .attached(let ids): "attached \(ids.sorted())"
+        case .standaloneWriters(let writers): "standalone writers \(writers.keys.sorted())"
         case .leave: "leave"
         }
     }

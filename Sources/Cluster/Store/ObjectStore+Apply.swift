@@ -69,7 +69,9 @@ extension ObjectStore {
         switch object {
         case .cluster(let cluster): self.cluster = cluster
         case .node(let node): nodes.put(node)
-        case .service(let service): services.put(service)
+        case .service(let service):
+            services.put(service)
+            indexSidecarMounts(around: service.spec)
         case .network(let network): networks.put(network)
         case .secret(let secret): secrets.put(secret)
         case .config(let config): configs.put(config)
@@ -91,6 +93,7 @@ extension ObjectStore {
         case .task: tasks.remove(object.id)
         case .resource: resources.remove(object.id)
         }
+        if case .service(let service) = object { indexSidecarMounts(around: service.spec) }
     }
 
     private mutating func relink(_ before: StoreObject?, _ after: StoreObject?) {
@@ -122,8 +125,9 @@ extension ObjectStore {
             }
             if case .service(let former)? = before { volumes.notePrimary(former, exists: false) }
             if case .service(let new)? = after { volumes.notePrimary(new, exists: true) }
-            let mounts: [VolumeMount] = after == nil ? [] : VolumeMount.all(of: service)
-            for other in volumes.replace(mountsOf: service.id, with: mounts) { noteChange(of: other, at: index) }
+            for other in volumes.replace(service: service.id, with: after == nil ? nil : service) {
+                noteChange(of: other, at: index)
+            }
             for (id, new) in ServiceUsage.changes(by: service, isRemoved: after == nil, in: self) {
                 usage.set(new, of: id)
             }
@@ -204,7 +208,7 @@ extension ObjectStore {
     }
 
     /// `index` is nil for a service that is removed.
-    private mutating func noteChange(of service: ObjectID, at index: UInt64?) {
+    mutating func noteChange(of service: ObjectID, at index: UInt64?) {
         let former = changedAt[service]
         guard former != index else { return }
         changedAt[service] = index

@@ -51,7 +51,8 @@ package struct TaskMachine: Sendable, Equatable {
         case drained, closing
     }
 
-    package init(task: SwarmTask, containerID: String, hasHealthCheck: Bool) {
+    /// `isFenced` is for a sidecar, which has its partner's lease.
+    package init(task: SwarmTask, containerID: String, hasHealthCheck: Bool, isFenced: Bool = false) {
         taskID = task.id
         self.containerID = containerID
         self.hasHealthCheck = hasHealthCheck
@@ -67,7 +68,7 @@ package struct TaskMachine: Sendable, Equatable {
         }
         awaitsVolumes = task.volumeWait == .arriving
         isQuarantined = task.quarantine != nil
-        awaitsLease = task.options.fenceAfter != nil
+        awaitsLease = isFenced || task.options.fenceAfter != nil
         isStorageFree = task.writableStorage.isEmpty && task.devices == nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
@@ -79,7 +80,7 @@ package struct TaskMachine: Sendable, Equatable {
     /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
     package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
     package var mayHaveProcess: Bool { [.starting, .running, .withdrawing, .drained, .stopping].contains(step) }
-    /// For a fenced task: whether it runs, or lacks only its lease to start.
+    /// Whether it runs, or is due to start and has its storage. A fenced task needs its lease then.
     package var needsLease: Bool {
         mayHaveProcess || step == .created && hasNetwork && isStorageFree && desired >= .running
     }

@@ -92,8 +92,8 @@ package struct FailoverOptions {
         return [
             (spec.isExternal, "external.addresses", "such a service has no tasks. Remove one of them"),
             (!options.canarySteps.isEmpty, "canary.steps", twice + "Remove canary.steps"),
-            (spec.update.isStartFirst, "the update order start-first", twice + "Use stop-first"),
-            (spec.rollback.isStartFirst, "the rollback order start-first", twice + "Use stop-first"),
+            (spec.startsFirst, "the update order start-first", twice + "Use stop-first"),
+            (spec.startsFirst(under: spec.rollback), "the rollback order start-first", twice + "Use stop-first"),
         ]
     }
 

@@ -21,6 +21,7 @@ enum OptionApplicability {
         problems += PersistOption.problems(of: spec)
         problems += VolumeBackupSettings.problems(of: spec)
         problems += FailoverOptions(spec).problems
+        problems += SingleWriterOption(spec)?.problems ?? []
         problems += SecretVariable.problems(of: spec)
         problems += PeerShare.problems(of: spec.options) + ScrapeLabels.problems(ofScraper: spec)
         problems = SidecarRules.problems(of: spec) + problems

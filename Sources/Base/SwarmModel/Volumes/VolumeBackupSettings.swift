@@ -79,11 +79,6 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
         let (options, prefix): (ServiceOptions, String) = (spec.options, ServiceOptionTable.prefix + "backup.")
         guard let first = options.labels?.keys.filter({ $0.hasPrefix(prefix) }).min() else { return [] }
         var problems: [String] = []
-        if !spec.hasTrackableVolume {
-            problems.append(
-                "\(prefix)* cannot be used: the service has no named local volume with one writing slot. Give it one "
-                    + "replica, or put {{.Task.Slot}} into the volume's name")
-        }
         if options.backupTarget == nil { problems.append("\(first) needs a target: set \(prefix)target too") }
         if options.effectiveBackupMode == .command, options.backupCommand == nil {
             problems.append("\(prefix)mode is command: set \(prefix)command too")
@@ -105,7 +100,7 @@ extension ServiceOptions {
 }
 
 extension ServiceSpec {
-    var hasTrackableVolume: Bool {
+    package var hasTrackableVolume: Bool {
         writableStorage.contains { $0.kind == .volume && $0.isLocal && ($0.access == .single || $0.access == .perSlot) }
     }
 }

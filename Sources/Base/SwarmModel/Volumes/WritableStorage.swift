@@ -102,7 +102,7 @@ extension ServiceSpec {
 
     /// What a task must not share with another one. The update order start-first asks for sharing.
     package var exclusiveStorage: [WritableStorage] {
-        update.isStartFirst ? [] : writableStorage.filter { $0.access != .shared }
+        startsFirst ? [] : writableStorage.filter { $0.access != .shared }
     }
 
     /// The setting by which the service can run more than one task; nil if it cannot.

@@ -22,7 +22,7 @@ enum NodeDrain {
         let (hasIdentity, isSingle): (Bool, Bool) = (templates.contains(where: usesSlot), service.spec.replicas == 1)
         // Updates overlap on one node, where file locks hold. A drain would overlap on two.
         if isSingle, hasIdentity || storage.contains(where: { $0.kind != .persistedFile }) { return false }
-        if service.spec.update.isStartFirst { return true }
+        if service.spec.startsFirst { return true }
         let isLimited: Bool = !task.hostModePorts.isEmpty || templates.contains { $0.maxReplicasPerNode > 0 }
         // A single replica without a published port may be a scheduler or a consumer that must be the only one.
         let isPublished: Bool = service.endpoint.ports?.isEmpty == false

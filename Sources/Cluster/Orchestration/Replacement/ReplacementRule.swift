@@ -63,7 +63,9 @@ struct ReplacementRule {
             return !old.isHeld && !mustNotOverlap && (isDrained || replacement.order == .startFirst)
         case .update:
             let isUpdating: Bool = service.updateStatus?.isPaused != true && service.stableSpec == nil
-            return replacement.order == .startFirst || isUpdating && !old.isHeld
+            guard replacement.order == .startFirst else { return isUpdating && !old.isHeld }
+            // The node would not start it beside its predecessor.
+            return !service.spec.hasSingleWriter || new.status.state >= .starting
         }
     }
 

@@ -63,7 +63,7 @@ extension Workspace {
 
     private mutating func planRestore(of group: VolumeGroup) {
         let volumes: [TrackedVolume] = group.volumes.filter(\.hasData)
-        let holders: [SwarmTask] = volumes.flatMap { store.tasks(claiming: $0.name, on: $0.node ?? "") }
+        let holders: [SwarmTask] = volumes.flatMap(VolumeWriters(store).holders(of:))
         let holds: [LossVerdict.Hold?] = volumes.filter(store.isLost).map { LossVerdict(of: $0, in: store).hold }
         // The objections below name a service that has not asked for the restore.
         guard !holds.isEmpty, holds.allSatisfy({ $0 == nil || $0 == .choice }), store.volumes.survey == nil,
@@ -79,8 +79,9 @@ extension Workspace {
             guard let end = full.first(where: { $0.startedAt == latest })?.endedAt else { return }
             guard end + .seconds(30) <= now else { return revisit(at: end + .seconds(30)) }
         }
-        let unfenced: SwarmTask? = holders.first {
-            store.services[$0.serviceID ?? ""]?.spec.options.volumeOnLoss == .restore
+        let unfenced: SwarmTask? = holders.first { task in
+            guard let spec = store.services[task.serviceID ?? ""]?.spec else { return false }
+            return (store.parent(of: spec)?.spec ?? spec).options.volumeOnLoss == .restore
         }
         var obstacle: String? = unfenced.map {
             "task \($0.displayName) was started without fence.after, and may still run"

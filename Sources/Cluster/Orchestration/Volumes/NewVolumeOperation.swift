@@ -48,8 +48,8 @@ package struct NewVolumeOperation {
         try requireIdle([name])
         let item: VolumeOperation.Item =
             store.volumes[name].map(VolumeOperation.Item.init) ?? .init(name: name, source: nil, copy: nil)
-        var restore: VolumeOperation = try operation(
-            .restore, [item], on: node, stopping: store.tasks(claiming: name, on: item.source ?? ""))
+        let holders: [SwarmTask] = store.volumes[name].map(VolumeWriters(store).holders(of:)) ?? []
+        var restore: VolumeOperation = try operation(.restore, [item], on: node, stopping: holders)
         (restore.restore, restore.stack) = (source, restore.stack ?? stack)
         // Those that wait for lost data are to run afterwards too.
         restore.runningServices = Set(store.followers(ofVolume: name).map(\.service)).sorted()
@@ -86,10 +86,11 @@ package struct NewVolumeOperation {
     private func operation(
         _ action: VolumeOperation.Action, _ items: [VolumeOperation.Item], on node: ObjectID, stopping: [SwarmTask]
     ) throws(SwarmError) -> VolumeOperation {
-        if let held = stopping.first(where: \.isHeld) {
+        var operation = VolumeOperation(id: id, action, volumes: items, node: node, cause: cause, startedAt: now)
+        let holders: [SwarmTask] = action == .move ? VolumeWriters(store).holders(of: operation) : []
+        if let held = (stopping + holders).first(where: \.isHeld) {
             throw SwarmError(.conflict, "task \(held.displayName) is quarantined, and must not stop. Release it first")
         }
-        var operation = VolumeOperation(id: id, action, volumes: items, node: node, cause: cause, startedAt: now)
         let stacks: Set<String?> = Set(items.map { store.volumes[$0.name]?.stack })
         operation.stack = stacks.count == 1 ? stacks.first ?? nil : nil
         let running: [ObjectID] = stopping.filter { $0.status.state >= .starting }.compactMap(\.serviceID)

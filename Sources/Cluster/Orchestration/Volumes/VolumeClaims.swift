@@ -33,7 +33,9 @@ extension Workspace {
                 for name in names { separateIfNeeded(service, from: name) }
                 if let end = BystanderVolumes(of: task, in: store)?.delayEnd, end > now { revisit(at: end) }
             } else if store.volumes.survey == nil {
-                checkClaims(of: task, names, of: service, among: tasks)
+                // A one-off command adopts nothing, but must not go on with a copy that has been given up.
+                let claimed: [String] = (task.volumeClaims ?? []).map(\.name).filter { store.volumes[$0] != nil }
+                checkClaims(of: task, service.spec.isOneOff ? claimed : names, of: service, among: tasks)
             }
         }
         // A move asks for a hand-over when other services' tasks are prepared.
@@ -79,13 +81,16 @@ extension Workspace {
         guard let node = store.nodes[task.nodeID ?? ""], !node.cannotStop(task) || task.volumeClaims != nil else {
             return
         }
-        var claims: [VolumeClaim] = task.volumeClaims ?? []
+        var claims: [VolumeClaim] = (task.volumeClaims ?? []).filter {
+            names.contains($0.name) || mayUse($0.name, task, of: service)
+        }
         for name in names {
             let claim: VolumeClaim? = claims.first { $0.name == name }
             if let claim, let record = store.volumes[name] {
                 guard record.copy != claim.copy || record.node != node.id else { continue }
                 return replaceAtOnce(task, of: service)
             }
+            guard !isApart(fromDataOfSidecar: name, task, of: service) else { continue }
             // After a scale-down or an upgrade, it may not be clear yet which node's copy goes on.
             let isSplit: Bool = tasks.contains { other in
                 other.isLive && other.nodeID ?? node.id != node.id
@@ -97,8 +102,22 @@ extension Workspace {
         }
         guard claims != task.volumeClaims ?? [] else { return }
         var claimed: SwarmTask = task
-        claimed.volumeClaims = claims
+        claimed.volumeClaims = claims.isEmpty ? nil : claims
         draft.put(.task(claimed))
+    }
+
+    /// False once the sidecar for which the task has claimed the volume has gone, or mounts another one.
+    private func mayUse(_ name: String, _ task: SwarmTask, of service: Service) -> Bool {
+        store.volumeMounts(of: service, in: task.spec).contains { $0.matches(name) }
+            || store.sidecars(ofTask: task.id).contains { sidecar in
+                !sidecar.isStopped && sidecar.spec != store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate
+            }
+    }
+
+    /// A new sidecar waits for data that is on another node. Its partner neither stops for that data, nor gives it up.
+    private func isApart(fromDataOfSidecar name: String, _ task: SwarmTask, of service: Service) -> Bool {
+        guard let record = store.volumes[name], record.hasData, record.node != task.nodeID else { return false }
+        return store.volumeMounts(of: service, in: task.spec).allSatisfy { $0.sidecar != nil || !$0.matches(name) }
     }
 
     /// Whether a scale-down has left the service's only task on another node's copy. The recorded one is not given up.
@@ -121,7 +140,7 @@ extension Workspace {
         if store.volumes[name] == nil {
             record.replaceCopy(with: first, origin: .existing, on: node, hasData: task.hasStarted)
         } else if record.node != node.id {
-            let writes: Bool = VolumeMount.all(of: service, in: task.spec).contains {
+            let writes: Bool = store.volumeMounts(of: service, in: task.spec).contains {
                 $0.isWritable && $0.matches(name)
             }
             guard writes, store.volumes.activeOperation(on: name) == nil else { return nil }

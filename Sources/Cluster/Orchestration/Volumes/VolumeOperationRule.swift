@@ -26,9 +26,7 @@ struct VolumeOperationRule {
     init(_ operation: VolumeOperation, in store: ObjectStore, at now: Timestamp) {
         (self.operation, self.store, self.now) = (operation, store, now)
         group = VolumeGroup(of: operation.names, in: store)
-        var seen: Set<ObjectID> = []
-        let claiming: [SwarmTask] = operation.volumes.flatMap { store.tasks(claiming: $0.name, on: $0.source ?? "") }
-        holders = (claiming + store.bystanders(of: operation)).filter { seen.insert($0.id).inserted }
+        holders = VolumeWriters(store).holders(of: operation)
     }
 
     /// The restores of a batch wait for each other, so that all data is replaced in one write, or none.
@@ -111,7 +109,10 @@ struct VolumeOperationRule {
 
     /// What must happen before the tasks are stopped.
     private var unprepared: String? {
-        if let job = holders.first(where: { $0.jobIteration != nil }) { return "job \(job.displayName) to end" }
+        let jobs: [SwarmTask] = holders.filter { $0.jobIteration != nil }
+        // A second writer may wait for ever.
+        let job: SwarmTask? = jobs.first { $0.desiredState > .ready || SingleWriterWait(of: $0, in: store) == nil }
+        if let job { return "job \(job.displayName) to end" }
         guard operation.action == .move else { return nil }
         // On a full network, a successor gets its address only when its predecessor has stopped.
         let successors: [SwarmTask] = group.tasks.filter { task in

@@ -26,13 +26,32 @@ struct TaskVolumes {
 
     /// Nil if the task has no tracked volume.
     init?(of task: SwarmTask, in store: ObjectStore) {
-        guard task.spec.containerSpec?.mounts?.isEmpty == false, let slot = task.slot,
-            let service = store.services[task.serviceID ?? ""]
+        guard task.spec.containerSpec?.mounts?.isEmpty == false || task.sidecars != nil, let slot = task.slot,
+            let own = store.services[task.serviceID ?? ""]
         else { return nil }
-        let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
+        let parent: Service? = store.parent(of: own.spec)
+        let names: [String] =
+            parent == nil
+            ? store.trackedVolumes(of: own, slot: slot, in: task.spec) : store.trackedVolumes(ofCommand: own)
         guard let first = names.first, store.tracksVolumes else { return nil }
-        (self.task, self.service, self.names, subject) = (task, service, names, first)
+        (self.task, self.service, self.names, subject) = (task, parent ?? own, names, first)
         rule = findRule(in: store)
+        if parent != nil { rule = ruleForCommand(in: store) }
+    }
+
+    /// A one-off command goes where its service would, but takes part in no move, and gives no data up.
+    private func ruleForCommand(in store: ObjectStore) -> Rule {
+        switch rule {
+        case .arriving: return .waits(.temporary, "is being moved")
+        case .anywhere where names.contains { store.volumes[$0].map(store.isBinding) == true }:
+            return .waits(.dataLost, "is out of reach: see `swarmctl volume status \(subject)`")
+        case .anywhere, .withData, .waits: return rule
+        }
+    }
+
+    /// The node to which a one-off command is tied in place of the one that had the data when it was given.
+    var nodeOfCommand: ObjectID? {
+        if case .withData(let node, _) = rule, service.id != task.serviceID { node } else { nil }
     }
 
     /// A pending task's error.

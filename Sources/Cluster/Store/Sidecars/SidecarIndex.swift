@@ -41,6 +41,25 @@ extension ObjectStore {
         return needs.isEmpty ? nil : needs
     }
 
+    /// The volumes that the service's tasks claim for their sidecars, so that those move and wait with them.
+    package func sidecarMounts(of service: Service) -> [VolumeMount] {
+        sidecars(of: service).flatMap { sidecar in
+            volumes.mounts(of: sidecar.id).compactMap { $0.held(by: service.spec, for: sidecar.id) }
+        }
+    }
+
+    /// After a service has been written or removed. It may be a sidecar, a partner, or have a partner's other name.
+    mutating func indexSidecarMounts(around spec: ServiceSpec) {
+        guard spec.isSidecar || !sidecarIndex.isEmpty else { return }
+        let others: [ServiceSpec] = sidecarIndex.services[spec.name.lowercased()].compactMap { services[$0]?.spec }
+        for partner in Set(([spec] + others).flatMap(\.partnerNames)).sorted().compactMap(services.named) {
+            let old: [VolumeMount] = volumes.mounts(of: partner.id)
+            let new: [VolumeMount] = old.filter { $0.sidecar == nil } + sidecarMounts(of: partner)
+            guard new != old else { continue }
+            for id in volumes.replace(mountsOf: partner.id, with: new) + [partner.id] { noteChange(of: id, at: index) }
+        }
+    }
+
     /// The replicas of a service, which for a sidecar follow from its partner.
     package func replicas(of spec: ServiceSpec) -> UInt64 {
         guard spec.isSidecar else { return spec.replicas }

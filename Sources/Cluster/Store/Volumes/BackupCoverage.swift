@@ -19,7 +19,11 @@ package struct BackupCoverage {
 
     /// The volume that keeps the times of a slot's schedules, and under whose name its dumps are saved.
     package func firstVolume(of service: Service, slot: Int) -> String? {
-        let names: [String] = store.trackedVolumes(of: service, slot: slot)
+        let all: [String] = store.trackedVolumes(of: service, slot: slot)
+        let mounts: [VolumeMount] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }
+        // A sidecar's volume must not change the name of the service's dumps.
+        let own: [String] = all.filter { name in mounts.contains { $0.matches(name) } }
+        let names: [String] = own.isEmpty ? all : own
         return names.first { store.volumes[$0]?.hasData == true } ?? names.first
     }
 

@@ -13,6 +13,7 @@ package struct DataRisks {
     package func warnings(about service: Service, in after: ObjectStore) -> [String] {
         let names: [String] = after.volumes.mounts(of: service.id).map { $0.name(inSlot: 1) }
         let others: Set<ObjectID> = Set(names.flatMap(after.volumes.users(of:)).map(\.service))
+            .union(after.sidecars(of: service).map(\.id))
         let neighbours: [Service] = others.subtracting([service.id]).sorted().compactMap { after.services[$0] }
         return ([service] + neighbours.filter(isVisible)).flatMap { new -> [String] in
             let verdicts: [MountVerdict] = MountJudge(new, in: after).verdicts()

@@ -109,7 +109,7 @@ package struct LossVerdict: Equatable {
         }
         // A node that answers stops the tasks itself once their copy has been replaced.
         guard restores || !isReady else { return nil }
-        return store.tasks(claiming: volume.name, on: volume.node ?? "").contains(where: \.mayHoldLease) ? .lease : nil
+        return VolumeWriters(store).holders(of: volume).contains(where: \.mayHoldLease) ? .lease : nil
     }
 
     private static func waitForMembers(of volume: TrackedVolume, in store: ObjectStore) -> Hold? {

@@ -13,8 +13,9 @@ package struct MountJudge {
     /// service's image, for a caller that knows them before a task has reported them.
     package func verdicts(slot: Int? = nil, imageVolumes: [String] = []) -> [MountVerdict] {
         let mounts: [Mount] = service.spec.taskTemplate.containerSpec?.mounts ?? []
+        let own: [VolumeMount] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }
         let declared: [MountVerdict] = mounts.compactMap { mount in
-            guard let named = store.volumes.mounts(of: service.id).first(where: { $0.path == mount.mountPoint }) else {
+            guard let named = own.first(where: { $0.path == mount.mountPoint }) else {
                 return verdict(ofUntracked: mount)
             }
             let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? BackupCoverage(store).slots(of: service) : [1])
@@ -85,23 +86,7 @@ package struct MountJudge {
                 record.isShared == true
                 ? "a plugin or a file server keeps it" : "it is a mount or a link on \(record.hostname)"
         } else if service.spec.isSidecar {
-            if isTracked, followers.contains(where: { $0.service == store.partner(of: service.spec)?.id }) {
-                return following(verdict, record)
-            }
-            verdict.fateReason = "a sidecar has no tracked volumes"
-            if let record, record.hasData, followers.isEmpty {
-                warn(
-                    &verdict,
-                    "has its data on \(record.hostname), and the sidecar waits on any other node. Mount it in the "
-                        + "partner too, which moves it and can back it up")
-            } else if mount.isWritable, let partner = store.partner(of: service.spec), !partner.spec.isGlobal,
-                store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1
-            {
-                warn(
-                    &verdict,
-                    "stays behind if \(partner.spec.name) changes its node. Mount it in that service too, or "
-                        + "constrain that service to one node")
-            }
+            return verdictForSidecar(verdict, mount, isTracked: isTracked)
         } else if !mount.hasOneSlot || store.volumes.isPerNode(name) {
             verdict.fateReason = "several tasks use the name"
             if mayBeSplit(name, mount) {
@@ -124,6 +109,31 @@ package struct MountJudge {
             verdict.fateReason = hasRoomForRecord ? "no service writes to it" : "the swarm tracks no further volumes"
         } else {
             return following(verdict, record)
+        }
+        return withoutBackup(verdict)
+    }
+
+    private func verdictForSidecar(_ plain: MountVerdict, _ mount: VolumeMount, isTracked: Bool) -> MountVerdict {
+        var verdict: MountVerdict = plain
+        let record: TrackedVolume? = store.volumes[verdict.source]
+        let partner: Service? = store.partner(of: service.spec)
+        let followers: [VolumeIndex.User] = store.followers(ofVolume: verdict.source)
+        if let record, record.hasData, followers.allSatisfy({ $0.mount.sidecar == service.id }),
+            !record.services.contains(partner?.spec.name ?? "")
+        {
+            warn(&verdict, "has its data on \(record.hostname), and the sidecar waits on any other node")
+        }
+        if isTracked, followers.contains(where: { $0.service == partner?.id }) { return following(verdict, record) }
+        verdict.fateReason = "the sidecar's partner does not track it"
+        guard mount.isWritable, let partner, !partner.spec.isGlobal, mount.held(by: partner.spec, for: "") == nil else {
+            return withoutBackup(verdict)
+        }
+        verdict.fateReason = "several tasks use the name"
+        if store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1 {
+            warn(
+                &verdict,
+                "stays behind if a task of \(partner.spec.name) changes its node. Put {{.Task.Slot}} into its name, "
+                    + "or constrain that service to one node")
         }
         return withoutBackup(verdict)
     }

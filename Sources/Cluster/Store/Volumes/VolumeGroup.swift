@@ -45,7 +45,7 @@ extension ObjectStore {
     package func isBinding(_ volume: TrackedVolume) -> Bool {
         guard let node = volume.node else { return false }
         return volume.hasData
-            || tasks(claiming: volume.name, on: node).contains { nodes[node]?.cannotStop($0) == false }
+            || VolumeWriters(self).claiming(volume.name, on: node).contains { nodes[node]?.cannotStop($0) == false }
     }
 }
 

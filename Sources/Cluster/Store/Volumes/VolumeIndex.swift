@@ -22,6 +22,8 @@ package struct VolumeIndex: Sendable {
     private var servicesByKey = MultiIndex()
     /// The IDs of the services with a `primary.*` probe, and of the records of their last primaries.
     private var primariesByStack = MultiIndex()
+    /// The volumes of the services with `volume.single-writer`.
+    package private(set) var singleWriters: SingleWriterIndex = .init()
     package private(set) var survey: VolumeSurvey?
 
     package subscript(name: String) -> TrackedVolume? { records[name] }
@@ -64,7 +66,7 @@ package struct VolumeIndex: Sendable {
     package func operation(id: ObjectID) -> VolumeOperation? { operationsByID[id] }
     package func activeOperation(on name: String) -> VolumeOperation? { operationIDs[name].flatMap(operation(id:)) }
 
-    /// Of the service's present version.
+    /// Of the service's present version, followed by those that it holds for its sidecars.
     package func mounts(of service: ObjectID) -> [VolumeMount] { mountsByService[service] ?? [] }
 
     /// Every service that names the volume, in the order of their IDs, whether or not it follows the record.
@@ -76,7 +78,11 @@ package struct VolumeIndex: Sendable {
 
     /// Whether several slots of a service write to the name, each on its node's copy.
     package func hasSeveralWriters(_ name: String) -> Bool {
-        users(of: name).contains { $0.mount.isWritable && !$0.mount.hasOneSlot }
+        let all: [User] = users(of: name)
+        return all.contains { user in
+            user.mount.isWritable && !user.mount.hasOneSlot && !user.mount.isOneOff
+                && !all.contains { $0.mount.sidecar == user.service }
+        }
     }
 
     /// Whether only such services write to it. No record applies then. Beside a single writer they are bystanders,
@@ -123,6 +129,12 @@ package struct VolumeIndex: Sendable {
         return names.flatMap { users(of: $0).map(\.service) }
     }
 
+    /// `new` is nil if the service has been removed. Returns the other services whose plans the change may affect.
+    mutating func replace(service id: ObjectID, with new: Service?) -> [ObjectID] {
+        singleWriters.replace(id, with: new)
+        return replace(mountsOf: id, with: new.map { VolumeMount.all(of: $0) } ?? [])
+    }
+
     /// Returns the other services whose plans the change may affect.
     mutating func replace(mountsOf id: ObjectID, with new: [VolumeMount]) -> [ObjectID] {
         let old: [VolumeMount] = mounts(of: id)
@@ -151,16 +163,38 @@ extension ObjectStore {
     ///
     /// `template` is that of a task, which may be of another version of the service.
     package func trackedVolumes(of service: Service, slot: Int, in template: TaskSpec? = nil) -> [String] {
-        let isPresent: Bool = template == nil || template == service.spec.taskTemplate
-        let mounts: [VolumeMount] =
-            isPresent ? volumes.mounts(of: service.id) : VolumeMount.all(of: service, in: template)
-        let names: [String] = mounts.filter(\.hasOneSlot).compactMap { mount in
+        let names: [String] = volumeMounts(of: service, in: template).filter(\.hasOneSlot).compactMap { mount in
             let name: String = mount.name(inSlot: slot)
             guard !volumes.isPerNode(name) else { return nil }
             guard let record = volumes[name] else {
                 return mount.isWritable && volumes.count < TrackedVolume.maximumCount ? name : nil
             }
             return record.applies(to: service, in: self) ? name : nil
+        }
+        return Set(names).sorted()
+    }
+
+    /// Those of a version of the service, and of its sidecars.
+    package func volumeMounts(of service: Service, in template: TaskSpec?) -> [VolumeMount] {
+        let present: [VolumeMount] = volumes.mounts(of: service.id)
+        guard template != nil, template != service.spec.taskTemplate else { return present }
+        return VolumeMount.all(of: service, in: template) + present.filter { $0.sidecar != nil }
+    }
+
+    /// The service for which a one-off command runs; nil for any other service.
+    package func parent(of job: ServiceSpec) -> Service? {
+        guard job.isOneOff, let parent = job.options.runOf.flatMap(services.named) else { return nil }
+        return parent.spec.labels?[StackLabel.namespace] == job.labels?[StackLabel.namespace] ? parent : nil
+    }
+
+    /// The volumes of its service that a one-off command claims.
+    package func trackedVolumes(ofCommand job: Service) -> [String] {
+        guard let parent = parent(of: job.spec), !mutations.contains(.movesBesideOneOff) else { return [] }
+        let names: [String] = volumes.mounts(of: job.id).compactMap { mount in
+            let name: String = mount.name(inSlot: 0)
+            let slot: Int = volumes.users(of: name).first { $0.service == parent.id }?.slot ?? 1
+            let isTracked: Bool = trackedVolumes(of: parent, slot: slot).contains(name)
+            return isTracked && (mount.isWritable || volumes[name] != nil) ? name : nil
         }
         return Set(names).sorted()
     }
@@ -192,17 +226,6 @@ extension ObjectStore {
     package func isLost(_ volume: TrackedVolume) -> Bool {
         guard let node = volume.node, volume.hasData, !volume.isExternal else { return false }
         return volume.isMissing || nodes[node]?.status.state ?? "down" == "down"
-    }
-
-    /// The tasks on the volume's node that have claimed it and have not ended, in the order of their IDs.
-    package func tasks(claiming name: String, on node: ObjectID) -> [SwarmTask] {
-        var found: [SwarmTask] = []
-        forEachTask(onNode: node) { task in
-            if !task.status.state.isTerminal, task.volumeClaims?.contains(where: { $0.name == name }) == true {
-                found.append(task)
-            }
-        }
-        return found.sorted { $0.id < $1.id }
     }
 }
 

@@ -2,7 +2,7 @@ import GoTemplate
 import SwarmCore
 package import SwarmModel
 
-/// A service's mount of a named local volume whose name is the same on every node.
+/// A service's mount of a named volume whose name is the same on every node.
 package struct VolumeMount: Sendable, Equatable {
     /// Stands for the slot while a name's template is expanded. No volume's name has it.
     private static let slotMark: String = "#"
@@ -13,8 +13,13 @@ package struct VolumeMount: Sendable, Equatable {
     package let path: String
     package let isWritable: Bool
     /// Whether only one slot of the service uses each name.
-    package let hasOneSlot: Bool
+    package private(set) var hasOneSlot: Bool
     package let labels: [String: String]
+    /// As far as the spec shows.
+    package let isLocal: Bool
+    let isOneOff: Bool
+    /// The sidecar that has the mount, if the service only holds the volume's claim for it.
+    package private(set) var sidecar: ObjectID?
 
     package var isPerSlot: Bool { parts.count > 1 }
     /// Equal for all names that a per-slot mount can have.
@@ -40,16 +45,49 @@ package struct VolumeMount: Sendable, Equatable {
     /// unless `node` is given.
     package static func all(of service: Service, in template: TaskSpec? = nil, on node: Node? = nil) -> [VolumeMount] {
         ((template ?? service.spec.taskTemplate).containerSpec?.mounts ?? []).compactMap { mount in
-            guard mount.isLocalVolume, mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil,
-                let parts = parts(of: mount.source ?? "", service, node)
+            guard mount.isLocalVolume, mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil
             else { return nil }
-            let hasOneSlot: Bool = parts.count > 1 ? !service.spec.isGlobal : service.spec.settingForSeveralTasks == nil
-            // A one-off command goes to the data, and must never make it move.
-            return VolumeMount(
-                parts: parts, path: mount.mountPoint, isWritable: mount.readOnly != true,
-                hasOneSlot: hasOneSlot && !service.spec.isOneOff && !service.spec.isSidecar,
-                labels: mount.volumeOptions?.labels ?? [:])
+            return VolumeMount(mount, of: service, on: node)
         }
+    }
+
+    /// The service's writable mounts of named volumes, wherever their data lies.
+    package static func written(by service: Service) -> [VolumeMount] {
+        (service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { mount in
+            WritableStorage(mount)?.kind == .volume ? VolumeMount(mount, of: service, on: nil) : nil
+        }
+    }
+
+    /// The same for a task, whose service may have changed or gone.
+    static func written(by task: SwarmTask) -> [VolumeMount] {
+        guard task.spec.containerSpec?.mounts?.isEmpty == false else { return [] }
+        let spec = ServiceSpec(name: task.serviceName ?? "", labels: task.serviceLabels, taskTemplate: task.spec)
+        return written(by: Service(id: task.serviceID ?? "", spec: spec))
+    }
+
+    /// A sidecar's mount as its partner holds it; nil if several of the partner's slots would use one name.
+    func held(by partner: ServiceSpec, for id: ObjectID) -> VolumeMount? {
+        guard Self.hasOneSlot(partner, isPerSlot: isPerSlot) else { return nil }
+        var mount: VolumeMount = self
+        mount.hasOneSlot = true
+        mount.sidecar = id
+        return mount
+    }
+
+    private init?(_ mount: Mount, of service: Service, on node: Node?) {
+        guard let parts = Self.parts(of: mount.source ?? "", service, node) else { return nil }
+        self.parts = parts
+        path = mount.mountPoint
+        isWritable = mount.readOnly != true
+        hasOneSlot = Self.hasOneSlot(service.spec, isPerSlot: parts.count > 1)
+        labels = mount.volumeOptions?.labels ?? [:]
+        isLocal = mount.isLocalVolume
+        isOneOff = service.spec.isOneOff
+    }
+
+    /// A one-off command goes to the data, and a sidecar to its partner. Neither must make data move.
+    private static func hasOneSlot(_ spec: ServiceSpec, isPerSlot: Bool) -> Bool {
+        !spec.isOneOff && !spec.isSidecar && (isPerSlot ? !spec.isGlobal : spec.settingForSeveralTasks == nil)
     }
 
     private static func parts(of source: String, _ service: Service, _ node: Node?) -> [String]? {

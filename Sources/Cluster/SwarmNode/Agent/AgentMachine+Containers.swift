@@ -25,7 +25,10 @@ extension AgentMachine {
         let claimed = task.genericEnvironment
         if !claimed.isEmpty { spec.env = (spec.env ?? []) + claimed }
         // By this, a database tells an empty replacement of its volume from its first start.
-        if let generation = task.volumeClaims?.map(\.copy.generation).max(), generation > 1 {
+        let own: [VolumeClaim] = (task.volumeClaims ?? []).filter { claim in
+            spec.mounts?.contains { $0.source == claim.name } == true
+        }
+        if let generation = own.map(\.copy.generation).max(), generation > 1 {
             spec.env = (spec.env ?? []) + ["SWARMD_VOLUME_GENERATION=\(generation)"]
         }
         if task.isRestricted == true {

@@ -126,6 +126,7 @@ package struct AgentMachine: Sendable {
         case .unreachable(let nodes): unreachable = nodes
         case .peers(let addresses): peers = addresses
         case .attached(let ids): attached = ids
+        case .standaloneWriters(let writers): storage.volumes.standaloneWriters = writers
         case .leave:
             isLeaving = true
             for id in machines.keys.sorted() { effects += step(id, at: time) { $0.remove(at: time) } }
@@ -149,6 +150,10 @@ package struct AgentMachine: Sendable {
     package var isEmpty: Bool { machines.isEmpty }
     package func containerID(ofTask id: ObjectID) -> String? { machines[id]?.containerID }
     package func volumeClaims(ofTask id: ObjectID) -> [VolumeClaim] { tasks[id]?.volumeClaims ?? [] }
+    /// The service that lets nothing else write to the volume on this node.
+    package func singleWriter(of volume: String) -> String? {
+        storage.volumes.owner(of: volume, assigned: assignment?.tasks ?? TaskList(), hostname: facts.hostname)
+    }
     /// Whether it is known what ran here before this agent did.
     package var knowsContainers: Bool { found != nil }
 
@@ -245,7 +250,8 @@ package struct AgentMachine: Sendable {
         // The image may bring a check that the task does not name; the runtime knows of it.
         let hasFoundCheck = (info?.health ?? HealthStatus.none) != HealthStatus.none
         var machine = TaskMachine(
-            task: task, containerID: containerID, hasHealthCheck: facts.hasHealthCheck(task) || hasFoundCheck)
+            task: task, containerID: containerID, hasHealthCheck: facts.hasHealthCheck(task) || hasFoundCheck,
+            isFenced: lease(of: task) != nil)
         machine.hostModePorts = numbered(machine.hostModePorts)
         if let info, info.state == .running { _ = machine.receive(.imageVolumesFound(info.imageVolumes), at: time) }
         taskIDsByContainer[containerID] = task.id
@@ -413,7 +419,7 @@ package struct AgentMachine: Sendable {
                 let change: ProbeChange? = probes.update(purpose.probeID(of: id), to: probe(of: id, for: purpose))
                 if let change { effects.append(.probe(change)) }
             }
-            leases[id] = machine.needsLease ? tasks[id]?.options.fenceAfter : nil
+            leases[id] = machine.needsLease ? tasks[id].flatMap(lease(of:)) : nil
             let namespaces: String = facts.namespaceDirectory
             if let change = portWatches.update(id, machines[id], tasks[id], namespaces) { effects.append(change) }
         }

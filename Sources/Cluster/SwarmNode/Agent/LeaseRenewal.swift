@@ -37,7 +37,8 @@ struct LeaseRenewal: Sendable {
     {
         guard renewedFrom ?? start <= start, start <= now else { return [] }
         renewedFrom = start
-        return tasks.compactMap { id in
+        let sidecars: [ObjectID] = agent.leases.keys.filter { agent.tasks[$0]?.partnerID.map(tasks.contains) == true }
+        return (tasks + sidecars.sorted()).compactMap { id in
             guard let length = agent.leases[id], start + length > now, let container = agent.containerID(ofTask: id)
             else { return nil }
             return .lease(task: id, containerID: container, term: start..<start + length)

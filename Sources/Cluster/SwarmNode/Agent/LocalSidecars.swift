@@ -1,3 +1,4 @@
+import Dispatching
 import Execution
 import Ports
 import SwarmModel
@@ -44,6 +45,12 @@ extension AgentMachine {
         }
         let container: String = found?[partner]?.id ?? machines[partner]?.containerID ?? ""
         return joined != .namespace(path: facts.namespaceDirectory + "/" + container)
+    }
+
+    /// The length of the task's lease. A sidecar has that of its partner, which may be adopted after it.
+    func lease(of task: SwarmTask) -> Duration? {
+        guard let id = task.partnerID else { return task.options.fenceAfter }
+        return (tasks[id] ?? assignment?.tasks.first { $0.id == id })?.options.fenceAfter
     }
 
     /// The task and container whose network a task has: its own, or its partner's. Nil if the partner is gone.

@@ -5,7 +5,8 @@ import SwarmCore
 import SwarmModel
 
 /// The last defence against two writers: a task does not start while a container of its node that is being stopped, or
-/// is no longer assigned, writes to the same storage or has the same reserved device.
+/// is no longer assigned, writes to the same storage or has the same reserved device. With `volume.single-writer`, any
+/// other writer of a volume counts.
 struct StorageGate: Sendable {
     private struct Writer: Sendable {
         var containerID: String
@@ -43,11 +44,16 @@ struct StorageGate: Sendable {
     /// Those that were stopping when the task was first due. Later ones could keep it waiting for ever.
     private var blockers: [ObjectID: [ObjectID]] = [:]
 
+    /// By task: the texts that their machines have.
+    private var waits: [ObjectID: String] = [:]
+    var volumes: SingleWriterGate = .init()
+
     /// Takes note of a task whose machine has run.
     mutating func follow(_ id: ObjectID, _ machine: TaskMachine?, _ task: SwarmTask?, hostname: String) {
         guard let machine, let task else { return }
+        volumes.follow(machine, task, hostname: hostname)
         if !machine.isStopping { stopping[id] = nil }
-        if !machine.awaitsStorage { (starting[id], blockers[id]) = (nil, nil) }
+        if !machine.awaitsStorage { forgetStart(of: id) }
         guard machine.isStopping || machine.awaitsStorage, stopping[id] == nil, starting[id] == nil,
             !task.writableStorage.isEmpty || task.devices != nil, let spec = task.spec.containerSpec
         else { return }
@@ -81,13 +87,18 @@ struct StorageGate: Sendable {
             let remaining: [ObjectID] = (blockers[id] ?? stopping.keys.sorted()).filter {
                 stopping[$0].flatMap(writer.wait) != nil
             }
-            guard let other = remaining.first.flatMap({ stopping[$0] }), let wait = writer.wait(for: other)
-            else {
-                (starting[id], blockers[id]) = (nil, nil)
+            guard let wait = remaining.first.flatMap({ stopping[$0] }).flatMap(writer.wait) ?? volumes.admit(id) else {
+                forgetStart(of: id)
                 return (id, nil)
             }
-            guard blockers.updateValue(remaining, forKey: id)?.first != remaining.first else { return nil }
-            return (id, wait)
+            blockers[id] = remaining.isEmpty ? nil : remaining
+            return waits.updateValue(wait, forKey: id) == wait ? nil : (id, wait)
         }
+    }
+
+    private mutating func forgetStart(of id: ObjectID) {
+        starting[id] = nil
+        blockers[id] = nil
+        waits[id] = nil
     }
 }

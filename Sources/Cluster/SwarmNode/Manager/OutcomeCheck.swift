@@ -6,7 +6,7 @@ import SwarmModel
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
     case admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
-    case egress, secretVariables, priority, oneOff, sidecars, identity
+    case egress, secretVariables, priority, oneOff, singleWriter, sidecars, identity
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -45,6 +45,10 @@ enum OutcomeCheck: CaseIterable {
             try outcome.review { service throws(SwarmError) in
                 try OneOffCheck(store: store).check(service)
                 return []
+            }
+        case .singleWriter:
+            try outcome.review { service throws(SwarmError) in
+                try SingleWriterCheck(store: store, principal: principal, refuses: returning == nil).check(service)
             }
         case .identity:
             try outcome.review { service throws(SwarmError) in

@@ -91,10 +91,9 @@ struct SidecarCheck {
         }
         guard let storage = sidecar.writableStorage.first else { return warnings }
         let risks: [(Bool, String)] = [
-            (partner.update.isStartFirst, "start-first runs two of its tasks in a slot"),
+            (partner.startsFirst, "start-first runs two of its tasks in a slot"),
             (!options.canarySteps.isEmpty, "a canary runs two of its tasks in a slot"),
             (options.rebalance, "rebalancing runs two of its tasks in a slot"),
-            (options.fenceAfter != nil, "fence.after guards only the partner's own process"),
         ]
         return warnings
             + risks.filter(\.0).map { "sidecar \(sidecar.name) of \(partner.name) writes to \(storage), and \($0.1)" }

@@ -10,7 +10,7 @@ struct OneOffCheck {
         let (spec, old): (ServiceSpec, ServiceSpec?) = (service.spec, store.services[service.id]?.spec)
         guard spec != old || old?.isJob == true else { return }
         guard let name = spec.labels?[ServiceSpec.runOfLabel] ?? old?.labels?[ServiceSpec.runOfLabel] else {
-            guard Self.mayStartTasks(spec) || spec.isJob, let run = runWriting(to: Self.guarded(spec), of: spec.name)
+            guard spec.keepsStartingTasks || spec.isJob, let run = runWriting(to: Self.guarded(spec), of: spec.name)
             else { return }
             throw SwarmError(
                 .failedPrecondition,
@@ -45,7 +45,7 @@ struct OneOffCheck {
         let guarded: [WritableStorage] = Self.guarded(parent.spec).filter { Self.overlaps($0, storage) }
         guard !guarded.isEmpty else { return nil }
         let isRunning: Bool = store.tasks(ofService: parent.id).contains { !$0.status.state.isTerminal }
-        if isRunning || Self.mayStartTasks(parent.spec) { return "service \(parent.spec.name)" }
+        if isRunning || parent.spec.keepsStartingTasks { return "service \(parent.spec.name)" }
         return runWriting(to: guarded, of: parent.spec.name).map { "the one-off command \($0)" }
     }
 
@@ -67,9 +67,5 @@ struct OneOffCheck {
     /// By the path in the container too, because the service's source may be a template.
     private static func overlaps(_ own: WritableStorage, _ others: [WritableStorage]) -> Bool {
         others.contains { $0.target == own.target || $0.overlaps(own, ofSameService: false) }
-    }
-
-    private static func mayStartTasks(_ spec: ServiceSpec) -> Bool {
-        spec.isJob ? spec.isScheduledJob : spec.isGlobal || spec.replicas > 0
     }
 }

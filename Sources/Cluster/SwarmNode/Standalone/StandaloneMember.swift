@@ -35,6 +35,8 @@ package struct StandaloneMember: Sendable, Equatable {
     let dnsSearch: [String]
     /// An older swarmd made it without a network: only its process knows its namespace, and nothing can be added to it.
     let isSealed: Bool
+    /// The volumes that it may write to.
+    package let writtenVolumes: [String]
     /// Who waits for its start.
     var tickets: [UInt64] = []
     var startedAt: Instant?
@@ -75,6 +77,7 @@ package struct StandaloneMember: Sendable, Equatable {
         dnsSearch = spec?.dnsConfig?.search ?? []
         dnsOptions = spec?.dnsConfig?.options ?? []
         isSealed = wishes.networkMode == "none" && info.request?.network == ContainerRequest.NetworkMode.none
+        writtenVolumes = info.mounts.filter { $0.type == "volume" && $0.isWritable }.map(\.name)
         lastExit = info.finishedAt
     }
 

@@ -127,7 +127,7 @@ package struct VolumeReportIntake {
         var record: TrackedVolume = stored
         if report.removed[record.name] == record.copy.id {
             // A task that is on its way makes the volume again.
-            if draft.store.tasks(claiming: record.name, on: nodeID).isEmpty { draft.removeVolume(record.name) }
+            if VolumeWriters(draft.store).claiming(record.name, on: nodeID).isEmpty { draft.removeVolume(record.name) }
             return
         }
         if report.external.contains(record.name) {

@@ -181,7 +181,7 @@ struct VolumeRequests {
     ) throws(SwarmError) {
         try new.requireIdle([volume.name])
         let group: VolumeGroup = try group(of: volume)
-        let holders: [SwarmTask] = store.tasks(claiming: volume.name, on: volume.node ?? "")
+        let holders: [SwarmTask] = VolumeWriters(store).claiming(volume.name, on: volume.node ?? "")
         if let task = holders.first(where: { store.nodes[$0.nodeID ?? ""]?.status.state == "ready" }) {
             throw SwarmError(
                 .conflict, "task \(task.displayName) uses it on \(volume.hostname). Scale its service to 0 first")

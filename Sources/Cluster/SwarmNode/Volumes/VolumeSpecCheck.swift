@@ -15,6 +15,7 @@ struct VolumeSpecCheck {
             case .create(.service(let service)), .update(.service(let service)):
                 guard !service.spec.isOneOff else { continue }
                 let old: ServiceSpec? = store.services[service.id]?.spec
+                try requireVolumeToSave(of: service, old)
                 outcome.warn(try backupWarnings(of: service.spec, old))
                 let known: [String] = old.map(failoverWarnings) ?? []
                 outcome.warn(failoverWarnings(service.spec).filter { !known.contains($0) })
@@ -48,6 +49,21 @@ struct VolumeSpecCheck {
                 draft.put(record)
             }
         }
+    }
+
+    /// It may be a sidecar's. If that sidecar is gone, the service can still be updated.
+    private func requireVolumeToSave(of service: Service, _ old: ServiceSpec?) throws(SwarmError) {
+        let prefix: String = ServiceOptionTable.prefix + "backup."
+        func lacksVolume(_ spec: ServiceSpec) -> Bool {
+            spec.options.labels?.keys.contains { $0.hasPrefix(prefix) } == true && !spec.hasTrackableVolume
+        }
+        guard lacksVolume(service.spec), !store.sidecarMounts(of: service).contains(where: \.isWritable),
+            old.map(lacksVolume) != true || store.volumes.mounts(of: service.id).contains(where: \.isWritable)
+        else { return }
+        throw SwarmError(
+            .invalidArgument,
+            "\(prefix)* cannot be used: the service has no named local volume with one writing slot. Give it one "
+                + "replica, or put {{.Task.Slot}} into the volume's name")
     }
 
     private func failoverWarnings(_ spec: ServiceSpec) -> [String] {

@@ -15,7 +15,7 @@ struct PendingFindings {
                 context.sentence(tasks, "waits", "wait") + " for volume \(volume.name), which is on \(volume.hostname)"
             var finding = context.finding(.problem, .scheduling, "no-suitable-node", message, tasks: tasks)
             finding.remedies = [
-                "Mount the volume in the sidecar's partner too, or constrain that to the volume's node."
+                "Move the volume to the partner's node with `swarmctl volume move`, or restart the partner."
             ]
             return finding
         }

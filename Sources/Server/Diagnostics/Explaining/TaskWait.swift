@@ -10,7 +10,7 @@ enum TaskWait: Hashable {
     case node([Requirement])
     case volume(VolumeWait)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
-    case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner
+    case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner, singleWriter
 
     /// Returns nil for a task that has ended, or that serves and is meant to.
     init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
@@ -30,8 +30,8 @@ enum TaskWait: Hashable {
             self = .quarantine
         } else if task.desiredState == .ready, let start = task.startAfter, start > context.now {
             self = .restartDelay
-        } else if task.desiredState == .ready, StopWait(of: task, among: slot, in: context.store) != nil {
-            self = .predecessor
+        } else if task.desiredState == .ready, let wait = StopWait(of: task, among: slot, in: context.store) {
+            self = wait.singleWriter == nil ? .predecessor : .singleWriter
         } else if let wait = Self.onItsNode(task) {
             self = wait
         } else {
@@ -80,7 +80,7 @@ enum TaskWait: Hashable {
         case .sidecar: waits("for a sidecar")
         case .partner: ("waits for its partner", "wait for their partners")
         case .handover: `is`("prepared, and the previous task still runs")
-        case .storage: waits("for another writer to stop")
+        case .storage, .singleWriter: waits("for another writer to stop")
         case .stop: `is`("stopping")
         case .quarantine: `is`("quarantined")
         case .silentNode: `is`("on a node that is not responding")

@@ -108,7 +108,7 @@ struct UpdateFindings {
 
     private func progress(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [String] {
         let config = update.config
-        let order = config.isStartFirst || service.canary != nil ? "start-first" : "stop-first"
+        let order = service.spec.startsFirst(under: config) || service.canary != nil ? "start-first" : "stop-first"
         let start = status.startedAt.map { " It began \(context.ago($0))." } ?? ""
         var lines = [
             "Tasks replaced or being replaced: \(update.replacedSlots); still to do: \(update.remainingSlots).\(start)",

@@ -61,6 +61,7 @@ struct WaitFindings {
         case .predecessor: (.waiting, .start, "awaits-predecessor")
         case .handover: (.waiting, .start, "awaits-handover")
         case .storage: (.waiting, .start, "awaits-storage")
+        case .singleWriter: (.problem, .start, "awaits-storage")
         case .partner: (.waiting, .start, "awaits-partner")
         case .sidecar:
             (tasks.flatMap(context.store.troubledSidecars).isEmpty ? .waiting : .problem, .start, "awaits-sidecar")
@@ -95,6 +96,7 @@ struct WaitFindings {
         switch wait {
         case .allocation, .start, .routing: return nil
         case .address, .node, .volume, .storage: return status.err
+        case .singleWriter: return SingleWriterWait(of: task, in: context.store).map(describe)
         case .partner:
             return "it starts once that is " + (task.options.sidecarOrder == .first ? "due to start" : "ready")
         case .sidecar:
@@ -141,6 +143,18 @@ struct WaitFindings {
         }
     }
 
+    private func describe(_ wait: SingleWriterWait) -> String {
+        let rule: String = "volume.single-writer allows no second writer of volume \(wait.volume)"
+        switch wait.cause {
+        case .reserved(let service):
+            return "\(rule), which belongs to service \(context.serviceName(service.spec.name))"
+        case .written(let other):
+            let writer: String = context.audience.seesTask(other) ? context.labelWithNode(other) : "another stack"
+            return "\(rule), and \(writer) writes to it"
+        case .unplaced: return rule
+        }
+    }
+
     private func stopProgress(of task: SwarmTask) -> String {
         if task.mayHoldLease, context.store.nodes[task.nodeID ?? ""]?.status.state != "ready" {
             return "out of reach, and may run until its lease has ended"
@@ -165,6 +179,10 @@ struct WaitFindings {
         let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
         switch wait {
         case .predecessor where task.options.fenceAfter != nil: break
+        case .singleWriter:
+            finding.remedies = ["Make one of the two mounts read-only, or scale the other service to 0."]
+        case .storage where task.isSingleWriter:
+            finding.remedies = ["Stop that container on node \(node), unless it is stopping already."]
         case .predecessor, .storage, .stop:
             finding.remedies = ["To stop tasks sooner, lower --drain-timeout or --stop-grace-period."]
         case .preparation where context.now - task.status.timestamp >= Self.slowPreparation:

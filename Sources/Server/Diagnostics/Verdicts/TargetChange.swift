@@ -3,7 +3,7 @@ package import SwarmModel
 /// A published port has one target for all tasks, so `start-first` cannot hide a change of it.
 package enum TargetChange {
     package static func warning(from old: ServiceSpec, to new: ServiceSpec) -> String? {
-        guard new.update.isStartFirst, old.endpointSpec != new.endpointSpec else { return nil }
+        guard new.startsFirst, old.endpointSpec != new.endpointSpec else { return nil }
         func targets(_ spec: ServiceSpec) -> [String: UInt32] {
             (spec.endpointSpec?.ports ?? []).filter { !$0.isHostMode && !$0.isDynamic }
                 .reduce(into: [:]) { $0["\($1.publishedPort ?? 0)/\($1.effectiveProtocol)"] = $1.targetPort }

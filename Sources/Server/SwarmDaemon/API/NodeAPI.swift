@@ -52,7 +52,7 @@ struct NodeAPI: ControlPlane {
         default:
             if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
             var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
-            if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.update.isStartFirst,
+            if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.startsFirst,
                 let old = await snapshot().services[id]?.spec, let warning = TargetChange.warning(from: old, to: new)
             {
                 warnings.append(warning)

@@ -17,6 +17,8 @@ final class StandaloneDriver {
     private(set) var machine = StandaloneMachine(subnet: AgentFacts.defaultLocalSubnet)
     /// The configuration-only networks that the agent was told of.
     private(set) var configurations: [LocalNetwork] = []
+    /// The writers of volumes that the agent was told of.
+    private(set) var writers: [String: [String]] = [:]
     private let context: NodeContext
     private let driver: NodeDriver
     private let network: NetworkUpdater
@@ -88,6 +90,24 @@ final class StandaloneDriver {
             servingAttachments = serving
             driver.step(.agent(.attached(serving)))
         }
+        var writing: [String: [String]] = [:]
+        for member in machine.members.values where member.phase == .starting || member.phase == .running {
+            if !member.writtenVolumes.isEmpty { writing[member.name] = member.writtenVolumes }
+        }
+        guard writing != writers else { return }
+        writers = writing
+        driver.step(.agent(.standaloneWriters(writing)))
+    }
+
+    /// The agent knows of the container by now, so it starts no such task meanwhile.
+    private func requireNoSingleWriter(beside id: String) throws(SwarmError) {
+        for volume in machine.members[id]?.writtenVolumes ?? [] {
+            guard let service = driver.machine?.agent.singleWriter(of: volume) else { continue }
+            throw SwarmError(
+                .conflict,
+                "cannot write to volume \(volume): service \(service) has volume.single-writer. Mount it read-only, "
+                    + "use `swarmctl service exec`, or scale the service to 0")
+        }
     }
 
     /// Passes on the addresses that managers have given to this node's containers.
@@ -158,6 +178,7 @@ final class StandaloneDriver {
             Task {
                 var failure: SwarmError?
                 do throws(SwarmError) {
+                    try requireNoSingleWriter(beside: id)
                     try await runtime.setHosts(id, hosts)
                     _ = try await runtime.start(id)
                 } catch { failure = error }

@@ -56,6 +56,38 @@ struct OneOffTests {
         #expect(swarm.store.services.sorted.map(\.spec.name).sorted() == ["a_db", "a_db-run-y"])
     }
 
+    @Test mutating func `it waits for a move, and follows the data`() throws {
+        try swarm.update("a_db") { $0.scale(to: 0) }
+        swarm.stepResult = nil
+        try swarm.submit(.move(volume: "data1", to: "n3"))
+        let job = try OneOffJob(OneOffCommand(["migrate"]), of: swarm.service("a_db"), id: "x", in: swarm.store)
+        try swarm.submit(.createService(job.spec, registryAuth: nil))
+        #expect(swarm.holders.isEmpty)
+        swarm.stepResult = VolumeStepResult()
+        swarm.settle()
+        let task = try #require(swarm.holders.first)
+        #expect(try task.nodeID == "n3" && task.volumeClaims?.map(\.copy) == [swarm.volume("data1").copy])
+    }
+
+    @Test mutating func `a move waits for it, and a drain moves nothing for it`() throws {
+        try swarm.update("a_db") { $0.scale(to: 0) }
+        let home = try #require(try run("x").nodeID)
+        try swarm.drain(home)
+        #expect(swarm.store.volumes.operations.isEmpty)
+        try swarm.submit(.move(volume: "data1", to: "n3"))
+        #expect(try swarm.volume("data1").node == home)
+        try swarm.finishOldest()
+        #expect(try swarm.volume("data1").node == "n3")
+    }
+
+    @Test mutating func `it has its service's lease, and the first data that it writes is tracked`() throws {
+        try swarm.create("new", 0, ["fence.after": "20s"]) { $0.mount("data") }
+        let job = try OneOffJob(OneOffCommand(["migrate"]), of: swarm.service("new"), id: "x", in: swarm.store)
+        try swarm.submit(.createService(job.spec, registryAuth: nil))
+        let task = try swarm.task(job.spec.name)
+        #expect(try task.mayHoldLease && VolumeWriters(swarm.store).holders(of: swarm.volume()).map(\.id) == [task.id])
+    }
+
     @Test mutating func `no job can count as another stack's service`() {
         let refusal = swarm.refusal { try $0.job("b_job", 1, cpus: 0, ["run.of": "a_db"]) }
         #expect(refusal.contains("of its own stack"))

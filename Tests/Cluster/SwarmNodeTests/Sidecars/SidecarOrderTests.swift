@@ -58,6 +58,17 @@ struct SidecarOrderTests {
         #expect(node.requests.values.allSatisfy { $0.network == node.requests.values.first?.network })
     }
 
+    @Test mutating func `all have the partner's lease, also after a restart of the daemon`() throws {
+        web.set("fence.after", "20s")
+        try start()
+        node.advance(.seconds(5))
+        #expect(
+            running.count == 3 && Array(node.machine.agent.leases.values) == Array(repeating: .seconds(20), count: 3))
+        node.restart()
+        node.advance(.seconds(5))
+        #expect(running.count == 3 && node.machine.agent.leases.count == 3)
+    }
+
     @Test mutating func `they stop backwards, after the drain`() throws {
         try start()
         (node.connections, node.ignoresStopSignals) = (1, true)

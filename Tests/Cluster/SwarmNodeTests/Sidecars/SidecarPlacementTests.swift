@@ -65,7 +65,8 @@ struct SidecarPlacementTests {
         try swarm.submit(.removeService(id: try swarm.service("db").id))
         let warnings = try swarm.create("db", 1, ofWeb, mount)
         #expect(warnings.contains("has its data on n1") && swarm.counts("db") == [0, 0])
-        try swarm.update("web", mount)
+        #expect(try swarm.counts("web") == [0, 1] && swarm.volume().node == "n1")
+        try swarm.update("web") { $0.taskTemplate.forceUpdate = 1 }
         swarm.advance(20)
         #expect(swarm.counts("db") == [1, 0])
     }

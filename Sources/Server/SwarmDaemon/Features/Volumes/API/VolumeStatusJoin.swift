@@ -45,7 +45,7 @@ struct VolumeStatusJoin {
     private var untrackableMounts: [String: [(verdict: MountVerdict, service: Service)]] {
         var found: [String: [(verdict: MountVerdict, service: Service)]] = [:]
         for service in store.services.sorted where scope.includes(service: service.id) {
-            let plain: [String] = store.volumes.mounts(of: service.id).map(\.path)
+            let plain: [String] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }.map(\.path)
             guard service.spec.taskTemplate.containerSpec?.mounts?.count ?? 0 > plain.count else { continue }
             for verdict in MountJudge(service, in: store).verdicts() where verdict.kind == .volume {
                 guard !plain.contains(verdict.path), TrackedVolume.isValidName(verdict.source) else { continue }
@@ -175,7 +175,7 @@ struct VolumeStatusJoin {
         let followers: Set<ObjectID> = Set(store.followers(ofVolume: name).map(\.service))
         var users: [VolumeStatus.User] = []
         for mount in store.volumes.users(of: name) where scope.includes(service: mount.service) {
-            guard let spec = store.services[mount.service]?.spec else { continue }
+            guard mount.mount.sidecar == nil, let spec = store.services[mount.service]?.spec else { continue }
             // A service may mount a volume twice.
             if let index = users.firstIndex(where: { $0.serviceID == mount.service && $0.slot == mount.slot }) {
                 if mount.mount.isWritable { users[index].isReadOnly = false }

@@ -1,0 +1,85 @@
+import Store
+import SwarmCore
+import SwarmModel
+
+/// Refuses a request that shows a second writer for a volume of a service with `volume.single-writer`.
+///
+/// Where it only warns, the planner and the nodes make the second writer wait.
+struct SingleWriterCheck {
+    /// Of a per-slot name, only so many slots are compared.
+    private static let maximumSlots: UInt64 = 1000
+
+    let store: ObjectStore
+    let principal: Principal
+    /// False for a return to the version that runs.
+    let refuses: Bool
+
+    /// Returns warnings.
+    func check(_ service: Service) throws(SwarmError) -> [String] {
+        let old: Service? = store.services[service.id]
+        let known: [String] = old.flatMap { SingleWriterOption($0.spec) }?.warnings ?? []
+        var warnings: [String] = (SingleWriterOption(service.spec)?.warnings ?? []).filter { !known.contains($0) }
+        guard service.spec != old?.spec || service.spec.isJob, !store.mutations.contains(.allowsSecondWriter),
+            service.spec.writableStorage.contains(where: { $0.kind == .volume })
+        else { return warnings }
+        for owner in store.volumes.singleWriters.services.compactMap({ store.services[$0] }) {
+            guard service.spec.isJob || service.spec.keepsStartingTasks, let volume = contested(of: owner, by: service)
+            else { continue }
+            let isNew: Bool =
+                old.map { !$0.spec.isJob && !$0.spec.keepsStartingTasks || contested(of: owner, by: $0) == nil } ?? true
+            warnings.append(try judge(service, writingTo: volume, of: owner, isRefused: isNew))
+        }
+        guard service.spec.hasSingleWriter else { return warnings }
+        for other in store.services.sorted where other.spec.keepsStartingTasks {
+            guard let volume = contested(of: service, by: other) else { continue }
+            let isNew: Bool = old?.spec.hasSingleWriter != true || old.flatMap { contested(of: $0, by: other) } == nil
+            // A job's run ends, so it does not keep the service down.
+            warnings.append(try judge(other, writingTo: volume, of: service, isRefused: isNew && !other.spec.isJob))
+        }
+        return warnings
+    }
+
+    /// A volume that both would write to.
+    private func contested(of owner: Service, by other: Service) -> String? {
+        guard owner.id != other.id else { return nil }
+        // A sidecar runs exactly when its partner does, whatever that is scaled to now.
+        let isOwnSidecar: Bool = other.spec.isSidecar(of: owner.spec)
+        let slots: Int = Int(min(max(isOwnSidecar ? 1 : store.replicas(of: other.spec), 1), Self.maximumSlots))
+        let owned: [VolumeMount] = VolumeMount.written(by: owner)
+        for mount in VolumeMount.written(by: other) {
+            for name in (1...(mount.isPerSlot ? slots : 1)).map(mount.name(inSlot:)) {
+                guard let own = owned.first(where: { $0.matches(name) }),
+                    isOwnSidecar || owner.spec.reservesVolume(ofSlot: own.slot(of: name))
+                else { continue }
+                let isLocal: Bool = own.isLocal && mount.isLocal && store.volumes[name]?.isShared != true
+                if !isLocal || mayShareNode(owner, store.partner(of: other.spec) ?? other) { return name }
+            }
+        }
+        return nil
+    }
+
+    private func mayShareNode(_ first: Service, _ second: Service) -> Bool {
+        store.nodes.sorted.contains { node in
+            [first, second].allSatisfy { node.satisfies($0.spec.taskTemplate.placement) }
+        }
+    }
+
+    private func judge(_ writer: Service, writingTo volume: String, of owner: Service, isRefused: Bool)
+        throws(SwarmError) -> String
+    {
+        let fact: String = "\(name(of: owner)) has volume.single-writer"
+        guard isRefused, refuses else {
+            return "\(name(of: writer)) cannot write to volume \(volume), and its new tasks wait: \(fact)"
+        }
+        let remedy: String = writer.spec.isSidecar ? "use another volume" : "scale one of the two to 0"
+        throw SwarmError(
+            .failedPrecondition,
+            "\(name(of: writer)) would be a second writer of volume \(volume): \(fact). Make the second mount "
+                + "read-only, or \(remedy)")
+    }
+
+    private func name(of service: Service) -> String {
+        principal.covers(stack: service.spec.labels?[StackLabel.namespace])
+            ? "service \(service.spec.name)" : "a service of another stack"
+    }
+}
