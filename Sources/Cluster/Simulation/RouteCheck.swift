@@ -30,6 +30,8 @@ struct RouteCheck {
         guard truth.index != index else { return }
         index = truth.index
         truth.tasks.forEach { task in
+            // A task that nothing has replaced goes on when its node is back.
+            if task.desiredState == .running { withdrawnAt[task.id] = nil }
             guard task.status.state == .running, task.desiredState >= .shutdown, withdrawnAt[task.id] == nil else {
                 return
             }

@@ -71,6 +71,7 @@ struct DataLossCheck {
             $0.spec.options.hasPrimaryProbe && stack != nil && $0.spec.labels?[StackLabel.namespace] == stack
         }
         let out: Int = Int(owner.spec.replicas) - Set(serving.map(\.slot)).count
-        return isBesideDatabase && 2 * out > owner.spec.replicas ? "while most members are out" : nil
+        // A single task has no others to wait for.
+        return isBesideDatabase && out > 1 && 2 * out > owner.spec.replicas ? "while most members are out" : nil
     }
 }

@@ -34,6 +34,8 @@ struct ServingCheck {
             }
             return keepsOne ? nil : "one that does not serve"
         }
+        // Whoever asks for a move or a backup means now.
+        if stops.operation(stopping: task)?.isRequested == true { return nil }
         let isDrained: Bool = node.spec.availability == "drain" || task.evictionDeadline != nil
         if isDrained, service.spec.isGlobal || task.evictionDeadline.map({ $0 <= time }) == true { return nil }
         let coming: [SwarmTask] = live.filter {
