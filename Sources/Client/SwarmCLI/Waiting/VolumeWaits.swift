@@ -29,7 +29,8 @@ extension WaitEvidence {
     /// Adds what the service's volumes mean for the wait. `tasks` may be empty.
     mutating func add(_ volumes: [VolumeStatus], of service: Service, tasks: [SwarmTask]) {
         let used: [VolumeStatus] = volumes.filter { $0.isFollowed(by: service.id) }
-        let waiting: [SwarmTask] = tasks.filter { $0.status.isPendingForVolume && $0.desiredState <= .running }
+        let wanted: TaskState = service.spec.isOneOff ? .complete : .running
+        let waiting: [SwarmTask] = tasks.filter { $0.status.isPendingForVolume && $0.desiredState <= wanted }
         // A backup that holds no task back must not hide a crash loop.
         operations = used.compactMap(\.operation).filter { $0.action != .backup || !waiting.isEmpty }
         var problems: [String] = waiting.map { NodeDrainProgress.describe($0, service: service.spec.name) }

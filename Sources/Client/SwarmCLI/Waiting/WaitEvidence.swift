@@ -73,7 +73,7 @@ struct WaitEvidence: Sendable {
         // A job's tasks make room for each other.
         case "no-suitable-node", "no-address": return isWorkingJob ? nil : .blocked
         case "sticky-node", "no-eligible-node", "update-awaits-address", "update-paused": return .blocked
-        case Self.volumeReason, "awaits-sidecar", "no-partner": return .blocked
+        case Self.volumeReason, "awaits-sidecar", "awaits-storage", "no-partner": return .blocked
         case "node-down": return spec?.isGlobal == true ? nil : .blocked
         case "loopback-only", "wrong-address":
             return subject.kind == .service && spec?.options.updateRequireListening == true ? .blocked : nil

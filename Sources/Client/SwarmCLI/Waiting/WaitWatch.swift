@@ -72,7 +72,7 @@ struct WaitWatch {
             tasks = try await client.tasks(filters: [(key: "service", value: service.id)])
             evidence.running = Set(ServiceProgress.running(among: tasks).map(\.id))
         }
-        if service.spec.taskTemplate.mountsLocalVolume {
+        if service.spec.taskTemplate.mountsLocalVolume || tasks.contains(where: { $0.volumeClaims != nil }) {
             if volumes == nil { volumes = (try? await client.volumeStatus(quick: true).volumes) ?? [] }
             evidence.add(volumes ?? [], of: service, tasks: tasks)
         }

@@ -159,7 +159,9 @@ extension ExplainContext {
     /// The names of the task's volumes that have a record, whatever their stack.
     func volumeNames(of task: SwarmTask) -> [String] {
         guard let service = store.services[task.serviceID ?? ""], let slot = task.slot else { return [] }
-        return store.trackedVolumes(of: service, slot: slot, in: task.spec).filter { store.volumes[$0] != nil }
+        let names: [String] =
+            store.trackedVolumes(of: service, slot: slot, in: task.spec) + store.trackedVolumes(ofCommand: service)
+        return names.filter { store.volumes[$0] != nil }
     }
 
     func choices(for lost: [VolumeText]) -> [String] { first(lost).flatMap(\.choices).withoutRepeats }

@@ -47,7 +47,7 @@ struct VolumeWaitFindings {
         guard !open.isEmpty || lost.isEmpty else { return }
         (finding.severity, finding.remedies) = (.problem, context.choices(for: open))
         guard let service = context.store.services[tasks[0].serviceID ?? ""], !open.isEmpty,
-            !service.spec.options.placementSticky, context.store.lossPolicy(of: service) == .wait
+            !service.spec.isOneOff, !service.spec.options.placementSticky, context.store.lossPolicy(of: service) == .wait
         else { return }
         let label: String = "--label-add \(ServiceOptionTable.prefix)volume.on-loss=start-empty"
         finding.remedies.append(
@@ -87,11 +87,11 @@ struct VolumeWaitFindings {
         }
         let idle: [VolumeText] = volumes.filter { $0.operation == nil }
         guard !idle.isEmpty else { return }
-        if idle.contains(where: \.isSticky) {
+        let isCommand: Bool = tasks[0].options.runOf != nil
+        if isCommand || idle.contains(where: \.isSticky) {
+            let user: String = isCommand ? "For a one-off command, the data" : "The data of a sticky slot"
             finding.severity = .problem
-            finding.remedies = context.first(idle).map {
-                "The data of a sticky slot moves only with \($0.command("move --node NODE"))."
-            }
+            finding.remedies = context.first(idle).map { "\(user) moves only with \($0.command("move --node NODE"))." }
             return
         }
         let suitable: Set<ObjectID> = Set(fits.filter(\.unmet.isEmpty).map(\.node.id))

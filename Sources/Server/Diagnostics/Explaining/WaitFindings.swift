@@ -60,6 +60,8 @@ struct WaitFindings {
         case .restartDelay: (.waiting, .restart, "restart-delay")
         case .predecessor: (.waiting, .start, "awaits-predecessor")
         case .handover: (.waiting, .start, "awaits-handover")
+        // The leader has waited for its predecessor, so this is for a writer that may never stop.
+        case .storage where tasks.contains(where: \.isSingleWriter): (.problem, .start, "awaits-storage")
         case .storage: (.waiting, .start, "awaits-storage")
         case .singleWriter: (.problem, .start, "awaits-storage")
         case .partner: (.waiting, .start, "awaits-partner")

@@ -175,7 +175,7 @@ struct VolumeStatusJoin {
         let followers: Set<ObjectID> = Set(store.followers(ofVolume: name).map(\.service))
         var users: [VolumeStatus.User] = []
         for mount in store.volumes.users(of: name) where scope.includes(service: mount.service) {
-            guard mount.mount.sidecar == nil, let spec = store.services[mount.service]?.spec else { continue }
+            guard let spec = store.services[mount.service]?.spec else { continue }
             // A service may mount a volume twice.
             if let index = users.firstIndex(where: { $0.serviceID == mount.service && $0.slot == mount.slot }) {
                 if mount.mount.isWritable { users[index].isReadOnly = false }
@@ -186,9 +186,8 @@ struct VolumeStatusJoin {
                 if task.desiredState != .remove, mount.slot == nil || task.slot == mount.slot { tasks.append(task) }
             }
             var user = VolumeStatus.User(service: spec.name, serviceID: mount.service, slot: mount.slot)
-            (user.isReadOnly, user.follows) = (
-                !mount.mount.isWritable, followers.contains(store.partner(of: spec)?.id ?? mount.service)
-            )
+            user.isReadOnly = !mount.mount.isWritable
+            user.follows = followers.contains((store.partner(of: spec) ?? store.parent(of: spec))?.id ?? mount.service)
             user.isWanted = !spec.isJob && (mount.slot == nil ? spec.isGlobal || spec.replicas > 0 : !tasks.isEmpty)
             user.isRunning = tasks.contains { task in
                 task.status.state == .running && task.desiredState != .shutdown && !store.isNodeDown(task.nodeID ?? "")
