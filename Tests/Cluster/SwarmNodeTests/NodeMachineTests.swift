@@ -244,6 +244,7 @@ import Testing
         var spec = NodeHarness.spec("once")
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "none")
         let id = try node.createService(spec)
+        node.exit(try #require(node.running(id).first?.status.containerStatus?.containerID), code: 0)
         spec.taskTemplate.containerSpec?.env = ["A=1"]
         let version = try #require(node.store.services[id]).version.index
         try node.demand(.updateService(id: id, version: version, spec, .init()))

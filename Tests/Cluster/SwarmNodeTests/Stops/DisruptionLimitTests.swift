@@ -88,7 +88,7 @@ struct DisruptionLimitTests {
         try swarm.update("side") { $0.taskTemplate.forceUpdate = 1 }
         #expect(swarm.wanted("side").count(where: \.isServing) == 2)
         try swarm.drain(try #require(swarm.wanted("side").first(where: \.isServing)?.nodeID))
-        swarm.advance(200)
+        swarm.advance(10)
         #expect(serving.count == 3)
     }
 
