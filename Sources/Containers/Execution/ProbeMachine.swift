@@ -4,9 +4,18 @@ package import SwarmModel
 /// The result of one check.
 package enum ProbeOutcome: Sendable, Equatable {
     case passed
+    /// Passed, with a remark. Only the probe for the primary reports it.
+    case warned(String)
     case failed(String)
     /// The node could not run the check, which says nothing about the target. A ready target stays ready.
     case inconclusive(String)
+
+    package var hasPassed: Bool {
+        switch self {
+        case .passed, .warned: true
+        case .failed, .inconclusive: false
+        }
+    }
 
     package static func timedOut(after timeout: Duration) -> ProbeOutcome {
         .failed("timed out after \(GoDuration.format(timeout.wholeNanoseconds))")
@@ -31,8 +40,8 @@ package struct ProbeMachine: Sendable {
         /// The runtime enforces a command's timeout, because only it can tell a slow command from a slow containerd.
         case run(UInt64, ProbeCheck, ProbeTarget.Location, timeout: Duration)
         case cancel(UInt64)
-        /// A new verdict or a new reason. The reason is one line, and empty for a ready target. It is also empty if
-        /// the probe for the primary has timed out, which is no answer.
+        /// A new verdict or a new reason. The reason is one line. A ready target has none, except for a primary's
+        /// warning. It is also empty if the probe for the primary has timed out, which is no answer.
         case report(id: ObjectID, ProbeTarget, isReady: Bool, reason: String)
     }
 
@@ -55,6 +64,8 @@ package struct ProbeMachine: Sendable {
         var position: Int = 0
         var run: UInt64?
         var lastReport: (reason: String, at: Instant)?
+        /// Of the present probe.
+        var warning: String = ""
 
         var purpose: ProbePurpose { target.settings.purpose }
         var check: ProbeCheck { target.settings.checks[position] }
@@ -151,7 +162,9 @@ package struct ProbeMachine: Sendable {
     private mutating func record(_ outcome: ProbeOutcome, of id: ObjectID, at now: Instant) -> [Effect] {
         guard var entry = entries[id] else { return [] }
         entry.run = nil
-        if outcome == .passed, entry.position + 1 < entry.target.settings.checks.count {
+        if entry.position == 0 { entry.warning = "" }
+        if case .warned(let text) = outcome, entry.purpose == .primary { entry.warning = Self.oneLine(text) }
+        if outcome.hasPassed, entry.position + 1 < entry.target.settings.checks.count {
             entry.position += 1
             entries[id] = entry
             deadlines.set(id, to: nil)
@@ -160,9 +173,12 @@ package struct ProbeMachine: Sendable {
         }
         var effects: [Effect] = []
         switch outcome {
-        case .passed:
-            if entry.readiness != .ready { effects = [.report(id: id, entry.target, isReady: true, reason: "")] }
-            (entry.readiness, entry.failures, entry.lastReport) = (.ready, 0, nil)
+        case .passed, .warned:
+            if entry.readiness != .ready || Self.hasNewWarning(entry, at: now) {
+                effects = [.report(id: id, entry.target, isReady: true, reason: entry.warning)]
+                entry.lastReport = entry.warning.isEmpty ? nil : (entry.warning, now)
+            }
+            (entry.readiness, entry.failures) = (.ready, 0)
         case .inconclusive where entry.readiness == .ready || entry.purpose == .primary: break
         case .failed(let text), .inconclusive(let text):
             entry.failures = min(entry.failures + 1, entry.target.settings.failures)
@@ -170,6 +186,7 @@ package struct ProbeMachine: Sendable {
             let isDenial: Bool = entry.purpose == .primary && outcome != .timedOut(after: entry.target.settings.timeout)
             if entry.readiness == .ready, isDenial || entry.failures == entry.target.settings.failures {
                 entry.readiness = .notReady
+                entry.lastReport = nil
             }
             let reason: String = entry.purpose == .primary && !isDenial ? "" : "\(entry.check): \(Self.oneLine(text))"
             if Self.isWorthReporting(reason, entry, at: now) {
@@ -181,6 +198,11 @@ package struct ProbeMachine: Sendable {
         entry.position = 0
         entries[id] = entry
         return effects
+    }
+
+    private static func hasNewWarning(_ entry: Entry, at now: Instant) -> Bool {
+        guard let last = entry.lastReport else { return !entry.warning.isEmpty }
+        return last.reason != entry.warning && (entry.warning.isEmpty || now - last.at >= reasonInterval)
     }
 
     private static func isWorthReporting(_ reason: String, _ entry: Entry, at now: Instant) -> Bool {

@@ -39,7 +39,7 @@ package enum TaskEvent: Sendable, Equatable {
     /// The verdict of the readiness probe, with the reason for a failure. Without a probe, the task is ready.
     case readiness(isReady: Bool, reason: String = "")
     /// The results of the `primary.*` probe and of `primary.hand-over`; nil for a success.
-    case primaryProbed(failure: String?)
+    case primaryProbed(failure: String?, warning: String? = nil)
     case handOverEnded(failure: String?)
     /// The `primary.*` probe times out, so the task may have either role.
     case roleUnknown

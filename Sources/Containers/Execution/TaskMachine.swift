@@ -175,8 +175,13 @@ package struct TaskMachine: Sendable, Equatable {
         case .exited(let code, let oomKilled, let cause): return exited(code, oomKilled: oomKilled, cause, at: time)
         case .health(let isHealthy, let output): return health(isHealthy, output, at: time)
         case .readiness(let isReady, let reason): return readiness(isReady, reason, at: time)
-        case .primaryProbed(let failure):
-            if isProbed { status.roleReport = RoleReport(probeFailure: failure) }
+        case .primaryProbed(let failure, let warning):
+            guard isProbed else { return [] }
+            // A new warning does not end a hand-over's failure.
+            let handOverFailure: String? =
+                status.claimsPrimary && failure == nil ? status.roleReport?.handOverFailure : nil
+            status.roleReport = RoleReport(probeFailure: failure, warning: warning)
+            status.roleReport?.handOverFailure = handOverFailure
             return []
         case .roleUnknown:
             if isProbed { status.roleReport = nil }

@@ -22,7 +22,8 @@ import Testing
                 running[run] = (check, id)
                 startedChecks += 1
             case .cancel(let run): cancelled.append(run)
-            case .report(let id, _, let isReady, let reason): reports.append("\(id) \(isReady ? "ready" : reason)")
+            case .report(let id, _, let isReady, let reason):
+                reports.append("\(id) \(isReady ? "ready" : "")\(reason)")
             }
         }
     }
@@ -71,6 +72,20 @@ import Testing
         #expect(reports == ["a cmd: exit code 1"])
         try probe(.timedOut(after: .seconds(2)), .failed("exit code 1"))
         #expect(reports.dropFirst() == ["a ", "a cmd: exit code 1"])
+    }
+
+    @Test mutating func `a primary's warning is reported once, and delays no denial`() throws {
+        try set("a", .ready, ["http": "80/primary", "cmd": "role", "interval": "6s"], for: .primary)
+        try probe(.warned("!"), .passed, .warned("!"), .passed)
+        #expect(reports == ["a ready!"])
+        try probe(.passed, .passed, .warned("?"), .passed, .failed("status 503"))
+        #expect(reports.dropFirst() == ["a ready", "a ready?", "a http 80: status 503"])
+    }
+
+    @Test mutating func `a readiness probe that warns has passed`() throws {
+        try set("a", .starting, ["http": "80/ready"])
+        try probe(.warned("!"), .passed, .warned("?"))
+        #expect(reports == ["a ready"])
     }
 
     @Test mutating func `a hand-over is repeated, gets time to take effect, and is never cut short`() throws {

@@ -69,6 +69,7 @@ import Testing
 
     @Test(arguments: [
         ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", ProbeOutcome.passed),
+        ("HTTP/1.1 200 OK\r\nswarmd-warning: disk full\r\nContent-Length: 0\r\n\r\n", .warned("disk full")),
         ("HTTP/1.0 200 OK\r\n\r\nuntil the end", .passed),
         ("HTTP/1.1 302 Found\r\nLocation: /gone\r\nContent-Length: 0\r\n\r\n", .passed),
         ("HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n", .failed("status 503")),

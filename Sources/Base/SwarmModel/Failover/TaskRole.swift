@@ -11,11 +11,16 @@ package enum TaskRole: String, Sendable, Codable {
 
 /// What a node has seen of a task's `primary.*` options.
 package struct RoleReport: Sendable, Hashable, Codable {
-    /// Why the probe fails; nil while it passes. Both texts may quote a command's output.
+    /// Why the probe fails; nil while it passes. All texts may quote a command's output.
     package var probeFailure: String?
     package var handOverFailure: String?
+    /// What a task that passes the probe says is wrong with it, such as that it cannot commit. It keeps its role.
+    package var warning: String?
 
-    package init(probeFailure: String? = nil) { self.probeFailure = probeFailure }
+    package init(probeFailure: String? = nil, warning: String? = nil) {
+        self.probeFailure = probeFailure
+        self.warning = warning
+    }
 }
 
 extension TaskStatus {

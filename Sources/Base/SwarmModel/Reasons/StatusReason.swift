@@ -86,5 +86,6 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let noPrimary: Self = Self(rawValue: "no-primary")
     package static let noPartner: Self = Self(rawValue: "no-partner")
     package static let severalPrimaries: Self = Self(rawValue: "several-primaries")
+    package static let primaryWarns: Self = Self(rawValue: "primary-warns")
     package static let updatePaused: Self = Self(rawValue: "update-paused")
 }

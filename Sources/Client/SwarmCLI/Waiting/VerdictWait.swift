@@ -31,7 +31,8 @@ extension ServiceVerdict {
 
     /// Whether the verdict says more than a wait sees in the tasks' states.
     var concernsClients: Bool {
-        remedy != nil || missingPorts != nil || state == .unknown || [.noPrimary, .severalPrimaries].contains(reason)
+        remedy != nil || missingPorts != nil || state == .unknown
+            || [.noPrimary, .severalPrimaries, .primaryWarns].contains(reason)
     }
 
     /// A server that has bound its ports out of reach fails a deployment. On the host's network, it may mean to.

@@ -12,7 +12,7 @@ extension NetworkProbing {
         let work: Task<CheckOutcome, Never> = Task {
             for check in checks {
                 switch await run(check, at: location) {
-                case .passed: continue
+                case .passed, .warned: continue
                 case .failed(let reason): return .exited(CommandResult(exitCode: 1, output: "\(check): \(reason)"))
                 case .inconclusive(let reason): return .unknown(reason)
                 }

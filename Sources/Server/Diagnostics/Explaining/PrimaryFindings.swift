@@ -10,7 +10,7 @@ struct PrimaryFindings {
 
     var findings: [ExplainFinding] {
         guard let census = RoleCensus(of: service, in: context.store) else { return [] }
-        return [roles(census)].compactMap(\.self)
+        return [roles(census), census.primary.flatMap(warning)].compactMap(\.self)
     }
 
     private func roles(_ census: RoleCensus) -> ExplainFinding? {
@@ -45,6 +45,17 @@ struct PrimaryFindings {
             "\(message), but \(context.sentence(census.rivals, "claims", "claim")) the role too", tasks: census.rivals)
         finding.remedies = [
             "Only the primary gets traffic. Make the others its replicas with the database's own tools."
+        ]
+        return finding
+    }
+
+    private func warning(of primary: SwarmTask) -> ExplainFinding? {
+        guard let text = primary.status.roleReport?.warning else { return nil }
+        var finding: ExplainFinding = context.finding(
+            .problem, .health, "primary-warns", "the primary \(context.label(primary)) warns: \(context.shown(text))",
+            tasks: [primary])
+        finding.remedies = [
+            "It still gets the traffic. Read `swarmctl service logs \(Wording.quoted(service.spec.name))`."
         ]
         return finding
     }

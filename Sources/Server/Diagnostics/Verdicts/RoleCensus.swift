@@ -43,7 +43,11 @@ struct RoleCensus {
         guard store.nodes[primary.nodeID ?? ""]?.status.state == "ready" else {
             return ServiceVerdict(.unknown, .nodeSilent, "the node of its primary does not respond")
         }
-        return rivals.isEmpty
-            ? nil : ServiceVerdict(.degraded, .severalPrimaries, "several tasks claim to be the primary")
+        guard rivals.isEmpty else {
+            return ServiceVerdict(.degraded, .severalPrimaries, "several tasks claim to be the primary")
+        }
+        // The warning itself comes from the container, so only `explain` shows it, to those who may read it.
+        return primary.status.roleReport?.warning == nil
+            ? nil : ServiceVerdict(.degraded, .primaryWarns, "its primary reports a problem")
     }
 }

@@ -10,6 +10,7 @@ enum HTTPProbe {
     static let responseBytesMax: Int = 64 * 1024
     /// The body is read only so that the server does not log a broken connection.
     static let bodyTimeout: TimeAmount = .milliseconds(50)
+    static let warningHeader: String = "Swarmd-Warning"
 
     /// Closes the connection, at once if the task is cancelled.
     static func get(_ target: HTTPProbeTarget, over connection: ProbeConnection) async -> ProbeOutcome {
@@ -75,7 +76,8 @@ private final class Exchange: ChannelInboundHandler {
         switch unwrapInboundIn(data) {
         case .head(let head):
             guard outcome == nil else { return }
-            outcome = (200..<400).contains(head.status.code) ? .passed : .failed("status \(head.status.code)")
+            let pass: ProbeOutcome = head.headers.first(name: HTTPProbe.warningHeader).map { .warned($0) } ?? .passed
+            outcome = (200..<400).contains(head.status.code) ? pass : .failed("status \(head.status.code)")
             let channel: any Channel = context.channel
             bodyTimer = context.eventLoop.scheduleTask(in: HTTPProbe.bodyTimeout) { channel.close(promise: nil) }
         case .body: break

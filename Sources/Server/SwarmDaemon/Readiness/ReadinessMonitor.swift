@@ -67,7 +67,7 @@ final class ReadinessMonitor {
         runs[run] = Task {
             let outcome: ProbeOutcome = await context.ports.prober.run(check, at: location, commandTimeout: timeout)
             runs[run] = nil
-            count(check, result: outcome == .passed ? "passed" : "failed")
+            count(check, result: outcome.hasPassed ? "passed" : "failed")
             step(.finished(run: run, outcome))
         }
     }
@@ -90,8 +90,10 @@ final class ReadinessMonitor {
                 return driver.step(.agent(.task(purpose.task(ofProbe: id), .roleUnknown)))
             }
             let failure: String? = isReady ? nil : reason
+            let warning: String? = isReady && !reason.isEmpty ? reason : nil
             let event: TaskEvent =
-                purpose == .primary ? .primaryProbed(failure: failure) : .handOverEnded(failure: failure)
+                purpose == .primary
+                ? .primaryProbed(failure: failure, warning: warning) : .handOverEnded(failure: failure)
             return driver.step(.agent(.task(purpose.task(ofProbe: id), event)))
         }
         var metadata: Logger.Metadata = ["service.id": "\(target.serviceID)"]

@@ -45,6 +45,16 @@ struct VerdictTests {
         #expect(try verdict() == "degraded several-primaries")
     }
 
+    @Test mutating func `a primary that warns keeps its role, and its service is degraded`() throws {
+        swarm.create { $0.labels = ["com.swarmd.primary.http": "8009/primary"] }
+        swarm.startTasks()
+        swarm.report(try swarm.task(), .running) { $0.roleReport = RoleReport(warning: "no replica") }
+        #expect(try verdict() == "degraded primary-warns" && swarm.task().role == .primary)
+        #expect(try swarm.finding("primary-warns").message.hasSuffix("no replica"))
+        swarm.report(try swarm.task(), .running) { $0.roleReport = RoleReport() }
+        #expect(try verdict() == "running")
+    }
+
     @Test mutating func `only a service with a check is healthy, and a silent node proves nothing`() throws {
         swarm.create()
         #expect(try verdict() == "starting")

@@ -124,7 +124,7 @@ struct ImageTrial: Sendable {
                 await prober.run(check, at: location, commandTimeout: probe.timeout)
             }
             switch outcome ?? .timedOut(after: probe.timeout) {
-            case .passed: continue
+            case .passed, .warned: continue
             case .failed(let reason), .inconclusive(let reason):
                 return .failed("the readiness probe failed", output: reason)
             }
