@@ -6,13 +6,8 @@ start() {
   # A verification has no network, and starts a server of its own.
   [ ! -e /backup/dump ] || exec sleep infinity
 
-  # Only the first member of a new stack may create a database, even if etcd knows of none.
-  # swarmd sets the generation once a volume has been moved, restored or given up.
-  if [[ $HOSTNAME == db-1 && -z ${SWARMD_VOLUME_GENERATION:-} ]]; then
-    cat /etc/patroni.yml
-  else
-    sed '/^bootstrap:/,$d' /etc/patroni.yml
-  fi >/tmp/patroni.yml
+  HOSTNAME=$HOSTNAME python3 /prepare.py
+  while true; do python3 /watch.py || sleep 1; done &
 
   # Patroni does not repeat an interrupted copy of the primary, which begins and ends with these files.
   if [[ -e /data/postgres/backup_label && ! -e /data/postgres/global/pg_control ]]; then rm -r /data/postgres; fi

@@ -1,4 +1,4 @@
-# member.sh adds each member's name, addresses and passwords.
+# Deploy the stack to apply a change. member.sh adds each member's name, addresses and passwords.
 scope: postgres
 restapi: {listen: "0.0.0.0:8008"}
 etcd3: {hosts: "etcd-1:2379,etcd-2:2379,etcd-3:2379"}
@@ -11,6 +11,7 @@ postgresql:
   authentication:
     superuser: {username: postgres}
     replication: {username: replicator}
+  # Any of PostgreSQL's settings.
   parameters: {unix_socket_directories: /run/postgresql}
   pg_hba:
     - local all all peer
@@ -20,8 +21,8 @@ postgresql:
   use_pg_rewind: true
   remove_data_directory_on_rewind_failure: true
 
-# Only a new database reads this, and it must stay last. Later, change `dcs` with `patronictl edit-config`.
 bootstrap:
+  # Only a new database reads these two.
   initdb: [data-checksums]
   post_bootstrap: member require-replica
   dcs:
@@ -39,6 +40,8 @@ bootstrap:
     postgresql:
       parameters:
         wal_keep_size: 1GB
+        # The most log that is kept for a replica. One that falls further behind copies the primary again.
+        max_slot_wal_keep_size: 4GB
         wal_retrieve_retry_interval: 500ms
         # A former primary cannot stop, and so cannot follow, while a half-open connection waits for this.
         authentication_timeout: 10s

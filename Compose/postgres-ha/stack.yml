@@ -34,14 +34,19 @@ services:
     configs:
       - {source: member, target: /usr/local/bin/member, mode: 0555}
       - {source: patroni, target: /etc/patroni.yml}
+      - {source: prepare, target: /prepare.py}
+      - {source: watch, target: /watch.py}
     secrets: [postgres_password, replication_password]
     volumes: ["data:/data"]
     deploy:
       <<: *three-nodes
+      # A member refuses to start with a mistake in patroni.yml.
+      update_config: {failure_action: rollback}
       labels:
         <<: *options
         com.swarmd.allow.from: "*:5432,db"
-        com.swarmd.primary.http: 8008/primary
+        # Patroni's answer, to which watch.py adds a warning while the primary cannot commit.
+        com.swarmd.primary.http: 8009/primary
         com.swarmd.primary.hand-over: member hand-over
         # Passes on the primary, and on a replica that confirms its commits.
         com.swarmd.ready.http: 8008/read-only-quorum?lag=16MB
@@ -77,9 +82,11 @@ volumes:
 configs:
   member: {file: member.sh}
   patroni: {file: patroni.yml}
+  prepare: {file: prepare.py}
+  watch: {file: watch.py}
   etcd: {file: etcd.sh}
 
-# Only a new database takes its passwords from these. Later, run ALTER ROLE before `swarmctl secret rotate`.
+# `swarmctl secret rotate` also changes the password in the database.
 secrets:
   postgres_password: {external: true}
   replication_password: {external: true}

@@ -74,8 +74,14 @@ END
 BEGIN("postgres-ha/patroni.yml")
 #embed "../../../Compose/postgres-ha/patroni.yml"
 END
+BEGIN("postgres-ha/prepare.py")
+#embed "../../../Compose/postgres-ha/prepare.py"
+END
 BEGIN("postgres-ha/stack.yml")
 #embed "../../../Compose/postgres-ha/stack.yml"
+END
+BEGIN("postgres-ha/watch.py")
+#embed "../../../Compose/postgres-ha/watch.py"
 END
 BEGIN("tunnel/Dockerfile")
 #embed "../../../Compose/tunnel/Dockerfile"
