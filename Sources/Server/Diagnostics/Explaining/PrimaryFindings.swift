@@ -1,3 +1,4 @@
+import Orchestration
 import Reports
 import Store
 import SwarmCore
