@@ -79,10 +79,11 @@ keeps_rows
 echo "a stuck replica holds a bounded log, and then copies the primary"
 for _ in {1..8}; do
   sql "select pg_logical_emit_message(false, '', ''), pg_switch_wal()" >/dev/null
-  sql checkpoint >/dev/null
+  inside "postgres_db.$(primary postgres_db)" timeout 60 psql -qc checkpoint || fail "the checkpoint waits"
 done
-(($(sql "select count(*) from pg_ls_waldir() where name <= pg_walfile_name(pg_current_wal_lsn())") <= 5)) ||
-  fail "the primary keeps the log"
+kept=$(sql "select pg_current_wal_lsn() - '0/0'")
+kept=$((kept - $(inside "postgres_db.$(primary postgres_db)" curl -s 127.0.0.1:8009/oldest-log)))
+((kept < 80 << 20)) || fail "the primary keeps $kept bytes of log"
 signal_receiver CONT "${stuck[1]}"
 eventually 120 "both replicas" has_quorum
 eventually 60 "a healthy service" has_verdict healthy
