@@ -32,6 +32,7 @@ services:
         # swarmd serves the metrics of other services' tasks here.
         com.swarmd.api.scrape-port: 9324
         com.swarmd.publish.address: "${PROMETHEUS_ADDRESS:-127.0.0.1}"
+        com.swarmd.volume.single-writer: "true"
         # If its node is lost, new alerts matter more than old samples.
         com.swarmd.volume.on-loss: start-empty
       # Only managers know all nodes.
@@ -79,6 +80,7 @@ services:
     deploy:
       labels:
         com.swarmd.publish.address: "${GRAFANA_ADDRESS:-127.0.0.1}"
+        com.swarmd.volume.single-writer: "true"
 
 networks:
   monitoring:

@@ -19,6 +19,9 @@ x-three-nodes: &three-nodes
   placement: {max_replicas_per_node: 1}
 
 x-options: &options
+  # Updates and drains wait while a member is out.
+  com.swarmd.disruption.max: 1
+  com.swarmd.volume.single-writer: "true"
   # A member is rebuilt on a free node once its own is removed, or has been silent for this long.
   com.swarmd.reschedule.after: 15m
   com.swarmd.volume.on-loss: start-empty

@@ -15,6 +15,12 @@ x-member: &member
   secrets: [redis_password]
   volumes: ["data:/data"]
 
+x-options: &options
+  # Updates and drains wait while a member is out.
+  com.swarmd.disruption.max: 1
+  com.swarmd.volume.single-writer: "true"
+  com.swarmd.drain.timeout: 0s
+
 services:
   redis:
     <<: *member
@@ -24,10 +30,10 @@ services:
       replicas: 3
       placement: {max_replicas_per_node: 1}
       labels:
+        <<: *options
         com.swarmd.primary.cmd: member is-primary
         com.swarmd.primary.hand-over: member hand-over
         com.swarmd.ready.cmd: member is-ready
-        com.swarmd.drain.timeout: 0s
 
   sentinel:
     <<: *member
@@ -37,9 +43,9 @@ services:
       replicas: 3
       placement: {max_replicas_per_node: 1}
       labels:
+        <<: *options
         com.swarmd.allow.from: redis,sentinel
         com.swarmd.ready.tcp: 26379
-        com.swarmd.drain.timeout: 0s
 
 volumes:
   data:
