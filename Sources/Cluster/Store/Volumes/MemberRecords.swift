@@ -9,7 +9,9 @@ package struct MemberRecords {
     package private(set) var lastPrimary: Int?
 
     package init(of service: Service, in store: ObjectStore) {
-        let mounts: [VolumeMount] = store.volumes.mounts(of: service.id).filter { $0.isPerSlot && $0.isWritable }
+        let mounts: [VolumeMount] = store.volumes.mounts(of: service.id).filter {
+            $0.isPerSlot && $0.isWritable && $0.sidecar == nil
+        }
         guard !mounts.isEmpty, service.spec.options.hasPrimaryProbe else { return }
         store.forEachTask(ofService: service.id) { task in
             guard let slot = task.slot, task.desiredState <= .running else { return }

@@ -47,7 +47,8 @@ struct VolumeWaitFindings {
         guard !open.isEmpty || lost.isEmpty else { return }
         (finding.severity, finding.remedies) = (.problem, context.choices(for: open))
         guard let service = context.store.services[tasks[0].serviceID ?? ""], !open.isEmpty,
-            !service.spec.isOneOff, !service.spec.options.placementSticky, context.store.lossPolicy(of: service) == .wait
+            !service.spec.isOneOff, !service.spec.options.placementSticky,
+            context.store.lossPolicy(of: service) == .wait
         else { return }
         let label: String = "--label-add \(ServiceOptionTable.prefix)volume.on-loss=start-empty"
         finding.remedies.append(
