@@ -129,6 +129,8 @@ package struct NodeStatus: Sendable, Hashable, Codable {
     package var addr: String?
     /// The longest `reschedule.after` that the node's present silence has exceeded, in nanoseconds.
     package var expiredDelay: Int64?
+    /// When the node last became ready again, if it had tasks then.
+    package var returnedAt: Timestamp?
 
     package init(state: String = "unknown", message: String? = nil, addr: String? = nil) {
         self.state = state
@@ -137,7 +139,8 @@ package struct NodeStatus: Sendable, Hashable, Codable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case state = "State", message = "Message", addr = "Addr", expiredDelay = "ExpiredDelay"
+        case state = "State", message = "Message", addr = "Addr", expiredDelay = "ExpiredDelay",
+            returnedAt = "ReturnedAt"
     }
 }
 

@@ -155,7 +155,7 @@ extension NodeMachine {
         }
         if manager?.nodesToCheck.isEmpty == false || (manager?.checkNodesAt.map { $0 <= now } ?? false) {
             let view = self.view
-            var actions = manager?.nodeActions(view, at: now) ?? []
+            var actions = manager?.nodeActions(view, at: now, time: time) ?? []
             actions += manager?.expiredLeases(at: now, time: time) ?? []
             isForced = isForced && store.nodes.isEmpty
             if !actions.isEmpty {

@@ -72,7 +72,8 @@ struct WaitEvidence: Sendable {
         case "quarantined": return subject.kind == .task ? .permanent : .blocked
         // A job's tasks make room for each other.
         case "no-suitable-node", "no-address": return isWorkingJob ? nil : .blocked
-        case "sticky-node", "no-eligible-node", "update-awaits-address", "update-paused": return .blocked
+        case "sticky-node", "no-eligible-node", "update-awaits-address", "update-paused", "disruption-limit":
+            return .blocked
         case Self.volumeReason, "awaits-sidecar", "awaits-storage", "no-partner": return .blocked
         case "node-down": return spec?.isGlobal == true ? nil : .blocked
         case "loopback-only", "wrong-address":

@@ -42,8 +42,11 @@ package struct DisruptionBudget {
                 case .quarantine: nil
                 case .lastServingTask: LastServingTask(unit, for: cause, in: store, at: now).answer
                 case .startingSlot: Self.startingSlot(beside: unit, in: store, at: now)
-                case .memberTurn: member?.obstacle.map { .wait(.memberTurn, subject: $0) }
-                case .disruptionMax: limit(on: unit, for: cause, in: draft)
+                case .memberTurn:
+                    member?.obstacle.map { .wait(.memberTurn, subject: $0) }
+                        ?? (member?.takesTurn == true ? ReturningSlot(beside: unit, in: store, at: now) : nil)?
+                        .answer(for: .memberTurn)
+                case .disruptionMax: limit(on: unit, for: cause, in: draft, at: now)
                 case .handOver:
                     // A primary takes its turn for any cause, because its successor has to be ready.
                     member?.obstacleToHandOver.map { .wait(.memberTurn, subject: $0) }
@@ -54,16 +57,19 @@ package struct DisruptionBudget {
         return .go
     }
 
-    private mutating func limit(on unit: TaskUnit, for cause: StopCause, in draft: StoreDraft) -> StopAnswer? {
+    private mutating func limit(on unit: TaskUnit, for cause: StopCause, in draft: StoreDraft, at now: Timestamp)
+        -> StopAnswer?
+    {
         guard let limit = unit.service.spec.options.disruptionMax, draft.store.servesWithSidecars(unit.main) else {
             return nil
         }
         if known?.service != unit.service.id || known?.changes != draft.changes {
             known = (unit.service.id, draft.changes, SlotOutage(of: unit.service, in: draft.store))
         }
-        guard let outage = known?.outage, cause.emptiesSlot || !outage.hasStandIn(for: unit.main),
-            outage.count(apartFrom: unit.main) >= limit
-        else { return nil }
+        guard let outage = known?.outage, cause.emptiesSlot || !outage.hasStandIn(for: unit.main) else { return nil }
+        guard outage.count(apartFrom: unit.main) >= limit else {
+            return ReturningSlot(beside: unit, in: draft.store, at: now)?.answer(for: .disruptionMax)
+        }
         return .wait(
             .disruptionMax, subject: "\(outage.names(apartFrom: unit.main)) to serve (disruption.max=\(limit))")
     }

@@ -24,9 +24,12 @@ struct MemberTurn {
             && !others.contains { $0.role == .primary } && others.contains { $0.status.roleReport != nil }
     }
 
-    /// Follows "waits for"; nil if it is the task's turn. A member that is out has no turn to wait for.
+    /// A member that is out has no turn to wait for.
+    var takesTurn: Bool { (task.isServing || task.status.claimsPrimary) && task.role != .rival }
+
+    /// Follows "waits for"; nil if it is the task's turn.
     var obstacle: String? {
-        guard task.isServing || task.status.claimsPrimary, task.role != .rival else { return nil }
+        guard takesTurn else { return nil }
         let missing: SwarmTask? = others.first { other in
             other.displayName != task.displayName && !ready.contains { $0.displayName == other.displayName }
         }

@@ -52,6 +52,7 @@ extension Workspace {
         }
         for task in store.tasks(ofService: service.id)
         where task.isLive && !task.isHeld && task.status.state == .running && !store.hasSidecars(task) {
+            guard !store.sidecars(ofTask: task.id).contains(where: { $0.isResumable == true }) else { continue }
             if MemberTurn(of: task, in: store)?.needsHandOver == true { tasksHandingOver.insert(task.id) }
         }
     }

@@ -9,6 +9,23 @@ package struct StopSurvey {
     /// By the names of their tasks.
     package let held: [HeldStop]
 
+    /// For a node that is about to be drained: the services whose tasks there would have to wait for others.
+    package static func warnings(
+        aboutDraining node: Node, in store: ObjectStore, at now: Timestamp, for principal: Principal
+    ) -> [String] {
+        var seen: Set<ObjectID?> = []
+        return store.tasks(onNode: node.id).compactMap { task in
+            guard task.isLive, task.partnerID == nil,
+                principal.covers(stack: task.serviceLabels?[StackLabel.namespace]),
+                seen.insert(task.serviceID).inserted,
+                case .wait(let protection, let subject, nil) = DisruptionBudget.answer(
+                    toStop: task, for: .drain, in: store, at: now), [.disruptionMax, .memberTurn].contains(protection)
+            else { return nil }
+            return "\(task.displayName) runs on until its turn: it waits for \(subject). Keep \(node.displayName) up "
+                + "until the drain is complete"
+        }
+    }
+
     package init(of service: Service, in store: ObjectStore, at now: Timestamp) {
         var work = Workspace(
             draft: StoreDraft(store, maximumActions: Self.maximumActions), now: now, generator: SeededGenerator(seed: 0)

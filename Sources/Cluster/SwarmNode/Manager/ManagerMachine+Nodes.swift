@@ -31,7 +31,7 @@ struct ClusterView: Sendable {
 
 extension ManagerMachine {
     /// Brings the nodes' status, and the roles of those that left, to what sessions and gossip say.
-    mutating func nodeActions(_ view: ClusterView, at now: Instant) -> [StoreAction] {
+    mutating func nodeActions(_ view: ClusterView, at now: Instant, time: Timestamp) -> [StoreAction] {
         let store = pipeline.store
         if let due = checkNodesAt, due <= now { nodesToCheck = .all }
         if case .all = nodesToCheck { checkNodesAt = nil }
@@ -82,6 +82,9 @@ extension ManagerMachine {
             }
             if wanted.status.state == "ready" {
                 wanted.status.expiredDelay = nil
+                if node.status.state != "ready", !store.tasks(onNode: node.id).isEmpty {
+                    wanted.status.returnedAt = time
+                }
             } else if isDead || wanted.status.state == "down" {
                 let silence = isOutdated || view.left.contains(node.id) ? nil : dispatcher.outage(of: node.id, at: now)
                 wanted.status.expiredDelay = RescheduleDelays(of: node.id, in: store)

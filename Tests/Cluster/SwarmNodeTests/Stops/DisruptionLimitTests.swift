@@ -49,6 +49,18 @@ struct DisruptionLimitTests {
         #expect(swarm.counts("etcd")[1] == 1)
     }
 
+    @Test mutating func `a drain warns, and does not trust the first statuses of a node that has returned`() throws {
+        try create()
+        try swarm.lose("n1")
+        let (node, time) = (try #require(swarm.store.nodes["n2"]), swarm.time)
+        #expect(StopSurvey.warnings(aboutDraining: node, in: swarm.store, at: time, for: .daemon).count == 1)
+        try swarm.drain("n2")
+        try swarm.changeNode("n1") { ($0.status.state, $0.status.returnedAt) = ("ready", time) }
+        #expect(swarm.counts("etcd") == [1, 1, 1])
+        swarm.advance(11)
+        #expect(swarm.counts("etcd") == [1, 0, 1])
+    }
+
     @Test mutating func `an update of all tasks at once stops one, and pauses if that does not return`() throws {
         try create { $0.updateConfig = UpdateConfig(parallelism: 0) }
         swarm.outcomes = ["n1": .starting, "n2": .starting, "n3": .starting]

@@ -105,6 +105,20 @@ struct PlacementAndNodeTests {
         #expect(try swarm.finding("stopped", of: "web.1").message.hasSuffix("because its node was drained"))
     }
 
+    @Test func `a stop that the limit holds shows for the service, task and node, and becomes a problem`() throws {
+        var swarm = TestSwarm(nodes: 2)
+        swarm.create(replicas: 2) { $0.labels = ["com.swarmd.disruption.max": "1"] }
+        swarm.startTasks()
+        let task = try swarm.task()
+        swarm.report(try swarm.task("web.2"), .running) { $0.isNotReady = true }
+        try swarm.changeNode(task.nodeID) { $0.spec.availability = "drain" }
+        swarm.advance(200)
+        for name in ["web", task.id, task.nodeID ?? ""] {
+            let finding = try swarm.finding("disruption-limit", of: name)
+            #expect(finding.severity == .problem && finding.tasks.map(\.id) == [task.id])
+        }
+    }
+
     @Test func `an unreachable manager is shown with the quorum`() throws {
         let swarm = TestSwarm(nodes: 3) {
             $1.managerStatus = ManagerStatus(reachability: $0 == 1 ? "unreachable" : "reachable")

@@ -1,10 +1,11 @@
 import APITypes
 import EngineHTTP
 import FoundationEssentials
-import HostSystem
 import NIOCore
 import NIOHTTP1
 import Ports
+import HostSystem
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel
@@ -56,6 +57,11 @@ struct MountRoutes: Sendable {
         {
             report.warnings = DataRisks(in: scope.store, for: scope.principal)
                 .warnings(about: node, isRemoval: request.value("remove") != nil)
+            if request.value("remove") == nil {
+                report.warnings += StopSurvey.warnings(
+                    aboutDraining: node, in: scope.store, at: api.now(),
+                    for: scope.principal)
+            }
             return report
         }
         let services: [Service] = scope.store.services.sorted.filter { service in
