@@ -100,7 +100,8 @@ extension Workspace {
         // A node that suits the service suits all of its tasks, so it is checked once.
         var isSuitable: [ObjectID: Bool] = [:]
         for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
-            for task in slot.current where !task.isStopped && !task.isHeld && !tasksAwaitingMove.contains(task.id) {
+            for task in slot.current where !task.isStopped && !tasksAwaitingMove.contains(task.id) {
+                guard !task.isHeld || store.mutations.contains(.stopsQuarantinedTask) else { continue }
                 if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
                     let placement = service.spec.taskTemplate.placement
                     let suits = isSuitable[id] ?? store.nodes[id].map {

@@ -98,10 +98,15 @@ import Testing
         try stage.wait(15)
     }
 
+    /// On a file server, no node sees both writers.
     private static func addSecondWriter(_ stage: inout Stage) throws {
-        try stage.create("db", replicas: 1, hasVolume: true, ["volume.single-writer": "true"])
+        let server = VolumeOptions(driverConfig: Driver(name: "local", options: ["type": "nfs"]))
+        let mount = Mount(source: WriterCheck.exclusiveMark, target: "/data", volumeOptions: server)
+        try stage.create("db", replicas: 1, ["volume.single-writer": "true"])
+        try stage.update("db") { $0.taskTemplate.containerSpec?.mounts = [mount] }
+        try stage.wait(5)
         // The leader may refuse it, or let its task wait.
-        try stage.world.ask(0, .other, GuestWriter.service(on: Stage.volume(of: "db"), isJob: false))
+        try stage.world.ask(0, .other, GuestWriter.service(with: mount, isJob: false))
         try stage.wait(3)
     }
 

@@ -85,7 +85,9 @@ enum FeatureVerb: CaseIterable {
             return try LeaderCommand.job(command).request()
         case .run: return try GuestWriter.oneOff(of: service, in: world)
         case .addGuest:
-            return Self.volume(of: service, &world).map { GuestWriter.service(on: $0.name, isJob: world.chance(500)) }
+            guard var mount = spec.taskTemplate.containerSpec?.mounts?.first, mount.type != "bind" else { return nil }
+            mount.source = mount.source?.replacing("{{.Task.Slot}}", with: "1")
+            return GuestWriter.service(with: mount, isJob: world.chance(500))
         case .removeGuest:
             return store.services.sorted.first(where: GuestWriter.isGuest).map { .removeService(id: $0.id) }
         case .operateOnVolume:

@@ -59,7 +59,8 @@ struct FeatureWorkload: Workload {
     func checkPlan(from before: ObjectStore, to after: ObjectStore, at time: Timestamp, in world: World)
         throws(Violation)
     {
-        for service in drawnServices(in: after) {
+        // A one-off command has whatever lists its service has.
+        for service in drawnServices(in: after) where !service.spec.isOneOff {
             try ProtectionCheck.checkKept(from: before.services[service.id]?.spec ?? service.spec, to: service.spec)
             try SlotCheck.check(service, in: after)
         }
@@ -91,7 +92,7 @@ struct FeatureWorkload: Workload {
     }
 
     private func drawnServices(in store: ObjectStore) -> [Service] {
-        store.services.sorted.filter { DrawnService.isDrawn($0.spec.name) }
+        store.services.sorted.filter { DrawnService.isDrawn($0.spec.name) && !$0.spec.isSidecar }
     }
 
     private mutating func disturb(_ service: Service, in world: inout World) {

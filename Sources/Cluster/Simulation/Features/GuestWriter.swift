@@ -16,13 +16,13 @@ enum GuestWriter {
         return .createService(job.spec, registryAuth: nil)
     }
 
-    /// A service or a job that mounts the volume by its name.
-    static func service(on volume: String, isJob: Bool) -> ControlRequest {
+    /// A service or a job that mounts another service's volume.
+    static func service(with mount: Mount, isJob: Bool) -> ControlRequest {
         var spec: ServiceSpec = ServiceSpec(name: name, labels: [:])
         spec[option: "volume.on-loss"] = "wait"
         spec.taskTemplate.containerSpec = ContainerSpec(
             image: SimulatedApplication(version: "v", behavior: .good).image)
-        spec.taskTemplate.containerSpec?.mounts = [Mount(source: volume, target: "/data")]
+        spec.taskTemplate.containerSpec?.mounts = [mount]
         spec.mode =
             isJob
             ? ServiceMode(replicatedJob: ReplicatedJobMode()) : ServiceMode(replicated: ReplicatedMode(replicas: 1))

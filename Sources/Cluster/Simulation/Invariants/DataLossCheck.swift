@@ -58,7 +58,7 @@ struct DataLossCheck {
             }
         }
         let serving: [SwarmTask] = store.tasks(ofService: owner.id).filter {
-            $0.isServing(on: store.nodes[$0.nodeID ?? ""])
+            $0.isServing && store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
         }
         guard store.volumes.users(of: volume.name).contains(where: { $0.service == owner.id && $0.slot != nil }) else {
             return nil
