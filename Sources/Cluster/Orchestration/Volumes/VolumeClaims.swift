@@ -107,11 +107,14 @@ extension Workspace {
     }
 
     /// False once the sidecar for which the task has claimed the volume has gone, or mounts another one.
-    private func mayUse(_ name: String, _ task: SwarmTask, of service: Service) -> Bool {
-        store.volumeMounts(of: service, in: task.spec).contains { $0.matches(name) }
-            || store.sidecars(ofTask: task.id).contains { sidecar in
-                !sidecar.isStopped && sidecar.spec != store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate
-            }
+    private mutating func mayUse(_ name: String, _ task: SwarmTask, of service: Service) -> Bool {
+        if store.volumeMounts(of: service, in: task.spec).contains(where: { $0.matches(name) }) { return true }
+        let hasOldSidecar: Bool = store.sidecars(ofTask: task.id).contains { sidecar in
+            !sidecar.isStopped && sidecar.spec != store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate
+        }
+        // The end of a removed service's task brings no other service up for a plan.
+        if hasOldSidecar { awaitsOtherService = true }
+        return hasOldSidecar
     }
 
     /// A new sidecar waits for data that is on another node. Its partner neither stops for that data, nor gives it up.

@@ -84,7 +84,7 @@ struct OneOffTests {
         try swarm.create("new", 0, ["fence.after": "20s"]) { $0.mount("data") }
         let job = try OneOffJob(OneOffCommand(["migrate"]), of: swarm.service("new"), id: "x", in: swarm.store)
         try swarm.submit(.createService(job.spec, registryAuth: nil))
-        let task = try swarm.task(job.spec.name)
+        let task = try #require(swarm.holders.first { $0.serviceName == job.spec.name })
         #expect(try task.mayHoldLease && VolumeWriters(swarm.store).holders(of: swarm.volume()).map(\.id) == [task.id])
     }
 

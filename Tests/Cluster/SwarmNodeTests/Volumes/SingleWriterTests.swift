@@ -89,7 +89,7 @@ import Testing
         swarm.advance(10)
         #expect(try swarm.nodes("db") == ["n2"] && swarm.task("db").isServing)
         try swarm.update("db") { $0.scale(to: 0) }
-        #expect(try swarm.task("job").desiredState == .complete)
+        #expect(swarm.holders.map(\.desiredState) == [.complete])
     }
 
     @Test mutating func `a file server's volume has one writer on all nodes`() throws {
