@@ -210,6 +210,7 @@ extension World {
     mutating func ask(
         _ node: Int, _ operation: Clients.Operation, _ request: ControlRequest
     ) throws(Violation) {
+        guard nodes[node].isUp else { return }
         let ticket = clients.begin(operation, at: node)
         try step(node, .request(ticket: ticket, request, freshTokens: nil))
     }

@@ -35,7 +35,7 @@ struct FeatureWorkload: Workload {
                 try world.ask(manager, .other, .createService(spec, registryAuth: nil))
             }
         }
-        if world.nodes[manager].isUp, world.chance(pace) { try sidecars.act(in: &world, through: manager) }
+        if world.chance(pace) { try sidecars.act(in: &world, through: manager) }
         changeReadiness(in: &world)
     }
 
