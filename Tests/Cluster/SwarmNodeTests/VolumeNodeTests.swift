@@ -57,12 +57,14 @@ import Testing
         #expect(swarm.nodes("db") == [node])
     }
 
-    @Test mutating func `neither a down node nor an update moves it before its own delay`() throws {
+    @Test mutating func `no down node, update or drain moves it before its own delay`() throws {
         try swarm.update("db") { $0.set("reschedule.after", "1h") }
         try swarm.changeNode("n2") { $0.status.state = "down" }
         try swarm.update("db") { $0.taskTemplate.containerSpec?.image = "v2" }
         #expect(swarm.nodes("db") == ["n2", "-"] && swarm.nodes("other") == ["n1", "n1"])
         try swarm.changeNode("n2") { $0.spec.availability = "drain" }
+        #expect(swarm.nodes("db") == ["-"])
+        try swarm.silence("n2", for: 3600)
         #expect(swarm.nodes("db") == ["n1"])
     }
 

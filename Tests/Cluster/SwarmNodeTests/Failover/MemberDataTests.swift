@@ -20,7 +20,7 @@ import Testing
     private mutating func deploy(_ name: String, stack: String = "pg") throws {
         try swarm.create(name, 3, name == "db" ? ["primary.cmd": "role"] : [:]) { spec in
             spec.mount(name + "-{{.Task.Slot}}")
-            spec.set("placement.avoid", name)
+            spec.taskTemplate.placement = Placement(maxReplicas: 1)
             spec.labels?[StackLabel.namespace] = stack
         }
     }
