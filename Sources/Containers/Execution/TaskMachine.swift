@@ -38,7 +38,7 @@ package struct TaskMachine: Sendable, Equatable {
     private var hasReadinessProbe: Bool
     private var isQuarantined: Bool
     private var isStorageFree: Bool
-    private var awaitsLease: Bool
+    package private(set) var awaitsLease: Bool
     /// The output of a health check that failed during the quarantine, and has not passed since.
     private var deferredFailure: String?
     package private(set) var gate: SidecarGate

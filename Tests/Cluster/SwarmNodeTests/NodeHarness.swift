@@ -72,6 +72,8 @@ struct NodeHarness {
     var isNetworkStuck = false
     /// Containers go on after they were told to stop.
     var ignoresStopSignals = false
+    /// The tasks whose guards were started without a new term.
+    var checkedLeases: Set<ObjectID> = []
     /// The busy connections of every task.
     var connections = 0
     var preStopCommands: [String] = []
@@ -265,7 +267,7 @@ struct NodeHarness {
             queue.append(.agent(.networkApplied(version: version, failures: [:], ports: ports)))
         case .probe(.set(let id, let target, let readiness)): probes[id] = (target, readiness)
         case .probe(.remove(let id)): probes[id] = nil
-        case .lease(let task, _, let term): if term != nil { answer(task, .leased) }
+        case .lease(let task, _, let term): if term != nil { answer(task, .leased) } else { checkedLeases.insert(task) }
         case .report, .awaitWithdrawal, .watchPorts: break
         }
     }

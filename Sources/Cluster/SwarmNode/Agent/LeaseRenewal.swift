@@ -25,8 +25,11 @@ struct LeaseRenewal: Sendable {
         }
         // A guard may die during an outage too, when no renewal replaces it.
         let unrenewed: [ObjectID] = askedAt != nil && renewedFrom == askedAt ? [] : agent.leases.keys.sorted()
-        let checks: [AgentEffect] = unrenewed.compactMap { agent.machines[$0] }.filter(\.mayHaveProcess).map {
-            .lease(task: $0.taskID, containerID: $0.containerID, term: nil)
+        let checks: [AgentEffect] = unrenewed.compactMap { id in
+            guard let machine = agent.machines[id], machine.mayHaveProcess else { return nil }
+            // A sidecar that release 0.4 started has no lease yet, so its guard would kill it at once.
+            if machine.awaitsLease, agent.tasks[id]?.partnerID != nil { return nil }
+            return .lease(task: id, containerID: machine.containerID, term: nil)
         }
         (askedAt, askedIn, askedFor) = (now, session, Set(agent.leases.keys))
         return (session.map { LeaseRequest(session: $0, sentAt: now) }, checks)

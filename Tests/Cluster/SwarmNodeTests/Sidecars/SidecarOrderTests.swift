@@ -64,9 +64,12 @@ struct SidecarOrderTests {
         node.advance(.seconds(5))
         #expect(
             running.count == 3 && Array(node.machine.agent.leases.values) == Array(repeating: .seconds(20), count: 3))
+        node.checkedLeases = []
         node.restart()
         node.advance(.seconds(5))
         #expect(running.count == 3 && node.machine.agent.leases.count == 3)
+        // Those of an earlier release have no lease that a guard could read.
+        #expect(node.checkedLeases.isSubset(of: tasks("web").map(\.id)))
     }
 
     @Test mutating func `they stop backwards, after the drain`() throws {
