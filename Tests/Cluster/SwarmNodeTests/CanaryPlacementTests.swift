@@ -92,6 +92,19 @@ import Testing
         #expect(canaries.count == 1)
     }
 
+    @Test mutating func `a promoted canary replaces all tasks of a single writer without volumes`() throws {
+        try create(isGlobal: false, steps: "25%:1s")
+        try update { $0.set("volume.single-writer", "true") }
+        run(seconds: 5)
+        for _ in 0..<40 {
+            run(seconds: 1)
+            let prepared: [(taskID: ObjectID, status: TaskStatus)] = wanted.filter { $0.status.state == .assigned }
+                .map { ($0.id, TaskStatus(timestamp: time, state: .ready)) }
+            commit(StatusUpdate.statusActions(store, updates: prepared, at: time))
+        }
+        #expect(status?.state == "completed" && wanted.map(\.image) == ["v2", "v2", "v2", "v2"])
+    }
+
     @Test(arguments: [1, 500])
     mutating func `a global service gets canaries on a share of its nodes`(maximumActions: Int) throws {
         try create(isGlobal: true, steps: "50%:manual")
