@@ -1,3 +1,4 @@
+import Scheduling
 import Store
 import SwarmCore
 import SwarmModel
@@ -14,7 +15,8 @@ enum RolloutCheck {
         let tasks: [SwarmTask] = store.tasks(ofService: service.id).filter {
             !$0.status.state.isTerminal || $0.desiredState <= .running
         }
-        guard let problem = problem(of: service, tasks, nodes: store.nodes.count) else { return nil }
+        let nodes: Int = store.nodes.count { $0.satisfies(service.spec.taskTemplate.placement) }
+        guard let problem = problem(of: service, tasks, nodes: nodes) else { return nil }
         let states: [String] = tasks.map {
             "\($0.containerName)@\($0.nodeID ?? "-") \($0.status.state)->\($0.desiredState) \($0.status.err ?? "")"
         }
@@ -23,6 +25,7 @@ enum RolloutCheck {
 
     private static func problem(of service: Service, _ tasks: [SwarmTask], nodes: Int) -> String? {
         if service.runLog != nil { return "is a scheduled job" }
+        if service.spec.options.backupSchedule ?? service.spec.options.backupVerify != nil { return "has a schedule" }
         if service.updateStatus?.isInProgress == true { return "has a rollout that does not end" }
         if service.quarantine != nil || tasks.contains(where: { $0.quarantine != nil }) { return "is quarantined" }
         let placed: [SwarmTask] = tasks.filter { $0.status.state != .pending || $0.status.err == nil }
