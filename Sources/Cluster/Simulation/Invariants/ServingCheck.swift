@@ -43,8 +43,9 @@ struct ServingCheck {
                 && $0.startAfter == nil
                 && before.tasks[$0.id]?.status.state ?? .new >= .assigned
         }
+        // A successor whose data is being moved can start only after the stop.
         if coming.contains(where: {
-            $0.displayName == task.displayName && before.tasks[$0.id]?.desiredState == .running
+            $0.displayName == task.displayName && before.tasks[$0.id]?.desiredState == .running && $0.volumeWait == nil
         }) {
             return "waiting for its successor"
         }

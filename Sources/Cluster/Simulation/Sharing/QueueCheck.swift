@@ -59,7 +59,7 @@ struct QueueCheck {
         }
         let open: Node? = store.nodes.sorted.first { node in
             let kept: [SwarmTask] = store.tasks(onNode: node.id).filter {
-                $0.isWanted && ($0.priority >= min(task.priority, 0) || $0.isReplacing)
+                $0.isWanted && ($0.priority >= min(task.priority, 0) || $0.isReplacing || $0.hasSidecarWithData)
             }
             return node.status.state == "ready" && node.spec.availability == "active"
                 && kept.reduce(task.memory) { $0 + $1.memory } <= node.description.resources.memoryBytes ?? 0
@@ -71,5 +71,9 @@ struct QueueCheck {
 extension SwarmTask {
     fileprivate var memory: Int64 { spec.reservedResources.memoryBytes ?? 0 }
     fileprivate var stackName: String { serviceLabels?[StackLabel.namespace] ?? "" }
+    /// A preemption would leave that data behind.
+    fileprivate var hasSidecarWithData: Bool {
+        jobIteration == nil && sidecars?.contains(where: \.hasLocalVolume) == true
+    }
     fileprivate var isWanted: Bool { desiredState <= .complete && !status.state.isTerminal }
 }
