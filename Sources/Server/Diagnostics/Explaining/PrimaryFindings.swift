@@ -32,6 +32,10 @@ struct PrimaryFindings {
                 let last = context.volumes(named: records.volumes(inSlot: slot).map(\.name)).first
             else { return finding }
             finding.details.append("\(service.spec.name).\(slot) was the primary last: \(last.place).")
+            let isBack: Bool = census.members.contains {
+                $0.slot == slot && $0.isServing && context.store.nodes[$0.nodeID ?? ""]?.status.state == "ready"
+            }
+            guard !isBack else { return finding }
             finding.remedies.append(
                 "Bring \(service.spec.name).\(slot) back first, since it has the newest data. To go on without that, "
                     + "run \(last.command("start-empty")).")
