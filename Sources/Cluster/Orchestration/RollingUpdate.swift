@@ -285,6 +285,7 @@ extension Workspace {
 extension Service {
     /// Whether its update starts a new task before it stops the old one.
     var startsFirst: Bool {
-        spec.startsFirst(under: rolloutConfig) || canary != nil && spec.exclusiveStorage.isEmpty && !spec.hasSingleWriter
+        spec.startsFirst(under: rolloutConfig)
+            || canary != nil && spec.exclusiveStorage.isEmpty && !spec.hasSingleWriter
     }
 }

@@ -56,7 +56,7 @@ struct WriterCheck {
             names.insert("\(source) on \(mount.volumeOptions == nil ? "node-\(node)" : "the server")")
         }
         if let task = container.assigned, task.options.persistFile != nil,
-            let service = store.services[task.serviceID ?? ""], !service.spec.update.isStartFirst
+            let service = store.services[task.serviceID ?? ""], !service.spec.startsFirst
         {
             names.insert("the persisted file of \(service.id)")
         }
