@@ -25,7 +25,7 @@ struct ReplacementRule {
     let isMisplaced: Bool
     let isOutdated: Bool
     /// The predecessor must not stop now unless the new task serves.
-    let isHandoverHeld: Bool
+    let isStopDeferred: Bool
 
     var step: Step {
         if new.isStopped, new.hasFailed || new.isCurrent && !isMisplaced {
@@ -40,12 +40,12 @@ struct ReplacementRule {
         // The move of the volumes stops the predecessor.
         guard !old.isHeld, new.volumeWait != .arriving, replacement.reason != .volume else { return .wait() }
         // Without a node or an address for the new task, waiting would only delay the drain.
-        if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable && !isHandoverHeld {
+        if let deadline = old.evictionDeadline, deadline <= now || new.isUnplaceable && !isStopDeferred {
             return .complete
         }
         guard !new.isHeld else { return .wait() }
         if replacement.reason == .rebalance, new.isUnplaceable { return .fail(new.status.err ?? "") }
-        if let time = replacement.order == .startFirst ? takeoverTime(from: old) : handoverTime(from: old) {
+        if let time = replacement.order == .startFirst ? takeoverTime(from: old) : stopTime(from: old) {
             return time > now ? .wait(until: time) : .complete
         }
         guard let deadline = replacement.deadline, deadline <= now else { return .wait(until: replacement.deadline) }
@@ -79,11 +79,11 @@ struct ReplacementRule {
     }
 
     /// Stop-first: when the predecessor may stop; nil while the new task is not prepared.
-    private func handoverTime(from old: SwarmTask) -> Timestamp? {
+    private func stopTime(from old: SwarmTask) -> Timestamp? {
         // On a full network, only the old task's address is left for the new one.
         let needsAddress: Bool = new.status.state == .new && new.status.err != nil
         let areNodesReady: Bool = [old, new].compactMap(\.nodeID).allSatisfy { nodes[$0]?.status.state == "ready" }
-        guard areNodesReady, new.status.state == .ready || needsAddress, !isHandoverHeld else { return nil }
+        guard areNodesReady, new.status.state == .ready || needsAddress, !isStopDeferred else { return nil }
         return new.startAfter ?? now
     }
 

@@ -24,7 +24,7 @@ extension Workspace {
 
     /// Takes the next step of each replacement.
     ///
-    /// Handovers are allowed only after the update has counted its failures, so that an update that is about to pause
+    /// Stop-first replacements end only after the update has counted its failures, so that an update that is about to pause
     /// stops no other task.
     mutating func advanceReplacements(of service: Service, allowsHandover: Bool) {
         let all: [SlotKey: Slot] = slots(of: service)
@@ -35,14 +35,14 @@ extension Workspace {
             guard let new = slot.tasks.first(where: \.isReplacing) ?? adoptReplacement(in: slot, of: service),
                 let replacement = new.replacement
             else { continue }
-            if handOverDevices(to: new, in: slot, among: all.values) { continue }
+            if passDevices(to: new, in: slot, among: all.values) { continue }
             let rule = ReplacementRule(
                 replacement: replacement, new: new, old: slot.live.first { $0.id == replacement.predecessor },
                 service: service, nodes: store.nodes, now: now,
                 isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service),
                 isOutdated: !isCurrentVersion(new, of: service)
                     && (replacement.reason != .volume || service.updateStatus?.isPaused != true),
-                isHandoverHeld: !allowsHandover)
+                isStopDeferred: !allowsHandover)
             switch rule.step {
             case .wait(let time): if let time { revisit(at: time) }
             case .cancel: endReplacement(by: new, as: .cancelled)

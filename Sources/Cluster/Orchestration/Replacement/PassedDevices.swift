@@ -6,7 +6,7 @@ import SwarmModel
 extension Workspace {
     /// Turns a start-first update into a stop-first one if the new task waits for the old one's devices, because it
     /// would wait for ever. The old task still runs until the new one is prepared. Returns whether it did so.
-    mutating func handOverDevices(to new: SwarmTask, in slot: Slot, among all: some Sequence<Slot>) -> Bool {
+    mutating func passDevices(to new: SwarmTask, in slot: Slot, among all: some Sequence<Slot>) -> Bool {
         guard let replacement = new.replacement, replacement.reason == .update, replacement.order == .startFirst,
             new.isLive, new.isUnplaceable, let old = slot.live.first(where: { $0.id == replacement.predecessor }),
             let held = old.devices, let node = old.nodeID
