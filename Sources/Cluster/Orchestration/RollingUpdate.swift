@@ -44,7 +44,7 @@ extension Workspace {
             }
             return finish(service, movable, notReplaced: outdated)
         }
-        let needsRepair = open.contains { !$0.isBeingReplaced && isIdle($0) }
+        let needsRepair = open.contains { !$0.isBeingReplaced && isOut($0) }
         let taken = busy.count { takesTurn($0, needsRepair: needsRepair) }
         let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - taken)
         // A task of the abandoned version that has not started must not start while it waits for its turn.
@@ -61,7 +61,9 @@ extension Workspace {
             return false
         }
         let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
-        var ordered: [Slot] = others.filter(isIdle) + others.filter { !isIdle($0) }
+        // A turn that was given up goes to a slot that the others may be waiting for.
+        func goesFirst(_ slot: Slot) -> Bool { taken < busy.count ? isOut(slot) : isIdle(slot) }
+        var ordered: [Slot] = others.filter(goesFirst) + others.filter { !goesFirst($0) }
         ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
         let batch = urgent + ordered.prefix(max(0, room - urgent.count))
         let changes = draft.changes
@@ -93,6 +95,8 @@ extension Workspace {
     private func waitOfStop(of task: SwarmTask) -> String? {
         heldStops[task.id]?.answer.subject.map { "task \(task.displayName) waits for \($0)" }
     }
+
+    private func isOut(_ slot: Slot) -> Bool { isIdle(slot) || slot.current.allSatisfy(\.isUnplaceable) }
 
     /// Nothing is lost with a task that does not serve. One without a node may need the room of the others.
     private func isIdle(_ slot: Slot) -> Bool {
@@ -238,10 +242,16 @@ extension Workspace {
         return isWatching
     }
 
-    /// Such a task is meant to run on too, so its exit with 0 is no success. A migration's predecessor has ended.
-    private func hasReplacedRunningTask(_ task: SwarmTask) -> Bool {
-        guard let old = store.tasks[task.replacement?.predecessor ?? ""], old.runningSince != nil else { return false }
-        return old.status.state != .complete || task.handoverAt.map { $0 < old.status.timestamp } == true
+    /// Such a task is meant to run on too, so its exit with 0 is no success. A migration's predecessor has ended, and a
+    /// worker that is restarted after each short run has such runs in its history.
+    private func hasReplacedRunningTask(_ task: SwarmTask, in slot: UpdatedSlot, monitor: Duration) -> Bool {
+        guard let old = store.tasks[task.replacement?.predecessor ?? ""], old.runningSince != nil,
+            old.status.state != .complete || task.handoverAt.map({ $0 < old.status.timestamp }) == true
+        else { return false }
+        return !slot.outdated.contains {
+            $0.id != old.id && $0.spec == old.spec && $0.status.state == .complete
+                && $0.status.timestamp - ($0.runningSince ?? $0.status.timestamp) <= monitor
+        }
     }
 
     /// Counts tasks that failed within the monitoring time and acts as the failure action says.
@@ -249,7 +259,8 @@ extension Workspace {
         _ renewed: [UpdatedSlot], _ service: inout Service, _ config: UpdateConfig, isRollback: Bool
     ) -> Bool {
         // What the restart policy made after the update's own task is not judged.
-        let failed = renewed.compactMap(\.attempts.first).filter { task in
+        let failed = renewed.filter { slot in
+            guard let task = slot.attempts.first else { return false }
             if let end = failedSidecar(of: task)?.status.timestamp,
                 end - (task.runningSince ?? end) <= config.effectiveMonitor
             {
@@ -258,23 +269,33 @@ extension Workspace {
             // It has never been reachable, however long it ran.
             if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
             let hasFailed = [.failed, .rejected].contains(task.status.state) && !task.status.isNodeUnsuitable
-            guard hasFailed || task.status.state == .complete && hasReplacedRunningTask(task) else { return false }
+            let hasQuit =
+                task.status.state == .complete
+                && hasReplacedRunningTask(task, in: slot, monitor: config.effectiveMonitor)
+            guard hasFailed || hasQuit else { return false }
             guard let since = task.runningSince else { return true }
             return task.status.timestamp - since <= config.effectiveMonitor
-        }
+        }.compactMap(\.attempts.first)
         guard !failed.isEmpty, config.action != "continue" else { return false }
         let total = max(slots(of: service).count, 1)
         guard Double(failed.count) / Double(total) > config.maxFailureRatio else { return false }
         let reason =
             failedSidecar(of: failed[0]).map { "task \($0.id), the sidecar \($0.displayName)" }
             ?? "task \(failed[0].id)"
+        let cause: String? =
+            failed[0].status.state != .complete || failed[0].lacksRequiredPorts || failedSidecar(of: failed[0]) != nil
+            ? nil
+            : "task \(failed[0].displayName) exited with 0 within the monitoring time, although its predecessor ran "
+                + "on. If that is intended, use --update-failure-action continue"
         if config.action == "rollback" && !isRollback && service.previousSpec != nil {
             service.rollBackAutomatically(
-                .taskFailed, "update rolled back due to failure or early termination of \(reason)", at: now)
+                .taskFailed, "update rolled back due to failure or early termination of \(reason)", cause: cause,
+                at: now)
         } else {
             let what = isRollback ? "rollback" : "update"
             service.updateStatus?.state = isRollback ? "rollback_paused" : "paused"
             service.updateStatus?.message = "\(what) paused due to failure or early termination of \(reason)"
+                + (cause.map { ": " + $0 } ?? "")
             service.updateStatus?.reason = .taskFailed
         }
         draft.put(.service(service))

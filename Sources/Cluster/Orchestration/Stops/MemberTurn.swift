@@ -34,6 +34,12 @@ struct MemberTurn {
             other.displayName != task.displayName && !ready.contains { $0.displayName == other.displayName }
         }
         if let missing { return "\(missing.displayName) to be ready" }
+        // This one may be about to get the role.
+        if let primary = others.first(where: {
+            $0.isHandingOver == true && $0.status.roleReport?.handOverFailure == nil
+        }) {
+            return "the hand-over of \(primary.displayName)"
+        }
         if task.status.roleReport == nil, !hasOtherPrimary, !ready.isEmpty { return "an answer to its primary probe" }
         guard isPrimary else { return nil }
         return ready.first { store.nodes[$0.nodeID ?? ""]?.spec.availability == "drain" }

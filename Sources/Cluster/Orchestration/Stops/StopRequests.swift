@@ -27,6 +27,11 @@ extension Workspace {
         heldStops[task.id] = HeldStop(task: task, cause: cause, answer: answer, deadline: deadline)
         if case .handOver(let primary, _) = answer {
             tasksHandingOver.insert(primary)
+            // The other members' stops in this plan must see it.
+            if var member = store.tasks[primary], draft.accepts(.task, primary) {
+                member.isHandingOver = true
+                draft.put(.task(member))
+            }
             // The partner's plan ends a hand-over that nobody asks for.
             if primary != task.id { awaitsOtherService = true }
         }

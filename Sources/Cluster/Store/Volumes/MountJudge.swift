@@ -123,19 +123,35 @@ package struct MountJudge {
         {
             warn(&verdict, "has its data on \(record.hostname), and the sidecar waits on any other node")
         }
-        if isTracked, followers.contains(where: { $0.service == partner?.id }) { return following(verdict, record) }
-        verdict.fateReason = "the sidecar's partner does not track it"
-        guard mount.isWritable, let partner, !partner.spec.isGlobal, mount.held(by: partner.spec, for: "") == nil else {
-            return withoutBackup(verdict)
+        if isTracked, let partner, followers.contains(where: { $0.service == partner.id }) {
+            if mount.isWritable, waitsOnlyForSidecars(partner) {
+                warn(
+                    &verdict,
+                    "keeps \(partner.spec.name) from starting elsewhere if its node is lost. Set volume.on-loss on "
+                        + "that service: start-empty for a cache, or else wait")
+            }
+            return following(verdict, record)
         }
+        verdict.fateReason = "the sidecar's partner does not track it"
+        guard mount.isWritable, let partner, !partner.spec.isGlobal,
+            mount.held(by: partner.spec, for: "") == nil || store.volumes.isPerNode(verdict.source)
+        else { return withoutBackup(verdict) }
         verdict.fateReason = "several tasks use the name"
         if store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1 {
             warn(
                 &verdict,
-                "stays behind if a task of \(partner.spec.name) changes its node. Put {{.Task.Slot}} into its name, "
-                    + "or constrain that service to one node")
+                "stays behind if a task of \(partner.spec.name) changes its node. Give each task a name of its own, as "
+                    + "with {{.Task.Slot}}, or constrain that service to one node")
         }
         return withoutBackup(verdict)
+    }
+
+    /// Whether the service would fail over but for its sidecars' volumes, and nobody has chosen that.
+    private func waitsOnlyForSidecars(_ partner: Service) -> Bool {
+        partner.spec.options.volumeOnLoss == nil && !partner.spec.options.placementSticky
+            && store.lossPolicy(of: partner) == .wait
+            && store.volumes.mounts(of: partner.id).allSatisfy { $0.sidecar != nil }
+            && store.nodes.count { $0.satisfies(partner.spec.taskTemplate.placement) } > 1
     }
 
     private var hasRoomForRecord: Bool { store.volumes.count < TrackedVolume.maximumCount }
@@ -157,6 +173,7 @@ package struct MountJudge {
         let waits: Bool = store.lossPolicy(ofVolume: verdict.source) == .wait
         verdict.fate = .followsTask
         verdict.fateReason = waits ? "the swarm moves it" : "the swarm moves it, but starts empty if its node is lost"
+        if !waits, service.spec.options.hasPrimaryProbe { verdict.fateReason += " while another member is the primary" }
         if store.maximumBackupAge(ofVolume: verdict.source) != nil {
             verdict.fateReason = "the swarm moves it, and restores a backup if its node is lost"
         } else if service.spec.options.volumeOnLoss == .restore {

@@ -87,9 +87,13 @@ package struct VolumeIndex: Sendable {
 
     /// Whether only such services write to it. No record applies then. Beside a single writer they are bystanders,
     /// because a log shipper or a parallel job must not take a database's protection away.
+    ///
+    /// The same holds for a name that only the sidecars of several services write to: nothing keeps those together.
     package func isPerNode(_ name: String) -> Bool {
         let writers: [User] = users(of: name).filter(\.mount.isWritable)
-        return !writers.isEmpty && !writers.contains(where: \.mount.hasOneSlot)
+        let single: [User] = writers.filter(\.mount.hasOneSlot)
+        guard let first = single.first else { return !writers.isEmpty }
+        return single.allSatisfy { $0.mount.sidecar != nil } && single.contains { $0.service != first.service }
     }
 
     /// Returns the services whose plans the change may affect.

@@ -45,8 +45,23 @@ struct StopFindings {
             let time: String = isOverdue ? "passed \(context.ago(deadline))" : "is in \(context.left(until: deadline))"
             finding.details = ["The deadline \(time). Nothing is stopped for it."]
         }
-        finding.remedies = [remedy].compactMap(\.self)
+        finding.remedies = [otherDrains(beside: stop) ?? remedy].compactMap(\.self)
         return finding
+    }
+
+    /// A slot that another drain has taken out returns with its node.
+    private func otherDrains(beside stop: HeldStop) -> String? {
+        guard [.memberTurn, .disruptionMax].contains(stop.answer.protection) else { return nil }
+        let owner: ObjectID = context.store.partner(of: service.spec)?.id ?? service.id
+        let tasks: [SwarmTask] = context.store.tasks(ofService: owner)
+        let serving: Set<String> = Set(tasks.filter(\.isServing).map(\.displayName))
+        let drained: [String] = tasks.filter { !serving.contains($0.displayName) && $0.nodeID != stop.task.nodeID }
+            .compactMap { context.store.nodes[$0.nodeID ?? ""] }.filter { $0.spec.availability == "drain" }
+            .map(\.displayName)
+        guard !drained.isEmpty else { return nil }
+        return
+            "The missing task was on a drained node: \(Wording.list(Set(drained).sorted())). Make that active again, "
+            + "or add a node."
     }
 
     private func isFailing(_ answer: StopAnswer) -> Bool {

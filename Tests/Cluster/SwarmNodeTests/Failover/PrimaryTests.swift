@@ -107,6 +107,16 @@ import Testing
         #expect(members.map(\.slot) == [1, 2])
     }
 
+    @Test mutating func `no replica stops during a hand-over, and the first drain goes first`() throws {
+        let (first, third) = (try node(of: 1), try node(of: 3))
+        try swarm.drain(first)
+        try swarm.drain(third)
+        swarm.advance(300)
+        #expect(members.map(\.slot) == [1, 2, 3])
+        try probe(passing: 2)
+        #expect(members.map(\.slot) == [2, 3])
+    }
+
     @Test mutating func `scaling down keeps the primary`() throws {
         try probe(passing: 3)
         try swarm.update("db") { $0.scale(to: 1) }

@@ -78,6 +78,16 @@ struct DisruptionLimitTests {
         #expect(serving.map(\.spec.containerSpec?.image) == ["v2", "v2", "v2"])
     }
 
+    @Test mutating func `an update first repairs the pending slot that the others wait for`() throws {
+        try create { $0.taskTemplate.placement?.constraints = ["node.hostname!=n1"] }
+        try swarm.update("etcd") {
+            $0.taskTemplate.placement?.constraints = nil
+            $0.taskTemplate.containerSpec?.image = "v2"
+        }
+        swarm.advance(60)
+        #expect(serving.map(\.spec.containerSpec?.image) == ["v2", "v2", "v2"])
+    }
+
     @Test mutating func `a start-first update takes no slot out`() throws {
         try swarm.create("etcd", 3, limit) { $0.updateConfig = UpdateConfig(parallelism: 3, order: "start-first") }
         try swarm.update("etcd") { $0.taskTemplate.containerSpec?.image = "v2" }

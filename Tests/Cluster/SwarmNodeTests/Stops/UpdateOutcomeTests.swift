@@ -28,6 +28,16 @@ struct UpdateOutcomeTests {
         #expect(try swarm.service("web").updateStatus?.state == "rollback_completed" && images == ["v1", "v1", "v1"])
     }
 
+    @Test mutating func `a worker that is restarted after each short run is updated`() throws {
+        try swarm.create("web", 1) { $0.updateConfig = UpdateConfig(parallelism: 1, failureAction: "rollback") }
+        for isUpdated in [false, true] {
+            if isUpdated { try update() }
+            try swarm.change(try swarm.task("web")) { $0.status.state = .complete }
+            swarm.advance(10)
+        }
+        #expect(try swarm.service("web").updateStatus?.state == "completed" && images == ["v2"])
+    }
+
     @Test mutating func `a migration that has run once runs once more`() throws {
         swarm.outcomes = ["n1": .complete, "n2": .complete, "n3": .complete]
         try create(1)

@@ -36,6 +36,16 @@ import Testing
         #expect(swarm.store.volumes.all.map(\.node) == swarm.nodes("web"))
     }
 
+    @Test mutating func `the sidecars of two services keep their own nodes' copies of one name`() throws {
+        try swarm.create("web", 1)
+        try swarm.create("api", 1)
+        #expect(try swarm.create("agent", 1, ["sidecar.of": "web"]) { $0.mount("data") }.contains("volume.on-loss"))
+        #expect(try swarm.create("log", 1, ["sidecar.of": "api"]) { $0.mount("data") }.contains("stays behind"))
+        for name in ["api", "web"] { try swarm.update(name) { $0.taskTemplate.forceUpdate = 1 } }
+        swarm.advance(30)
+        #expect(swarm.counts("agent") == [1, 0] && swarm.counts("log") == [0, 1])
+    }
+
     @Test mutating func `the partner's schedule saves it`() throws {
         let schedule = ["backup.target": "vault", "backup.schedule": "@every 10s"]
         try swarm.addTarget()
