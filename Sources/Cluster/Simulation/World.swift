@@ -374,6 +374,7 @@ package struct World {
             seed: generator.next(), setup: setup)
         machine.mutations = plan.nodeMutations
         machine.dispatchMutations = plan.dispatchMutations
+        machine.planMutations = plan.planMutations
         (machine.raftMutations, machine.gossipMutations) = (plan.raftMutations, plan.gossipMutations)
         nodes[node].machine = machine
         nodes[node].isForced = false

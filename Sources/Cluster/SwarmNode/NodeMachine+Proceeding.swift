@@ -192,7 +192,8 @@ extension NodeMachine {
     private mutating func prepare(
         _ pending: PendingRequest, _ time: Timestamp, _ effects: inout [NodeEffect]
     ) -> Pipeline.Write? {
-        guard let ahead = manager?.pipeline.store else { return nil }
+        guard var ahead = manager?.pipeline.store else { return nil }
+        if !planMutations.isEmpty { ahead.mutations = planMutations }
         let result: Result<ControlResponse, SwarmError>
         switch pending.body {
         case .bootstrap(let actions):

@@ -41,6 +41,8 @@ package struct NodeMachine: Sendable {
     package internal(set) var session: AgentSession
     package internal(set) var epoch: UInt64
     package var mutations: NodeMutations = []
+    /// Requests see them too.
+    package var planMutations: PlanMutations = []
     package var dispatchMutations: DispatchMutations = [] { didSet { session.mutations = dispatchMutations } }
     package var raftMutations: RaftMutations = [] { didSet { raft.mutations = raftMutations } }
     package var gossipMutations: MembershipMutations = [] { didSet { gossip?.mutations = gossipMutations } }

@@ -24,8 +24,8 @@ extension Workspace {
 
     /// Takes the next step of each replacement.
     ///
-    /// Stop-first replacements end only after the update has counted its failures, so that an update that is about to pause
-    /// stops no other task.
+    /// Stop-first replacements end only after the update has counted its failures, so that an update that is about
+    /// to pause stops no other task.
     mutating func advanceReplacements(of service: Service, allowsHandover: Bool) {
         let all: [SlotKey: Slot] = slots(of: service)
         let busy: [Slot] = all.values.filter(\.isBeingReplaced).sorted { $0.key < $1.key }

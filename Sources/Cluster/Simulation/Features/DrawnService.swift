@@ -70,7 +70,7 @@ struct DrawnService {
         if storage == .perNode, !spec.isGlobal { spec[option: "placement.avoid"] = shortName }
         if !spec.isJob {
             let overlaps: Bool = [.none, .shared].contains(storage)
-            let startsFirst: Bool = kind != .database && kind != .restored && world.chance(overlaps ? 500 : 150)
+            let startsFirst: Bool = kind != .restored && world.chance(overlaps ? 500 : 150)
             if startsFirst, !overlaps { spec[option: "volume.single-writer"] = "true" }
             spec.updateConfig = UpdateConfig(
                 parallelism: kind == .database ? 1 : world.pick([0, 1, 1, 2]),

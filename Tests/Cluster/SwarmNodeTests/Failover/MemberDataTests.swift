@@ -21,7 +21,7 @@ import Testing
         try swarm.create(name, 3, name == "db" ? ["primary.cmd": "role"] : [:]) { spec in
             spec.mount(name + "-{{.Task.Slot}}")
             spec.taskTemplate.placement = Placement(maxReplicas: 1)
-            spec.labels?[StackLabel.namespace] = stack
+            spec.labels = (spec.labels ?? [:]).merging([StackLabel.namespace: stack]) { $1 }
         }
     }
 
