@@ -61,8 +61,9 @@ extension Workspace {
             return false
         }
         let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
-        // A turn that was given up goes to a slot that the others may be waiting for.
-        func goesFirst(_ slot: Slot) -> Bool { taken < busy.count ? isOut(slot) : isIdle(slot) }
+        // The others may wait for a pending slot, and their successors must not take its room.
+        let takesTurns = service.spec.options.disruptionMax != nil || service.spec.options.hasPrimaryProbe
+        func goesFirst(_ slot: Slot) -> Bool { takesTurns || taken < busy.count ? isOut(slot) : isIdle(slot) }
         var ordered: [Slot] = others.filter(goesFirst) + others.filter { !goesFirst($0) }
         ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
         let batch = urgent + ordered.prefix(max(0, room - urgent.count))

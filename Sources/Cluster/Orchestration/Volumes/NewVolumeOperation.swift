@@ -32,6 +32,9 @@ package struct NewVolumeOperation {
         let saved: [TrackedVolume] =
             settings.mode == .command
             ? [volume] : group.volumes.filter { $0.node == volume.node && $0.hasData && !$0.isMissing }
+        guard saved.contains(where: { $0.name == volume.name }) else {
+            throw SwarmError(.conflict, "volume \(volume.name) has no data yet. Try again once its task runs")
+        }
         try requireIdle(saved.map(\.name))
         var backup: VolumeOperation = try operation(
             .backup, saved.map(VolumeOperation.Item.init), on: volume.node ?? "",

@@ -119,7 +119,8 @@ package struct MountJudge {
         let partner: Service? = store.partner(of: service.spec)
         let followers: [VolumeIndex.User] = store.followers(ofVolume: verdict.source)
         if let record, record.hasData, followers.allSatisfy({ $0.mount.sidecar == service.id }),
-            !record.services.contains(partner?.spec.name ?? "")
+            !record.services.contains(partner?.spec.name ?? ""),
+            !store.hasSidecar(on: record.name, apartFrom: partner?.id)
         {
             warn(&verdict, "has its data on \(record.hostname), and the sidecar waits on any other node")
         }

@@ -27,6 +27,12 @@ extension ObjectStore {
                 && partner.volumeClaims?.contains { $0.name == record.name } != true
                 && volumes.users(of: record.name).allSatisfy { $0.service != partner.serviceID || $0.mount.hasOneSlot }
                 && followers(ofVolume: record.name).allSatisfy { $0.service == partner.serviceID }
+                && !hasSidecar(on: record.name, apartFrom: partner.serviceID)
         }
+    }
+
+    /// Whether another service holds the name for a sidecar, so that the record is about that one's data.
+    func hasSidecar(on name: String, apartFrom service: ObjectID?) -> Bool {
+        volumes.users(of: name).contains { $0.mount.sidecar != nil && $0.service != service }
     }
 }

@@ -133,6 +133,15 @@ struct DisruptionLimitTests {
         #expect(serving.count == 3)
     }
 
+    @Test mutating func `a backup of a volume whose first task has not started is refused`() throws {
+        swarm.images = ["v1": .assigned]
+        try create { $0.mount("data-{{.Task.Slot}}") }
+        try swarm.addTarget()
+        #expect(throws: SwarmError.self) {
+            try swarm.submit(.backup(volume: "data-1", target: nil, mode: .stop, command: nil))
+        }
+    }
+
     @Test mutating func `a job cannot have a limit, and one that holds nothing back warns`() throws {
         #expect(throws: SwarmError.self) { try swarm.job("a_job", 2, cpus: 0, limit) }
         #expect(try swarm.create("one", 1, limit).contains("disruption.max"))
