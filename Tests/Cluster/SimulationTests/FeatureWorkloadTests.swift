@@ -18,7 +18,7 @@ import Testing
         var pairs: [(String, String)] = try Self.acceptedPairs()
         var keys: Set<String> = Set(ServiceOptionTable.rows.map(\.key)).subtracting(["do"])
         var verbs: Set<FeatureVerb> = Set(FeatureVerb.allCases)
-        for seed in 1...80 as ClosedRange<UInt64> where !pairs.isEmpty || !keys.isEmpty || !verbs.isEmpty {
+        for seed in 1...160 as ClosedRange<UInt64> where !pairs.isEmpty || !keys.isEmpty || !verbs.isEmpty {
             var plan = WorldPlan(seed: seed)
             (plan.workloads, plan.faultSeconds, plan.hasClients) = (["features"], 12, false)
             var world = World(seed: seed, plan: plan)

@@ -117,6 +117,13 @@ struct FeatureWorkload: Workload {
             service.spec.isJob
             && world.checker.truth.tasks(ofService: service.id).contains { $0.status.state == .running }
         if isRunningJob, world.chance(500) { return world.pick([.drain, .drain, .quarantine]) }
+        // Few of these services can be rebalanced, so the first that can is.
+        if !world.coverage.verbs.contains(.rebalance),
+            let request = try? LeaderCommand.place(service: service.id, PlacementRequest()).request(),
+            case .success = world.dryRun(request)
+        {
+            return .rebalance
+        }
         return world.pick(FeatureVerb.allCases + [.scale, .release, .drain, .run, .operateOnVolume, .operateOnVolume])
     }
 
