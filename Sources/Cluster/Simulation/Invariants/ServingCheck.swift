@@ -34,7 +34,7 @@ struct ServingCheck {
             }
             return keepsOne ? nil : "one that does not serve"
         }
-        // Whoever asks for a move or a backup means now.
+        // A move or a backup on request waits for no other task.
         if stops.operation(stopping: task)?.isRequested == true { return nil }
         let isDrained: Bool = node.spec.availability == "drain" || task.evictionDeadline != nil
         if isDrained, service.spec.isGlobal || task.evictionDeadline.map({ $0 <= time }) == true { return nil }
