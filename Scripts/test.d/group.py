@@ -111,7 +111,9 @@ class Run:
         # After an interrupt, `end_children` waits too, and nothing reads the pipe.
         with contextlib.suppress(ChildProcessError, BrokenPipeError):
             while (child := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)) and child.si_pid != self.process.pid:
-                os.waitpid(child.si_pid, 0)
+                # `watch` may have collected its `ps` since.
+                with contextlib.suppress(ChildProcessError):
+                    os.waitpid(child.si_pid, 0)
             os.write(self.writer, b"\n" + END)
 
     def lap(self) -> float:
