@@ -52,17 +52,19 @@ extension Workspace {
             isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
         }
         var obstacle: String?
+        let keepsRoom = !service.startsFirst && UnplacedSlot.mayBeAwaited(in: service, of: store)
         let free = open.filter { slot in
             guard !slot.isBeingReplaced else { return false }
             // A task on a node that new constraints exclude has no successor there to wait in its place.
-            guard isExcluded(slot, by: service), let task = slot.live.first(where: { isStopHeld($0, for: .update) })
+            guard keepsRoom || isExcluded(slot, by: service),
+                let task = slot.live.first(where: { isStopHeld($0, for: .update) })
             else { return true }
             obstacle = waitOfStop(of: task)
             return false
         }
         let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
         // The others may wait for a pending slot, and their successors must not take its room.
-        let takesTurns = service.spec.options.disruptionMax != nil || service.spec.options.hasPrimaryProbe
+        let takesTurns = service.spec.options.takesTurns
         func goesFirst(_ slot: Slot) -> Bool { takesTurns || taken < busy.count ? isOut(slot) : isIdle(slot) }
         var ordered: [Slot] = others.filter(goesFirst) + others.filter { !goesFirst($0) }
         ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
@@ -78,11 +80,8 @@ extension Workspace {
         guard let task = slot.task else { return true }
         guard let replacement = task.replacement else { return !(usesStandbys && task.isUnplaceable) }
         guard task.isStandby, let old = store.tasks[replacement.predecessor] else { return true }
-        switch answer(toStop: old, for: replacement.cause(ofStopping: old)).protection {
-        case .lastServingTask: return false
-        case .memberTurn, .disruptionMax: return !needsRepair
-        default: return true
-        }
+        let stop: StopAnswer = answer(toStop: old, for: replacement.cause(ofStopping: old))
+        return stop.protection != .lastServingTask && !(stop.awaitsTurn && needsRepair)
     }
 
     /// The primary hands over once, and a slot on a silent node would hold all others up.

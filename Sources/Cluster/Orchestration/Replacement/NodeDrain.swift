@@ -36,7 +36,7 @@ enum NodeDrain {
 }
 
 extension Workspace {
-    /// Makes sure that a task that has to leave its node has a successor. Returns false if the task must stop now.
+    /// Makes sure that a task that has to leave its node has a successor. Returns false if its stop comes first.
     ///
     /// If the node becomes active again, a start-first replacement is finished, and no other one begins.
     mutating func replaceBeforeEvicting(_ task: SwarmTask, in slot: Slot, of service: Service) -> Bool {
@@ -54,7 +54,7 @@ extension Workspace {
         if slot.current.count == 1 {
             let overlaps: Bool =
                 !service.spec.options.placementSticky && NodeDrain.allowsOverlap(service, leaving: task)
-            guard overlaps || usesStandbys else { return false }
+            guard overlaps || usesStandbys && !awaitsUnplacedSlot(task, for: .drain, of: service) else { return false }
             var startAfter: Timestamp?
             if task.evictionDeadline != nil, let failed = slot.newest, failed.replacement?.outcome == .failed {
                 guard RestartDecision.shouldRestart(failed, in: slot, spec: service.spec) else { return false }

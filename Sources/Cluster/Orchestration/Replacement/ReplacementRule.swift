@@ -21,7 +21,7 @@ struct ReplacementRule {
     let service: Service
     let nodes: Table<Node>
     let now: Timestamp
-    /// The new task's node is lost or drained, or no longer suits it.
+    /// The new task's node is lost or drained, no longer suits it, or is needed for another slot.
     let isMisplaced: Bool
     let isOutdated: Bool
     /// The predecessor must not stop now unless the new task serves.

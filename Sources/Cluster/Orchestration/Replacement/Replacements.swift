@@ -36,10 +36,11 @@ extension Workspace {
                 let replacement = new.replacement
             else { continue }
             if passDevices(to: new, in: slot, among: all.values) { continue }
+            let old: SwarmTask? = slot.live.first { $0.id == replacement.predecessor }
             let rule = ReplacementRule(
-                replacement: replacement, new: new, old: slot.live.first { $0.id == replacement.predecessor },
-                service: service, nodes: store.nodes, now: now,
-                isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service),
+                replacement: replacement, new: new, old: old, service: service, nodes: store.nodes, now: now,
+                isMisplaced: mustLeaveNode(new) || unfit.contains(new.id) || violatesPlacement(new, service)
+                    || takesAwaitedRoom(new, replacing: old, of: service),
                 isOutdated: !isCurrentVersion(new, of: service)
                     && (replacement.reason != .volume || service.updateStatus?.isPaused != true),
                 isStopDeferred: !allowsHandover)
@@ -61,6 +62,14 @@ extension Workspace {
                 endReplacement(by: new, as: .completed)
             }
         }
+    }
+
+    /// A volume's move has a deadline of its own, and on its predecessor's node a standby takes no more room.
+    private mutating func takesAwaitedRoom(_ new: SwarmTask, replacing old: SwarmTask?, of service: Service) -> Bool {
+        guard let old, let replacement = new.replacement, new.isStandby, replacement.reason != .volume,
+            let node = new.nodeID, node != old.nodeID
+        else { return false }
+        return awaitsUnplacedSlot(old, for: replacement.cause(ofStopping: old), of: service)
     }
 
     /// An update has a deadline of its own, and a drain waits for as long as it takes.

@@ -27,6 +27,9 @@ package enum StopAnswer: Equatable, Sendable {
         }
     }
 
+    /// Whether the task waits for the service's other slots.
+    package var awaitsTurn: Bool { protection == .disruptionMax || protection == .memberTurn }
+
     var isWait: Bool { if case .wait = self { true } else { false } }
 }
 

@@ -50,6 +50,11 @@ extension Workspace {
         answer(toStop: task, for: cause).isWait && !mayStop(task, for: cause, deadline: deadline)
     }
 
+    /// Whether a standby for the task could take the room of a slot that its stop waits for.
+    mutating func awaitsUnplacedSlot(_ task: SwarmTask, for cause: StopCause, of service: Service) -> Bool {
+        UnplacedSlot.mayBeAwaited(in: service, of: store) && answer(toStop: task, for: cause).awaitsTurn
+    }
+
     /// A primary gets no traffic without its sidecars, and its database does not notice. So the role moves.
     mutating func handOverWithoutSidecar(in service: Service) {
         guard service.spec.options.primaryHandOver != nil, !store.mutations.contains(.judgesSidecarAlone) else {

@@ -32,9 +32,7 @@ package struct StopSurvey {
         )
         work.advanceVolumeOperations()
         // That reads every task of the swarm, and only these protections can hold such a stop for long.
-        if service.spec.options.disruptionMax != nil || service.spec.options.hasPrimaryProbe {
-            work.findWhatNoLongerFits()
-        }
+        if service.spec.options.takesTurns { work.findWhatNoLongerFits() }
         if !service.spec.isJob { work.consider(service) }
         var found: [HeldStop] = work.heldStops.values.filter {
             $0.task.serviceID == service.id && work.store.tasks[$0.task.id]?.isCurrent == true

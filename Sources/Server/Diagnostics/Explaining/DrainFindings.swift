@@ -47,7 +47,9 @@ struct DrainFindings {
             }
             if task.isUp, task.quarantine == nil, task.volumeClaims?.isEmpty == false {
                 let hasFailed = context.volumeNames(of: task).contains { context.store.volumes[$0]?.moveFailure != nil }
-                return "\(context.label(task)) runs here until its data has moved"
+                let stop = DisruptionBudget.answer(toStop: task, for: .drain, in: context.store, at: context.now)
+                let turn = stop.awaitsTurn ? "its turn has come and " : ""
+                return "\(context.label(task)) runs here until \(turn)its data has moved"
                     + (hasFailed ? ", and the last move failed" : "")
             }
             return WaitFindings(context: context).line(SlottedTask(task: task, slot: [task]))
