@@ -52,9 +52,26 @@ extension Workspace {
     mutating func recordStart(of task: SwarmTask) {
         guard task.hasStarted else { return }
         for claim in task.volumeClaims ?? [] {
-            guard var record = store.volumes[claim.name], record.copy == claim.copy, !record.hasData else { continue }
+            guard var record = store.volumes[claim.name], record.copy == claim.copy, !record.hasData,
+                hasStarted(task, on: claim.name)
+            else { continue }
             record.hasData = true
             draft.put(record)
+        }
+    }
+
+    /// A volume that only sidecars mount does not exist before one of them has started.
+    private mutating func hasStarted(_ task: SwarmTask, on name: String) -> Bool {
+        guard task.hasStarted, let service = store.services[task.serviceID ?? ""] else { return task.hasStarted }
+        let users: [ObjectID?] = store.volumeMounts(of: service, in: task.spec).filter { $0.matches(name) }
+            .map(\.sidecar)
+        guard !users.isEmpty, !users.contains(nil) else { return true }
+        // A sidecar's start need not bring its partner up for a plan.
+        awaitsOtherService = true
+        return store.sidecars(ofTask: task.id).contains { sidecar in
+            sidecar.hasStarted && users.contains(sidecar.serviceID)
+                && sidecar.spec.containerSpec?.mounts
+                    == store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate.containerSpec?.mounts
         }
     }
 
@@ -141,7 +158,7 @@ extension Workspace {
         var record: TrackedVolume =
             store.volumes[name] ?? TrackedVolume(name: name, stack: stack, copy: first, origin: .existing)
         if store.volumes[name] == nil {
-            record.replaceCopy(with: first, origin: .existing, on: node, hasData: task.hasStarted)
+            record.replaceCopy(with: first, origin: .existing, on: node, hasData: hasStarted(task, on: name))
         } else if record.node != node.id {
             let writes: Bool = store.volumeMounts(of: service, in: task.spec).contains {
                 $0.isWritable && $0.matches(name)
@@ -153,7 +170,7 @@ extension Workspace {
                 return nil
             }
             let next: VolumeCopy = record.copy.successor(id: task.id)
-            record.replaceCopy(with: next, origin: .existing, on: node, hasData: task.hasStarted)
+            record.replaceCopy(with: next, origin: .existing, on: node, hasData: hasStarted(task, on: name))
         }
         record.append(service.spec.name, to: \.services)
         draft.put(record)

@@ -159,8 +159,10 @@ struct VolumeOperationRule {
                 return "task \(task.displayName) uses its own volume \(name) on \(node.displayName)"
             }
         }
-        let refused: SwarmTask? = group.tasks.first {
-            $0.volumeWait == .needsMove && $0.status.timestamp >= operation.startedAt
+        let refused: SwarmTask? = group.tasks.first { task in
+            // The move's own successor is younger than the move, also if the clock was set back.
+            let isOwn: Bool = task.isReplacing && task.replacement?.reason == .volume
+            return task.volumeWait == .needsMove && (isOwn || task.status.timestamp >= operation.startedAt)
         }
         let failed: SwarmTask? = store.tasks(onNode: node.id).first { task in
             task.hasFailed && task.status.isInterrupted != true

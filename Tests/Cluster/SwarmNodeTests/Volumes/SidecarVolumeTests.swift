@@ -27,6 +27,20 @@ import Testing
         #expect(try swarm.task("web").volumeWait == .dataLost)
     }
 
+    @Test(arguments: [false, true]) mutating func `it has no data before the sidecar starts`(isFirst: Bool) throws {
+        swarm.images = ["slow": .assigned]
+        if !isFirst { try swarm.create("web", 1) }
+        try swarm.create("agent", 1, ["sidecar.of": "web"]) {
+            $0.mount("data")
+            $0.taskTemplate.containerSpec?.image = "slow"
+        }
+        if isFirst { try swarm.create("web", 1) }
+        #expect(try !swarm.volume().hasData)
+        swarm.images = [:]
+        swarm.settle()
+        #expect(try swarm.volume().hasData)
+    }
+
     @Test mutating func `only a name with one slot is tracked`() throws {
         try swarm.create("web", 2)
         try addSidecar()
