@@ -24,6 +24,9 @@ struct LastServingTask {
             !store.containsTask(ofService: unit.service.id, where: standsIn)
         else { return nil }
         guard cause != .scaleDown else { return wait }
+        if cause == .update, unit.isSidecarStop, store.containsTask(ofService: unit.service.id, where: isSuccessor) {
+            return wait
+        }
         let others: [SwarmTask] = store.tasks(ofService: unit.service.id).filter {
             $0.isCurrent && $0.isCanary != true && !unit.sharesSlot(with: $0)
         }
@@ -49,6 +52,12 @@ struct LastServingTask {
         else { return false }
         guard other.sidecars != nil, cause != .scaleDown else { return store.servesWithSidecars(other) }
         return other.isRoutedEverywhere && store.surelyServes(other)
+    }
+
+    /// Whether the task is starting beside the unit's, and will take its slot.
+    private func isSuccessor(_ other: SwarmTask) -> Bool {
+        other.isReplacing && other.replacement?.predecessor == unit.main.id && other.desiredState == .running
+            && other.status.state >= .assigned && !other.isStopped && !other.isHeld && other.volumeWait == nil
     }
 
     /// A sticky slot that is between two tasks of an update has served, and is about to again.
