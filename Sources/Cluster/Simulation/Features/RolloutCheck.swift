@@ -41,6 +41,10 @@ enum RolloutCheck {
         let wanted: Int = service.spec.isGlobal ? nodes : Int(service.spec.replicas)
         // A scale-down keeps the only serving task while the others wait for a node.
         let isKept: Bool = wanted > 0 && placed.count <= 1 && tasks.count == wanted + 1
-        return tasks.count == wanted || isKept ? nil : "has \(tasks.count) of \(wanted) tasks"
+        // It also stops none while as many slots as disruption.max allows wait for a node.
+        let isLimited: Bool =
+            wanted > 0 && tasks.count > wanted
+            && service.spec.options.disruptionMax.map { tasks.count - placed.count >= $0 } == true
+        return tasks.count == wanted || isKept || isLimited ? nil : "has \(tasks.count) of \(wanted) tasks"
     }
 }
