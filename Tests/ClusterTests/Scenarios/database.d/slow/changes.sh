@@ -13,9 +13,11 @@ logs_in() { inside postgres_db.1 env PGPASSWORD="$1" psql -h db -c '' 2>/dev/nul
 all_show() { for slot in 1 2 3; do [ "$(inside "postgres_db.$slot" psql -Atc "show $1")" = "$2" ] || return; done; }
 has_verdict() { ctl service ls --filter name=postgres_db | finds -w "$1"; }
 warns() { { ctl explain postgres_db || true; } | finds "warns: .*$1"; }
-# signal_receiver SIGNAL SLOT
+# signal_receiver SIGNAL SLOT. The server may be shutting down by the time of CONT, and then answers no query.
+receivers=()
 signal_receiver() {
-  inside "postgres_db.$2" bash -c "kill -$1 \$(psql -Atc 'select pid from pg_stat_wal_receiver')"
+  [ "$1" = CONT ] || receivers[$2]=$(inside "postgres_db.$2" psql -Atc 'select pid from pg_stat_wal_receiver')
+  inside "postgres_db.$2" bash -c "kill -$1 ${receivers[$2]}"
 }
 replicas() { task postgres_db 'select(.Status.Role == "replica") | .Slot'; }
 
