@@ -20,7 +20,8 @@ struct MemberCheck {
                 throw Violation(text: "\(task.containerName) stops despite disruption.max, while \(others) are out")
             }
             // A second claimant gets no traffic, and is no copy of the primary.
-            guard isMember, task.role != .rival, !others.isEmpty else { continue }
+            let isRival: Bool = task.role == .rival || stops.after.tasks[task.id]?.assignedRole == .rival
+            guard isMember, !isRival, !others.isEmpty else { continue }
             throw Violation(text: "the member \(task.containerName) stops while \(others) are out")
         }
     }
