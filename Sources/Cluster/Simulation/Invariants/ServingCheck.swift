@@ -34,6 +34,8 @@ struct ServingCheck {
             }
             return keepsOne ? nil : "one that does not serve"
         }
+        // A negative priority gives up the last serving task. `QueueCheck` judges the right to it.
+        if after.tasks[task.id]?.preemptor != nil { return nil }
         // A move or a backup on request waits for no other task.
         if stops.operation(stopping: task)?.isRequested == true { return nil }
         let isDrained: Bool = node.spec.availability == "drain" || task.evictionDeadline != nil
