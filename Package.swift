@@ -81,7 +81,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("GoTemplate", .pure, ["SwarmCore"]),
         Module("YAML", .pure, ["SwarmCore"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
-        Module("Compose", .pure, ["BuildPlanning", "YAML"]),
+        Module("Compose", .pure, ["BuildPlanning", "YAML", "APITypes"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
     ],
     .system: [
