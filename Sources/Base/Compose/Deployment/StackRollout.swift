@@ -53,6 +53,8 @@ package struct StackRollout: Sendable {
     private var waitsForTasks = true
     private var stages: [String: Stage] = [:]
     private var progress: [String: ServiceProgress] = [:]
+    /// The services that meet every condition without having been observed.
+    private var assumed: Set<String> = []
 
     /// - Parameter steps: all services of the stack, in an order in which each comes after those it depends on.
     package init(_ steps: [Step]) {
@@ -87,6 +89,14 @@ package struct StackRollout: Sendable {
                     stages[step.key] = .settled
                 }
             }
+        }
+    }
+
+    /// For a rehearsal: takes every service that is on its way to have become what was asked for.
+    mutating func assumeSettled() {
+        for step in steps where stages[step.key] == .rolling {
+            stages[step.key] = .settled
+            assumed.insert(step.key)
         }
     }
 
@@ -189,7 +199,7 @@ package struct StackRollout: Sendable {
         case .failed: return !dependency.isRequired
         case .rolling, .settled:
             if dependency.condition == .created || dependency.condition == .started && !waitsForTasks { return true }
-            guard let seen = progress[dependency.service] else { return false }
+            guard let seen = progress[dependency.service] else { return assumed.contains(dependency.service) }
             return switch dependency.condition {
             // A job is not there to stay: having run is having started.
             case .created, .started, .healthy: seen.isRunning || seen.isCompleted

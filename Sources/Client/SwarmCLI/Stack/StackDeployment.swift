@@ -27,6 +27,7 @@ struct StackDeployment {
 
     let intent: StackIntent
     let invocation: Invocation
+    private let order: DeploymentOrder
     private var account = StackAccount()
     private var secretIDs: [String: ObjectID]
     private var configIDs: [String: ObjectID]
@@ -41,6 +42,7 @@ struct StackDeployment {
     init(_ intent: StackIntent, _ invocation: Invocation) throws {
         (self.intent, self.invocation) = (intent, invocation)
         let state = intent.snapshot.state
+        order = DeploymentOrder(intent.specs, intent.plan, over: state, awaitsAll: Self.asksToWait(invocation))
         secretIDs = Dictionary(state.secrets.map { ($0.spec.name, $0.id) }) { first, _ in first }
         configIDs = Dictionary(state.configs.map { ($0.spec.name, $0.id) }) { first, _ in first }
         display = ProgressDisplay(
@@ -50,9 +52,10 @@ struct StackDeployment {
 
     private var client: EngineClient { invocation.client }
     private var stack: String { intent.specs.namespace }
-    private var waits: Bool {
+    private var waits: Bool { order.waits }
+
+    static func asksToWait(_ invocation: Invocation) -> Bool {
         invocation.isOn("wait") || invocation.flags.isSet("detach") && !invocation.isOn("detach")
-            || !intent.plan.obsoleteProxies.isEmpty
     }
 
     /// - Throws: `CommandFailure` that says what was done and what was not.
@@ -60,12 +63,11 @@ struct StackDeployment {
         do {
             try await createBases()
             try await record()
-            let first = Set(intent.plan.removedFirst(from: intent.snapshot.state) + storagePredecessors)
-            try await prune { $0.kind == .service && first.contains($0.name) }
+            try await prune(order.removedFirst)
             try await rollOut()
             let needed: [String] = isHeld || isInterrupted ? intent.plan.obsoleteProxies : []
             for name in needed { say("Keeping service \(name) for the old tasks. The next deployment removes it.") }
-            try await prune { $0.kind != .service || !first.contains($0.name) && !needed.contains($0.name) }
+            try await prune(order.removedLast.filter { $0.kind != .service || !needed.contains($0.name) })
         } catch let failure as CommandFailure {
             if account.wasRefusedWhole, let number = account.revision {
                 // If this fails, the revision only stays in the history.
@@ -83,7 +85,7 @@ struct StackDeployment {
     // MARK: Networks, secrets and configs
 
     private mutating func createBases() async throws {
-        for change in intent.plan.changes where change.kind != .service {
+        for change in order.bases {
             let name = change.object ?? change.name
             switch change.action {
             case .create, .replace:
@@ -147,7 +149,7 @@ struct StackDeployment {
     // MARK: Services
 
     private mutating func rollOut() async throws {
-        var rollout = StackRollout(intent.specs, intent.plan, over: intent.snapshot.state, awaitsAll: waits)
+        var rollout: StackRollout = order.rollout
         var stableUntil: Instant?
         var verdictWait = VerdictWait()
         var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
@@ -338,16 +340,8 @@ struct StackDeployment {
 
     // MARK: What no file names
 
-    private var storagePredecessors: [String] {
-        let plan: StackPlan = intent.plan
-        let pruned: Set<String> = Set(plan.changes.filter { $0.kind == .service && $0.action == .remove }.map(\.name))
-        return StorageHandover.predecessors(
-            among: intent.snapshot.state.services.map(\.spec).filter { pruned.contains($0.name) },
-            of: plan.touchedServices.compactMap { plan.services[$0] })
-    }
-
-    private mutating func prune(_ isDue: (StackPlan.Change) -> Bool) async throws {
-        for change in intent.plan.changes where change.action == .remove && isDue(change) {
+    private mutating func prune(_ changes: [StackPlan.Change]) async throws {
+        for change in changes {
             say("Removing \(change.kind.rawValue) \(change.name)")
             account.current = "\(change.kind.rawValue) \(change.name)"
             do throws(SwarmError) {

@@ -1,7 +1,7 @@
 import SwarmModel
 import Testing
 
-@testable import SwarmCLI
+@testable import Compose
 
 @Suite struct StorageHandoverTests {
     @Test(arguments: [
