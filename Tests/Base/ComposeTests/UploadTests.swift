@@ -43,17 +43,6 @@ import Testing
         #expect(files.secretFiles(of: project) == [".env", ".env.live", "db.env", "keys/a"])
     }
 
-    @Test func `a renamed service clashes with its old port unless that is pruned`() throws {
-        let (project, files) = try read(Self.web + "    ports: ['8101:80']")
-        let specs = try project.specs(stack: "shop", from: files)
-        var old = Service(id: "1", spec: specs.services[0].spec)
-        old.spec.name = "shop_former"
-        let counts = [StackPlan.Prune.nothing, .everything].map {
-            PortCheck.warnings(StackPlan(specs, over: StackState(services: [old]), prune: $0), beside: [old]).count
-        }
-        #expect(counts == [1, 0])
-    }
-
     @Test func `pruning spares stored sources, and external objects that have the stack's label`() throws {
         let text = "    secrets: [shop_key]\n    networks: [shop_net]\nsecrets: {shop_key: {external: true}}\n"
         let (project, files) = try read(Self.web + text + "networks: {shop_net: {external: true}}")

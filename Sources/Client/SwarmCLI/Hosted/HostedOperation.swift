@@ -71,9 +71,11 @@ struct HostedOperation {
     private func plan() async throws -> JSONValue {
         let inner: Invocation = try deployment("--dry-run")
         let intent: StackIntent = try await intent(inner)
-        let clashes: [String] = PortCheck.warnings(intent.plan, beside: try await inner.client.services())
-        let mounts: MountReport = await StackMounts.review(intent.plan, inner.client)
-        for warning in clashes + mounts.warnings { inner.console.complain(warning) }
+        let mounts: MountReport = await intent.mounts(inner.client)
+        for warning in mounts.warnings { inner.console.complain(warning) }
+        if case .unavailable(let reason) = intent.rehearsal {
+            inner.console.complain("The plan was not rehearsed: \(reason)")
+        }
         let ports: [String] = intent.specs.services.map(\.spec).flatMap { spec in
             (spec.endpointSpec?.ports ?? []).map { port in
                 let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : "port \($0)" } ?? "a free port"

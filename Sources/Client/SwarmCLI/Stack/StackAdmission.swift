@@ -5,21 +5,18 @@ import SwarmModel
 
 /// Asks the daemon whether admission would accept a deployment, before anything is changed.
 enum StackAdmission {
-    /// Returns the refusals. Warnings are printed only for a plan, because a deployment gets them with each object.
-    static func errors(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
+    static func verdict(
+        _ intent: StackIntent, _ client: EngineClient
+    ) async throws -> (errors: [String], warnings: [String]) {
         let answer: JSONValue
         do throws(SwarmError) {
-            answer = try await review(intent, [:], invocation.client)
+            answer = try await review(intent, [:], client)
         } catch {
             // Docker Engine and older releases lack the route, and a viewer may plan. The leader decides in any case.
-            guard error.code == .unavailable else { return [] }
+            guard error.code == .unavailable else { return ([], []) }
             throw error
         }
-        let errors = texts(answer["Errors"])
-        if !errors.isEmpty || invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan") {
-            for warning in texts(answer["Warnings"]) { invocation.console.complain(warning) }
-        }
-        return errors
+        return (texts(answer["Errors"]), texts(answer["Warnings"]))
     }
 
     /// A revision is a config, whose content admission has never seen. If a limited caller wrote it, it is judged as

@@ -1,4 +1,3 @@
-import Compose
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -6,9 +5,8 @@ import SwarmModel
 /// Checks a deployment's images against the image policies, before anything is changed.
 enum StackImageReview {
     /// Returns the refusals.
-    static func errors(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
+    static func errors(_ services: [ServiceSpec], _ invocation: Invocation) async throws -> [String] {
         let client = invocation.client
-        let services = DeploymentReview(intent.specs, intent.plan).services ?? []
         // Docker Engine and older releases lack the route. The leader decides in any case.
         guard !services.isEmpty, let policies: [ImagePolicyListing] = try? await client.get("/swarmd/image-policies"),
             !policies.isEmpty, await mayDeploy(invocation)

@@ -16,6 +16,8 @@ struct StackIntent {
     var skipsCanaries = false
     /// The secret with the files that it came from. It has no data if it exists already.
     var source: SecretSpec?
+    /// Nil if there is nothing to change.
+    var rehearsal: Rehearsal?
 
     static let flags: [Flag] = [
         Flag(
@@ -60,7 +62,7 @@ struct StackIntent {
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
-        try await StackPreflight.run(intent, invocation)
+        intent.rehearsal = try await StackPreflight.run(intent, invocation)
         return intent
     }
 
@@ -103,21 +105,44 @@ struct StackIntent {
     func json(with report: MountReport) throws -> JSONValue {
         var json = try JSONValue(encoding: plan)
         if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
+        if let played = rehearsal?.report { json["Rehearsal"] = try JSONValue(encoding: played) }
         return json
+    }
+
+    /// The mounts' verdicts, and those of their warnings that the rehearsal lacks.
+    func mounts(_ client: EngineClient) async -> MountReport {
+        var report: MountReport = await StackMounts.review(plan, client)
+        let known: Set<String> = Set(rehearsal?.report?.findings.map(\.text) ?? [])
+        report.warnings.removeAll(where: known.contains)
+        return report
     }
 
     /// Prints the plan. Fails with status 2, and no words, when it has anything to do.
     func show(_ invocation: Invocation) async throws {
-        let report: MountReport = await StackMounts.review(plan, invocation.client)
-        if invocation.flag("format") == "json" {
+        let report: MountReport = await mounts(invocation.client)
+        let isJSON: Bool = invocation.flag("format") == "json"
+        // Scripts read the standard output as the list of changes.
+        var remarks: [String] = []
+        if isJSON {
             invocation.console.print(try json(with: report).compact)
         } else {
             invocation.console.write(plan.lines.printableLines)
             if plan.isEmpty { invocation.console.print("Nothing to change in stack \(plan.stack).") }
-            // Scripts read the standard output as the list of changes.
-            for line in StackMounts.table(report.mounts) { invocation.console.complain(line) }
+            remarks = StackMounts.table(report.mounts)
         }
-        for warning in report.warnings { invocation.console.complain("Warning: " + warning.printable) }
+        switch rehearsal {
+        case .played(var played):
+            played.findings += report.warnings.map { RehearsalReport.Finding(.warning, .write, $0) }
+            remarks +=
+                isJSON
+                ? RehearsalText.findings(of: played, [.refusal, .harm, .warning]) : RehearsalText.lines(of: played)
+        case .unavailable(let reason):
+            remarks += report.warnings.map { "Warning: " + $0.printable }
+            remarks.append("The plan was not rehearsed: \(reason.printable)")
+        case nil: remarks += report.warnings.map { "Warning: " + $0.printable }
+        }
+        for line in remarks { invocation.console.complain(line) }
+        try StackPreflight.requireSafety(of: rehearsal, invocation)
         if !plan.isEmpty { throw CommandFailure("", status: StackStatus.changes) }
     }
 

@@ -1,10 +1,11 @@
+import APITypes
 import Compose
 import LogDrivers
 import SwarmClient
 import SwarmCore
 import SwarmModel
 
-/// Compares a deployment with what the swarm can provide, before anything is changed.
+/// Finds what a deployment would run into, before anything is changed.
 enum StackPreflight {
     private struct EngineVersion: Decodable {
         var platform: [String: String]?
@@ -12,24 +13,86 @@ enum StackPreflight {
         enum CodingKeys: String, CodingKey { case platform = "Platform" }
     }
 
-    /// Warns of services that cannot be placed, and fails if an object cannot be created.
-    static func run(_ intent: StackIntent, _ invocation: Invocation) async throws {
-        let nodes = try await invocation.client.nodes()
-        for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { invocation.console.complain(warning) }
+    static let safeFlag: Flag = Flag(
+        "safe", .bool, "Change nothing unless a rehearsal finds no harm to working services and their data")
+
+    /// Fails if the deployment must not begin. A deployment's harm is printed here, and a plan's by its caller.
+    ///
+    /// - Returns: nil if there is nothing to change.
+    @discardableResult
+    static func run(_ intent: StackIntent, _ invocation: Invocation) async throws -> Rehearsal? {
+        let isPlan: Bool = invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
+        let policyWarnings: [String] = try await check(intent, invocation)
+        let rehearsal: Rehearsal? = await rehearse(intent, invocation)
+        let (report, console): (RehearsalReport?, Console) = (rehearsal?.report, invocation.console)
+        // The writes of a deployment return their own warnings.
+        let shown: [RehearsalReport.Finding] = (report?.findings ?? []).filter {
+            isPlan || $0.severity == .harm || $0.severity == .warning && $0.kind != .write
+        }
+        for finding in shown where !isPlan { console.complain(RehearsalText.line(finding)) }
+        console.omit(shown.map(\.text))
+        if report.map({ $0.incomplete != nil && $0.findings.isEmpty }) ?? true {
+            let nodes: [Node] = try await invocation.client.nodes()
+            for warning in PlacementCheck.warnings(intent.specs, nodes: nodes) { console.complain(warning) }
+            for warning in policyWarnings where isPlan { console.complain(warning) }
+        }
+        guard !isPlan else { return rehearsal }
+        if let refusals = report?.findings(.refusal), !refusals.isEmpty {
+            throw CommandFailure(
+                StackAccount().words(intent.specs.namespace, refusals.map(\.text).joined(separator: "\n")))
+        }
+        try requireSafety(of: rehearsal, invocation)
+        return rehearsal
+    }
+
+    /// Fails if `--safe` is set and the rehearsal does not show that the deployment is safe.
+    static func requireSafety(of rehearsal: Rehearsal?, _ invocation: Invocation) throws(CommandFailure) {
+        guard invocation.isOn(safeFlag.name), let rehearsal, rehearsal.report?.isSafe != true else { return }
+        let reason: String =
+            switch rehearsal {
+            case .unavailable(let reason): "it was not rehearsed: \(reason)"
+            case .played(let report) where !report.findings(.refusal).isEmpty: "it would be refused"
+            case .played(let report) where !report.findings(.harm).isEmpty:
+                "it would harm a working service or its data"
+            case .played(let report): "its rehearsal is incomplete: \(report.incomplete ?? "")"
+            }
+        throw CommandFailure(
+            "--safe stops the deployment, because \(reason.printable)\n"
+                + "Nothing was changed. Remove the cause, or accept the risk and leave out --safe.")
+    }
+
+    private static func rehearse(_ intent: StackIntent, _ invocation: Invocation) async -> Rehearsal? {
+        guard !intent.plan.isEmpty else { return nil }
+        let request: RehearsalRequest = RehearsalRequest(
+            specs: intent.specs, plan: intent.plan, over: intent.snapshot.state,
+            awaitsAll: StackDeployment.asksToWait(invocation))
+        return await Rehearsal(request, invocation.client)
+    }
+
+    /// Makes the checks that a rehearsal cannot: they need the stack file or a registry, or write an audit record.
+    ///
+    /// - Returns: the admission policy's warnings, which a rehearsal has too.
+    private static func check(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
         for warning in CreationCheck.warnings(intent.specs, over: intent.snapshot.state) {
             invocation.console.complain(warning)
         }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
-        errors += try await StackAdmission.errors(intent, invocation)
+        let admission = try await StackAdmission.verdict(intent, invocation.client)
+        errors += admission.errors
         errors += try await StackJobReview.errors(intent, invocation.client)
-        if errors.isEmpty { errors = try await StackImageReview.errors(intent, invocation) }
+        if errors.isEmpty {
+            errors = try await StackImageReview.errors(
+                DeploymentReview(intent.specs, intent.plan).services ?? [], invocation)
+        }
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
-        guard !errors.isEmpty || !logWarnings.isEmpty else { return }
+        guard !errors.isEmpty || !logWarnings.isEmpty else { return admission.warnings }
         // Docker Engine has drivers that swarmd lacks, and decides for itself.
         let version: EngineVersion = try await invocation.client.get("/version")
-        guard version.platform?["Name"] == "swarmd" else { return }
+        guard version.platform?["Name"] == "swarmd" else { return [] }
         for warning in logWarnings { invocation.console.complain(warning) }
-        guard errors.isEmpty else { throw CommandFailure((errors + ["Nothing was changed."]).joined(separator: "\n")) }
+        guard !errors.isEmpty else { return admission.warnings }
+        for warning in admission.warnings { invocation.console.complain(warning) }
+        throw CommandFailure((errors + ["Nothing was changed."]).joined(separator: "\n"))
     }
 
     private static func logWarning(for spec: ServiceSpec) -> String? {

@@ -6,7 +6,7 @@ import { confirmAction, inform } from "./dialogs.js";
 import { h } from "./dom.js";
 import { links } from "./model.js";
 import { mainFile } from "./stack-draft.js";
-import { makePlan, planDetails, stackPath } from "./stack-plan.js";
+import { isHarmful, makePlan, planDetails, stackPath } from "./stack-plan.js";
 import { contentDiff } from "./text-diff.js";
 
 /** @typedef {import("./stack-draft.js").Draft} Draft */
@@ -66,7 +66,7 @@ export async function review(draft, onEdit) {
   const deletes = plan.Plan.Changes.some(({ Kind, Action }) => Action === "remove" && /^(secret|config)$/.test(Kind));
   confirmAction({
     title: `Deploy ${name}?`, label: "Deploy", cancelLabel: "Back",
-    danger: deletes, typeName: deletes ? name : undefined,
+    danger: deletes || isHarmful(plan), typeName: deletes ? name : undefined,
     body: planDetails(plan),
     command: deployCommand(draft),
     run: () => post(`${stackPath(name)}/deploy`, { ...source, Fingerprint: plan.Fingerprint }).then(({ ID }) => {

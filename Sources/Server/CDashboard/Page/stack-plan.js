@@ -27,11 +27,46 @@ export function planChanges({ Changes }) {
       Fields?.length > 0 && changeList(Fields.map(field)))));
 }
 
-/** @param {Operation} operation A plan that has succeeded. @returns {Child} */
-export function planDetails({ Plan, Warnings = [], Ports = [] }) {
+/** @param {Operation} operation A plan. @param {string} severity @returns {string[]} */
+const findings = ({ Plan }, severity) => (Plan.Rehearsal?.Findings ?? [])
+  .filter((/** @type {any} */ { Severity }) => Severity === severity).map((/** @type {any} */ { Text }) => Text);
+
+/** @param {Operation} plan @returns {boolean} Whether the rehearsal predicts harm or a refusal. */
+export const isHarmful = (plan) => findings(plan, "harm").length + findings(plan, "refusal").length > 0;
+
+/** @param {Operation} plan @returns {Child} The findings that need attention, and the box that accepts the harm. */
+function alerts(plan) {
+  const [refusals, harms] = [findings(plan, "refusal"), findings(plan, "harm")];
+  const alert = (/** @type {string} */ title, /** @type {string[]} */ texts, /** @type {Child} */ end) =>
+    texts.length > 0 && notice("bad", h("strong", title), texts.map((text) => h("p", text)), end);
   return [
+    alert("This will be refused", refusals, undefined),
+    alert("This harms a working service or its data", harms, refusals.length === 0
+      && h("label.choice", h("input", { type: "checkbox", name: "accept-harm", required: true }), "I accept this")),
+    findings(plan, "warning").map((text) => notice("warn", text)),
+  ];
+}
+
+/** @param {Operation} plan @returns {Child} */
+function rehearsalSection(plan) {
+  if (!plan.Plan.Rehearsal) return undefined;
+  const { Incomplete, Assumptions } = plan.Plan.Rehearsal;
+  return h("section.plan-rehearsal", h("h3", "Rehearsal"),
+    Incomplete ? notice("warn", `The rehearsal is incomplete, so there may be more: ${Incomplete}`)
+      : !isHarmful(plan) && h("p", "It found no harm to a working service or its data."),
+    findings(plan, "note").map((text) => h("p", text)),
+    Assumptions.map((/** @type {string} */ text) => h("p.muted", `Assumed: ${text}`)),
+    h("p.muted", "A rehearsal cannot know whether new tasks will start and stay healthy."));
+}
+
+/** @param {Operation} plan A plan that has succeeded. @returns {Child} */
+export function planDetails(plan) {
+  const { Plan, Warnings = [], Ports = [] } = plan;
+  return [
+    alerts(plan),
     Warnings.map((text) => notice("warn", text)),
     planChanges(Plan),
+    rehearsalSection(plan),
     Ports.length > 0 && h("section", h("h3", "Published ports"), Ports.map((text) => h("p", text))),
     Plan.Mounts?.length > 0 && h("section.plan-data", h("h3", "Data"), mountTable(Plan.Mounts)),
   ];

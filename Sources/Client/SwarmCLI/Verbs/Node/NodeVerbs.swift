@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 package import SwarmCore
 package import SwarmModel
@@ -97,12 +98,15 @@ enum NodeVerbs {
             Flag("availability", .string, "Availability of the node (\"active\", \"pause\", \"drain\")"),
             Flag("label-add", ServiceFlags.labels, "Add or update a node label (\"key=value\")"),
             Flag("label-rm", .list(), "Remove a node label if exists"),
-            Flag("role", .string, "Role of the node (\"worker\", \"manager\")"),
+            Flag("role", .string, "Role of the node (\"worker\", \"manager\")"), Rehearsal.dryRunFlag,
         ] + NodeDrainWait.flags
     ) { invocation in
         let node = try await invocation.client.node(invocation.arguments[0])
         let spec = try NodeChange.apply(invocation.flags, to: node.spec)
         let timeout = try NodeDrainWait.timeout(invocation.flags, for: spec)
+        if invocation.isOn("dry-run") {
+            return try await Rehearsal.dryRun([.updateNode(id: node.id, spec: spec)], invocation)
+        }
         if spec.availability == "drain", node.spec.availability != "drain" {
             VolumeDataVerbs.warn(await invocation.client.dataRisks(ofNode: node.id, isRemoval: false), invocation)
         }
@@ -116,8 +120,16 @@ enum NodeVerbs {
     static let remove = Command(
         "rm", "Remove one or more nodes from the swarm", usage: "[OPTIONS] NODE [NODE...]",
         arguments: .atLeast(1),
-        flags: [Flag("force", short: "f", .bool, "Force remove a node from the swarm")]
+        flags: [Flag("force", short: "f", .bool, "Force remove a node from the swarm"), Rehearsal.dryRunFlag]
     ) { invocation in
+        if invocation.isOn("dry-run") {
+            var steps: [RehearsalRequest.Step] = []
+            for name in invocation.arguments {
+                steps.append(
+                    .removeNode(id: try await invocation.client.node(name).id, force: invocation.isOn("force")))
+            }
+            return try await Rehearsal.dryRun(steps, invocation)
+        }
         try await forEachArgument(invocation) { argument in
             let risks = await invocation.client.dataRisks(ofNode: argument, isRemoval: true)
             try await invocation.client.removeNode(argument, force: invocation.isOn("force"))

@@ -39,7 +39,7 @@ enum StackVerbs {
         "deploy", "Deploy a new stack or update an existing stack", usage: "[OPTIONS] [STACK]",
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + StackDeployment.flags + [
-            StackIntent.formatFlag,
+            StackIntent.formatFlag, StackPreflight.safeFlag,
             Flag("dry-run", .bool, "Only show the changes, like `stack plan`"),
         ]
     ) { invocation in

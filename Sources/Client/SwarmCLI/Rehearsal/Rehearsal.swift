@@ -1,0 +1,56 @@
+import APITypes
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// What came of asking a manager to play a change on a copy of its store.
+enum Rehearsal {
+    case played(RehearsalReport)
+    case unavailable(reason: String)
+
+    static let dryRunFlag: Flag = Flag("dry-run", .bool, "Only show what the change would do to services and data")
+
+    init(_ request: RehearsalRequest, _ client: EngineClient) async {
+        do throws(SwarmError) { self = .played(try await Self.report(on: request, client)) } catch {
+            self = .unavailable(reason: error.description)
+        }
+    }
+
+    var report: RehearsalReport? {
+        guard case .played(let report) = self else { return nil }
+        return report
+    }
+
+    /// Prints the report as a command's output, and fails if a write would be refused.
+    static func dryRun(_ steps: [RehearsalRequest.Step], _ invocation: Invocation) async throws {
+        var report: RehearsalReport = try await Self.report(on: RehearsalRequest(steps), invocation.client)
+        // A rehearsal calls no registry or scanner.
+        for case .service(let spec) in steps where report.findings(.refusal).isEmpty {
+            let errors: [String] = try await StackImageReview.errors([spec], invocation)
+            report.findings += errors.map { RehearsalReport.Finding(.refusal, .write, $0) }
+        }
+        for line in RehearsalText.lines(of: report) { invocation.console.print(line) }
+        guard report.findings(.refusal).isEmpty else { throw CommandFailure("the change would be refused") }
+    }
+
+    /// Plays the death of a node.
+    static func report(without node: String, _ client: EngineClient) async throws(SwarmError) -> RehearsalReport {
+        do { return try await client.get(RehearsalRequest.route, ["without": node]) } catch {
+            throw explained(error, client)
+        }
+    }
+
+    private static func report(
+        on request: RehearsalRequest, _ client: EngineClient
+    ) async throws(SwarmError) -> RehearsalReport {
+        do { return try EngineClient.decode(await client.post(RehearsalRequest.route, body: request)) } catch {
+            throw explained(error, client)
+        }
+    }
+
+    private static func explained(_ error: SwarmError, _ client: EngineClient) -> SwarmError {
+        guard EngineRefusal.isUnknownRoute(error) else { return error }
+        return SwarmError(
+            .unimplemented, "the daemon at \(client.host) cannot rehearse a change: that needs this version of swarmd")
+    }
+}
