@@ -186,14 +186,41 @@ said 'network driver_second: .*nosuchnetwork'
 gone driver || fail "something was created: $(left driver)"
 
 echo "== half a deployment"
-docker service create -d --name holder --stop-grace-period 1s -p 8082:80 busybox:latest sleep 10000 >/dev/null 2>&1
+hold_port() { docker service create -d --name holder --replicas 0 -p 8082:80 busybox:latest >/dev/null 2>&1; }
 cat >"$CLUSTER_DIR/half.yml" <<'YML'
 services:
-  first: {image: "busybox:latest", command: sleep 10000, stop_grace_period: 1s}
-  second: {image: "busybox:latest", command: sleep 10000, stop_grace_period: 1s, ports: ["8082:80"], depends_on: [first]}
+  first:
+    image: busybox:latest
+    command: sleep 10000
+    stop_grace_period: 1s
+    healthcheck: {test: test -e /go, interval: 1s, retries: 1000}
+  second:
+    image: busybox:latest
+    command: sleep 10000
+    stop_grace_period: 1s
+    ports: ["8082:80"]
+    depends_on: {first: {condition: service_healthy}}
   third: {image: "busybox:latest", command: sleep 10000, stop_grace_period: 1s, depends_on: [second]}
 YML
+hold_port
 status 1 "a port that is taken" stack deploy -c "$CLUSTER_DIR/half.yml" --resolve-image never half
+said "service half_second: .*port '8082' is already in use"
+gone half || fail "something was created: $(left half)"
+docker service rm holder >/dev/null
+status 1 "a port that is taken after the rehearsal" stack deploy -c "$CLUSTER_DIR/half.yml" --resolve-image never half &
+deployment=$!
+eventually 20 "the first service" docker service inspect half_first
+hold_port
+release_first() {
+  local node container
+  for node in 1 2 3; do
+    container=$(cluster docker $node ps -q --filter name=half_first)
+    [ -z "$container" ] || { cluster docker $node exec "$container" touch /go; return; }
+  done
+  false
+}
+eventually 20 "the first service's container" release_first
+wait $deployment
 said "service half_second: .*port '8082' is already in use"
 said 'created service half_first'
 said 'half_third was not started: it waits for second to be started'

@@ -52,7 +52,7 @@ create port-holder --replicas 0 --publish 8451:80 busybox true
 revisions=$(ctl stack history -q shop)
 sed -i s/8450/8451/ "$files/my app/stack.yml"
 refused '\[ownership\] uses port' pipeline --plan shop
-# With the grant the plan passes, and only the update finds the conflict.
+# With the grant the plan has the status 2, and the deployment is refused.
 ctl policy set --share port:8451 shop >/dev/null
 refused 'was refused. Nothing was changed' pipeline shop
 ctl policy rm shop >/dev/null

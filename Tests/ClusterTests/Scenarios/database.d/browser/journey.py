@@ -36,6 +36,16 @@ def see_result(text: str) -> None:
     assert browser.texts(badge) == [text]
 
 
+def accept_harm(label: str) -> None:
+    """The dialog shows the database's outage in red, and its button works only with consent."""
+    browser.see("dialog .notice.bad", "ledger_db")
+    browser.see("dialog .plan-rehearsal", "cannot know")
+    press(label)
+    browser.see("dialog[open] [name=accept-harm]:invalid:focus")
+    browser.type(" ")
+    press(label)
+
+
 def open_tab() -> str:
     """Returns the tab before."""
     check_page()
@@ -134,7 +144,7 @@ def step_change_and_conflict() -> None:
     press("Plan with my version")
     browser.see("dialog .plan ins", MARKUP)
     check_page()
-    press("Deploy")
+    accept_harm("Deploy")
     see_result("Deployment succeeded")
     assert inside("sh", "-c", 'echo "$NOTE"') == NOTE
 
@@ -164,7 +174,7 @@ def step_rollback() -> None:
     browser.type(ESCAPE)
     press("Roll back to revision 1")
     browser.see("dialog .plan del", MARKUP)
-    press("Roll back")
+    accept_harm("Roll back")
     see_result("Rollback succeeded")
     assert "NOTE" not in inside("env")
     ctl("config", "inspect", "ledger_motd.2")
