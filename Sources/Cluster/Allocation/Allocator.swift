@@ -149,7 +149,7 @@ package struct Allocator {
         }
         var task = task
         let endpoint = taskEndpoints[service.id] ?? service.endpoint.taskCopy
-        (task.endpoint, taskEndpoints[service.id]) = (endpoint, endpoint)
+        (task.endpoint, taskEndpoints[service.id]) = (endpoint.withTargets(of: task.endpoint?.spec), endpoint)
         var targets: [(Network, [String]?)] = []
         if service.hasIngressPorts, let ingress = ingress { targets.append((ingress, nil)) }
         for attachment in task.spec.networks ?? service.spec.networks ?? [] {

@@ -84,6 +84,10 @@ package struct TaskEndpoint: Sendable, Equatable, Codable, Identifiable {
     package var nameClaim: NameClaim?
     /// Nil without a `primary.*` probe.
     package var role: TaskRole?
+    /// The ``VersionTargets`` of a task whose version has other target ports than its service has now.
+    package var targets: [String: UInt32]?
+    /// The ports to which the edge connects in the task's version.
+    package var edgePorts: [UInt16]?
 
     /// Whether the service's virtual IP and published ports may lead to it.
     package var takesTraffic: Bool { isServing && role ?? .primary == .primary }
@@ -141,6 +145,7 @@ extension TaskEndpoint {
             taskID: task.id, nodeID: task.nodeID ?? "", taskName: task.displayName, containerID: containerID,
             hostname: TaskTemplate.hostname(of: task, on: node), addresses: addresses)
         if task.networksAttachments?.contains(where: \.network.isDualStack) == true { isDualStack = true }
+        edgePorts = task.edgePorts?.map(\.number)
     }
 
     /// The task as other nodes must know it; nil before it has a node and after it has ended.

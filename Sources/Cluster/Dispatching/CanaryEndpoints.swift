@@ -22,6 +22,8 @@ extension TaskEndpoint {
     func marked(_ task: SwarmTask, of service: Service?) -> TaskEndpoint {
         var endpoint: TaskEndpoint = self
         endpoint.isCanary = service?.routesAsCanary(task) == true ? true : nil
+        let own: VersionTargets = VersionTargets(of: task.endpoint?.ports, beside: service?.endpoint.ports)
+        endpoint.targets = own.areFollowed ? own.targets : nil
         return endpoint
     }
 }

@@ -69,6 +69,7 @@ struct ProgressDeadline {
         let node: String = store.nodes[task.nodeID ?? ""]?.description.hostname ?? task.nodeID ?? "its node"
         let error: String = Self.shortened(task.status.errorCause ?? task.status.state.name)
         if task.status.reason == .awaitsSidecar { return "is \(error) on node \(node)" }
+        if let wait = VolumeWriters(store).oldService(awaitedBy: task) { return "waits " + wait.text }
         switch task.status.state {
         case .new: return "has no address: \(error)"
         case ..<TaskState.assigned: return "is pending: \(error)"

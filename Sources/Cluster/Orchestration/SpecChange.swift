@@ -1,3 +1,4 @@
+import Admission
 package import SwarmCore
 package import SwarmModel
 
@@ -57,11 +58,24 @@ extension Service {
         return service
     }
 
+    /// The same with a task's version, which includes the ports on which it gets traffic.
+    func withVersion(of task: SwarmTask) -> Service {
+        var service: Service = withVersion(task.spec, labels: task.serviceLabels, registryAuth: task.registryAuth)
+        service.spec.takeTargets(of: task.endpoint?.spec)
+        // A later update may have corrected the edge's port, which leaves the task's labels as they were.
+        let routed: ServiceSpec = service.spec.withEdgePorts(in: task.serviceLabels)
+        if RouteLabels.ports(of: routed) == task.edgePorts { service.spec = routed }
+        return service
+    }
+
     /// The service whose tasks fill the slots: the stable version during a canary's steps.
     var forSlots: Service {
         guard let stable = stableSpec else { return self }
-        return withVersion(
+        var service: Service = withVersion(
             stable.taskTemplate, labels: stable.labels, registryAuth: previousRegistryAuth ?? registryAuth)
+        service.spec = service.spec.withEdgePorts(in: stable.labels)
+        service.spec.takeTargets(of: stable.endpointSpec)
+        return service
     }
 }
 
@@ -70,6 +84,20 @@ extension ServiceSpec {
     package func hasSameTasks(as other: ServiceSpec) -> Bool {
         taskTemplate == other.taskTemplate && endpointSpec ?? EndpointSpec() == other.endpointSpec ?? EndpointSpec()
             && !options.needsNewTasks(for: other.options)
+    }
+
+    fileprivate mutating func takeTargets(of version: EndpointSpec?) {
+        if let version, let endpointSpec, version.differsOnlyInTargets(from: endpointSpec) {
+            self.endpointSpec = version
+        }
+    }
+
+    fileprivate func withEdgePorts(in version: [String: String]?) -> ServiceSpec {
+        var spec: ServiceSpec = self
+        for (key, port) in version ?? [:] where RouteLabels.isPort(key) && labels?[key] != nil {
+            spec.labels?[key] = port
+        }
+        return spec
     }
 
     fileprivate var faultLabels: [String: String] {

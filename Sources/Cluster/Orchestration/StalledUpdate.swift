@@ -88,7 +88,7 @@ extension Workspace {
             !old.isCurrent, old.spec != task.spec || !old.runsVersion(of: service.spec), hasFiles(of: old)
         else { return }
         requestStop(task, for: .superseded)
-        let version: Service = service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)
+        let version: Service = service.withVersion(of: old)
         createTask(of: version, in: slot.slot.key, desired: .ready)
     }
 
@@ -100,7 +100,7 @@ extension Workspace {
             let old = slot.tasks.last(where: { $0.runningSince != nil || $0.status.startedContainer != nil }),
             old.runningSince != nil, !isCurrentVersion(old, of: service), hasFiles(of: old)
         else { return nil }
-        return service.withVersion(old.spec, labels: old.serviceLabels, registryAuth: old.registryAuth)
+        return service.withVersion(of: old)
     }
 
     private func hasFiles(of task: SwarmTask) -> Bool {

@@ -90,7 +90,9 @@ struct Workspace<Generator: RandomNumberGenerator> {
         case .partner(let id): task.partnerID = id
         }
         task.status = TaskStatus(timestamp: now, state: .new, message: "created")
-        task.desiredState = min(desired, .complete)
+        // Not even start-first starts a task beside the service that this one replaces.
+        let waits = desired > .ready && !isCanary && VolumeWriters(store).oldService(awaitedBy: service) != nil
+        task.desiredState = waits ? .ready : min(desired, .complete)
         task.isCanary = isCanary ? true : nil
         task.volumeNode = isCanary ? nil : volumeNodes[key]
         let shared = service.spec.writableStorage.filter { $0.access == .shared || service.spec.startsFirst }

@@ -17,6 +17,8 @@ struct PolicyRules {
     var ipv6: IPv6Mapping?
     /// The expression for the target port; nil keeps the port.
     var port: String?
+    /// The backends that have another target port.
+    var otherPorts: [IPv4Address: UInt16] = [:]
 
     var objects: RuleObjects {
         var objects: RuleObjects = RuleObjects()
@@ -82,13 +84,27 @@ struct PolicyRules {
         guard !addresses.isEmpty else { return [] }
         let isHashed: Bool = policy.hashesSource && addresses.count > 1
         let slots: [IPv4Address] = isHashed ? SourceHash.assignment(of: addresses) : addresses
-        let rules: [String] = families.map { family in
+        let hasOtherPorts: Bool = !otherPorts.isEmpty && addresses.contains { otherPorts[$0] != nil }
+        let rules: [String] = families.flatMap { family -> [String] in
             let mapping: IPv6Mapping? = family == .ip6 ? ipv6 : nil
             func text(_ address: IPv4Address) -> String {
                 mapping?.address(for: address).description ?? address.description
             }
             let choice: String =
                 isHashed ? "jhash \(family) saddr mod \(slots.count) seed 0x5eed" : "numgen inc mod \(slots.count)"
+            // The family comes first, or a packet of one family would also advance the other's counter.
+            let condition: String = (ipv6 == nil ? "" : family.condition + " ") + (port == nil ? "" : RuleText.hasPorts)
+            if hasOtherPorts, let port {
+                // One rule for each port. A packet goes on to the next rule if the map lacks its slot.
+                let groups: [String: [Int]] = Dictionary(grouping: slots.indices) { index in
+                    otherPorts[slots[index]].map { String($0) } ?? port
+                }
+                return ["\(condition) meta mark set \(choice)"]
+                    + groups.sorted { $0.key < $1.key }.map { target, indices in
+                        let map: String = RuleText.set(indices.map { "\($0) : \(text(slots[$0]))" })
+                        return "\(condition) dnat \(family) to meta mark map \(map) : \(target)"
+                    }
+            }
             var (marking, target): (String, String) = ("", text(slots[0]))
             if slots.count > Self.inlineSlotsMax {
                 let map: SlotMap = SlotMap(name: "\(chain)_slots_\(family)", slots: slots, ipv6: mapping)
@@ -100,9 +116,7 @@ struct PolicyRules {
             } else if family == .ip6, port != nil {
                 target = "[\(target)]"
             }
-            // The family comes first, or a packet of one family would also advance the other's counter.
-            let condition: String = (ipv6 == nil ? "" : family.condition + " ") + (port == nil ? "" : RuleText.hasPorts)
-            return "\(condition)\(marking) dnat \(family) to \(target)\(port.map { " : \($0)" } ?? "")"
+            return ["\(condition)\(marking) dnat \(family) to \(target)\(port.map { " : \($0)" } ?? "")"]
         }
         // A packet that is in a rule while the kernel replaces it finds the rule's map empty. Its client must send it
         // again, and not be refused.

@@ -36,7 +36,7 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
     package static let sharing = FeatureLevel(rawValue: 15)
     /// Sidecars, identities of services, scraping by label, and a share of connections for a peer.
     package static let mesh = FeatureLevel(rawValue: 16)
-    /// `com.swarmd.disruption.max` and `com.swarmd.volume.single-writer`.
+    /// `com.swarmd.disruption.max`, `volume.single-writer` and `volume.wait-for`, and target ports for each version.
     package static let safeguards = FeatureLevel(rawValue: 17)
     /// The level of this build.
     package static let newest = safeguards

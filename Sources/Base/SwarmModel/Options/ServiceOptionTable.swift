@@ -324,6 +324,11 @@ package struct ServiceOptionTable: Sendable {
         scope: .protection("a second task can write to its volumes"),
         help: "Let no second task write to a volume while one of the service's tasks does")
 
+    package let volumeWaitFor = ServiceOption<[String]>(
+        "volume.wait-for", .list("names of services", maximum: OldServiceWait.maximumCount), default: [],
+        since: .safeguards, scope: .protection("it can start beside the service that it was to replace"),
+        help: "Start no task while one of these older services of the stack exists and mounts the same storage")
+
     package let volumeMaxAge = ServiceOption<Duration?>(
         "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil,
         since: .failover, scope: .policy, help: "With volume.on-loss=restore, wait if the newest backup is older")

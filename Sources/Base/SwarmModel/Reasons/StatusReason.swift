@@ -30,6 +30,8 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     // MARK: Tasks on their nodes
 
     package static let awaitsStorage: Self = Self(rawValue: "awaits-storage")
+    /// The user has to remove the service that `volume.wait-for` names.
+    package static let awaitsOldService: Self = Self(rawValue: "awaits-old-service")
     package static let notReady: Self = Self(rawValue: "not-ready")
     package static let awaitsSidecar: Self = Self(rawValue: "awaits-sidecar")
     /// The task ends once its sidecars have.

@@ -106,6 +106,11 @@ package struct RouteLabels: Sendable {
         return ports { named?.contains($0) ?? ($0.transport == router.transport) }
     }
 
+    /// Whether the label names the port of a Traefik service's servers.
+    package static func isPort(_ key: String) -> Bool {
+        isTraefik(key) && key.lowercased().hasSuffix(".loadbalancer.server.port")
+    }
+
     /// The ports to which Traefik connects; nil if there are none.
     ///
     /// Traefik demands a port also of a service that only defines middlewares, or routes to others. That one is unused.

@@ -7,14 +7,22 @@ package struct StopWait {
     package let stopping: [SwarmTask]
     /// Set only if no task is stopping.
     package let singleWriter: SingleWriterWait?
+    /// Set while the service that the task's service replaces exists.
+    package let oldService: OldServiceWait?
     /// The prepared task starts at this time even if they still run. Nil with exclusive storage or fencing.
     package let deadline: Timestamp?
 
     /// Returns nil if there is nothing to wait for. A task on a node that is down counts only if it is fenced.
     package init?(of task: SwarmTask, among slot: [SwarmTask], in store: ObjectStore) {
         let writers: VolumeWriters = .init(store)
-        let rivals: [SwarmTask] = writers.rivals(
+        var rivals: [SwarmTask] = writers.rivals(
             of: task, for: Self.storageAcrossNodes(of: task, in: store), among: slot)
+        // The storage was exclusive for the old service, even if the new one would share it.
+        if let names = store.services[task.serviceID ?? ""]?.spec.awaitedServices, !names.isEmpty {
+            rivals += writers.rivals(of: task, for: task.writableStorage, among: []).filter { other in
+                names.contains(other.serviceName ?? "") && !rivals.contains { $0.id == other.id }
+            }
+        }
         var found: [SwarmTask] = slot.filter(writers.isStopping)
         found += rivals.filter { rival in !found.contains { $0.id == rival.id } }
         let isFenced: Bool = task.options.fenceAfter != nil
@@ -25,10 +33,12 @@ package struct StopWait {
         stopping = found
         let second: SingleWriterWait? = SingleWriterWait(of: task, in: store)
         singleWriter = found.isEmpty ? second : nil
-        guard !found.isEmpty || second != nil else { return nil }
+        oldService = writers.oldService(awaitedBy: task)
+        let awaitsUser: Bool = second != nil || oldService != nil
+        guard !found.isEmpty || awaitsUser else { return nil }
         let longest: Duration = found.map(\.longestStop).max() ?? .zero
         let wait: Duration = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
-        let isStrict: Bool = isFenced || second != nil || !rivals.isEmpty || found.contains(where: \.mayHoldLease)
+        let isStrict: Bool = isFenced || awaitsUser || !rivals.isEmpty || found.contains(where: \.mayHoldLease)
         deadline = isStrict ? nil : max(task.startAfter ?? .zero, task.handoverAt ?? task.createdAt) + wait
     }
 

@@ -80,7 +80,7 @@ extension Service {
     /// A paused update stays paused: its version may be one that cannot start.
     fileprivate func forSuccessor(of task: SwarmTask) -> Service {
         guard updateStatus?.isPaused == true, stableSpec == nil else { return forSlots }
-        return withVersion(task.spec, labels: task.serviceLabels, registryAuth: task.registryAuth)
+        return withVersion(of: task)
     }
 }
 

@@ -34,6 +34,7 @@ package struct OptionGenerator: Sendable {
         "primary.hand-over": .init("switch", needs: ["primary.http"]),
         "disruption.max": .init("1", "1", "2"),
         "volume.single-writer": .init("true"),
+        "volume.wait-for": .init("mix_OTHER"),
         "fence.after": .init("5s", "8s"),
         "volume.max-age": .init("1h", needs: ["volume.on-loss=restore", "fence.after"] + backups),
         "update.deadline": .init("4s", "15s"),
@@ -123,7 +124,10 @@ package struct OptionGenerator: Sendable {
 
     /// The first part of a key. Each option for placement or volumes is a feature of its own.
     static func feature(of key: String) -> String {
-        if let related = ["identity.audience": "container", "peer.share": "failover"][key] { return related }
+        let related: [String: String] = [
+            "identity.audience": "container", "peer.share": "failover", "volume.wait-for": "volume.single-writer",
+        ]
+        if let feature = related[key] { return feature }
         return ["placement.", "volume."].contains(where: key.hasPrefix) ? key : String(key.prefix { $0 != "." })
     }
 }

@@ -73,6 +73,18 @@ package struct VolumeWriters {
         return Self.sorted(found)
     }
 
+    /// The old service whose removal the service's tasks wait for.
+    package func oldService(awaitedBy service: Service) -> OldServiceWait? {
+        service.spec.awaitedServices.lazy.compactMap(store.services.named)
+            .compactMap { OldServiceWait(of: service, for: $0) }.first
+    }
+
+    /// Nil for a task that has been told to start or to stop.
+    package func oldService(awaitedBy task: SwarmTask) -> OldServiceWait? {
+        guard task.desiredState == .ready, !task.status.state.isTerminal else { return nil }
+        return store.services[task.serviceID ?? ""].flatMap { oldService(awaitedBy: $0) }
+    }
+
     /// Whether the task's end is worth waiting for. On a node that is down, that needs a lease.
     package func isStopping(_ task: SwarmTask) -> Bool {
         task.desiredState > .complete && !task.status.state.isTerminal

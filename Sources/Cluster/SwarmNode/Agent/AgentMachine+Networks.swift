@@ -305,10 +305,12 @@ extension TaskEndpoint {
     /// The endpoint's names on one network; nil when it has no address there.
     func record(on network: ObjectID, isAttachment: Bool) -> EndpointRecord? {
         guard let address = addresses[network] else { return nil }
-        return EndpointRecord(
+        var record = EndpointRecord(
             address: address, taskName: taskName,
             containerName: isAttachment ? taskName : "\(taskName).\(taskID)",
             containerID: containerID,
             aliases: hostname.isEmpty ? [] : [hostname], fallbackRank: nameClaim?.rawValue)
+        record.edgePorts = edgePorts
+        return record
     }
 }

@@ -7,12 +7,13 @@ import SwarmModel
 /// Turns one service's options and serving tasks into what this node's balancers do for it.
 struct ServiceBalancing {
     private let service: ServiceEndpoints
+    private let tasks: ServiceNetworking
     private let stable: ServiceNetworking.Backends
     private let canaries: ServiceNetworking.Backends
     private var basePolicy: BalancingPolicy = BalancingPolicy()
 
     init(_ service: ServiceEndpoints, tasks: ServiceNetworking) {
-        self.service = service
+        (self.service, self.tasks) = (service, tasks)
         let options: ServiceOptions? = service.optionLabels == nil ? nil : service.options
         // A canary's share holds on every node, so the preference applies within each version.
         func side(isCanary: Bool) -> ServiceNetworking.Backends {
@@ -58,6 +59,7 @@ struct ServiceBalancing {
             var published: PublishedPort = PublishedPort(
                 transport: transport, publishedPort: number, targetPort: target, mode: .ingress, backends: backends)
             (published.policy, published.isDualStack) = (policy, isDualStack)
+            published.otherTargets = tasks.otherTargets(of: port, on: ingress)
             published.policy.restrict(port, of: service.id, to: addresses)
             return published
         }

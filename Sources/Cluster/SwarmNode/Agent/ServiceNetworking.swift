@@ -51,6 +51,8 @@ struct ServiceNetworking: Sendable {
     private var replicas: [ObjectID: [IPv4Address]] = [:]
     /// All tasks with a `primary.*` probe, except the primary.
     private var nonPrimaries: [ObjectID: [IPv4Address]] = [:]
+    /// The backends of other versions, by their ``TaskEndpoint/targets`` and by network.
+    private var otherVersions: [[String: UInt32]: [ObjectID: [IPv4Address]]] = [:]
     private var primaryCount: Int = 0
     private var externalCount: Int = 0
     private(set) var dualStackCount: Int = 0
@@ -63,6 +65,18 @@ struct ServiceNetworking: Sendable {
 
     func backends(isCanary: Bool, isLocalOnly: Bool) -> Backends {
         groups[Group(isCanary: isCanary, isLocalOnly: isLocalOnly)] ?? Backends()
+    }
+
+    /// The backends whose version has another target for the published port.
+    func otherTargets(of port: PortConfig, on network: ObjectID?) -> [IPv4Address: UInt16] {
+        guard !otherVersions.isEmpty, let network, let key = VersionTargets.key(of: port) else { return [:] }
+        var found: [IPv4Address: UInt16] = [:]
+        for (targets, addresses) in otherVersions {
+            guard let target = targets[key].flatMap(UInt16.init(exactly:)) else { continue }
+            // While an address changes hands, the result must not depend on the order.
+            for address in addresses[network] ?? [] { found[address] = max(found[address] ?? 0, target) }
+        }
+        return found
     }
 
     mutating func replace(_ old: TaskNetworking, with new: TaskNetworking) {
@@ -80,6 +94,10 @@ struct ServiceNetworking: Sendable {
             } else {
                 fallbacks[network, default: []][id: record.id] = amount > 0 ? record : nil
             }
+        }
+        if task.isBackend, !task.targets.isEmpty {
+            Self.count(task, amount, in: &otherVersions[task.targets, default: [:]])
+            if otherVersions[task.targets]?.isEmpty == true { otherVersions[task.targets] = nil }
         }
         if task.isLost { Self.count(task, amount, in: &lost) }
         if task.isReadyReplica { Self.count(task, amount, in: &replicas) }

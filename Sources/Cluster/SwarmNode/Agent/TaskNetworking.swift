@@ -17,6 +17,8 @@ struct TaskNetworking: Sendable, Equatable {
     private(set) var isLocal: Bool = false
     private(set) var isBackend: Bool = false
     private(set) var isCanary: Bool = false
+    /// See ``TaskEndpoint/targets``.
+    private(set) var targets: [String: UInt32] = [:]
     /// The leader's choice, unless this node has seen since that its own task has another role.
     private(set) var role: TaskRole?
     private(set) var isReadyReplica: Bool = false
@@ -48,6 +50,7 @@ struct TaskNetworking: Sendable, Equatable {
     init(_ sources: Sources, in context: Context) {
         endpoint = sources.local ?? sources.listed
         isCanary = sources.listed?.isCanary == true
+        targets = sources.listed?.targets ?? [:]
         // A quarantined task cannot close its connections either.
         isLost = sources.listed?.isQuarantined == true
         if let local = sources.local {

@@ -41,7 +41,7 @@ struct CanaryTransition {
             (service.previousSpec, service.previousRegistryAuth) = (old.spec, old.registryAuth)
         }
         guard isNewVersion, canStartCanary(of: spec) else { return service }
-        try checkConnections(of: spec, beside: stable)
+        if !changesOnlyTargets(spec, of: stable) { try checkConnections(of: spec, beside: stable) }
         try checkStorage(of: spec)
         service.canary = CanaryProgress(at: time)
         service.describeCanary(at: time)
@@ -52,11 +52,11 @@ struct CanaryTransition {
     private func continueCanary(_ service: inout Service, _ action: ServiceAction?) throws(SwarmError) {
         let spec: ServiceSpec = service.spec
         if spec.mode != old.spec.mode { service.previousSpec?.takeScale(of: spec) }
-        guard let stable = old.stableSpec, var canary = old.canary else {
+        guard old.stableSpec != nil, var canary = old.canary else {
             if old.updateStatus?.isPaused == true { service.updateStatus = nil }
             return
         }
-        try checkConnections(of: spec, beside: stable)
+        try checkConnections(of: spec, beside: old.spec)
         if contestedStorage(of: old.spec) == nil { try checkStorage(of: spec) }
         let steps: [CanaryStep] = spec.options.canarySteps
         if steps != old.spec.options.canarySteps { canary.enter(step: 0, at: time) }
@@ -70,12 +70,23 @@ struct CanaryTransition {
     private func canStartCanary(of spec: ServiceSpec) -> Bool {
         guard !spec.options.canarySteps.isEmpty, !spec.isJob, store.featureLevel >= .balancing else { return false }
         guard old.stableSpec != nil || spec.isGlobal || old.spec.replicas > 0 && spec.replicas > 0 else { return false }
+        // Nothing serves yet, and a canary task would not wait.
+        guard VolumeWriters(store).oldService(awaitedBy: old) == nil else { return false }
         // A return to a version that still serves skips the steps.
         var isServing: Bool = false
         store.forEachTask(ofService: old.id) { task in
             if task.desiredState <= .running, task.isCanary != true, task.runsVersion(of: spec) { isServing = true }
         }
         return !isServing
+    }
+
+    /// A node of an older release would send both versions' traffic to the same target.
+    private func changesOnlyTargets(_ spec: ServiceSpec, of stable: ServiceSpec) -> Bool {
+        guard store.featureLevel >= .safeguards, let before = stable.endpointSpec, let after = spec.endpointSpec else {
+            return false
+        }
+        return Set(spec.attachments.map(\.target)) == Set(stable.attachments.map(\.target))
+            && before.taskCopy.differsOnlyInTargets(from: after.taskCopy)
     }
 
     /// Both versions are behind the same virtual IPs and published ports.

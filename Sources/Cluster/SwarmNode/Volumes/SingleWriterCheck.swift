@@ -41,7 +41,7 @@ struct SingleWriterCheck {
 
     /// A volume that both would write to.
     private func contested(of owner: Service, by other: Service) -> String? {
-        guard owner.id != other.id else { return nil }
+        guard owner.id != other.id, !waits(owner, for: other), !waits(other, for: owner) else { return nil }
         // A sidecar runs exactly when its partner does, whatever that is scaled to now.
         let isOwnSidecar: Bool = other.spec.isSidecar(of: owner.spec)
         let slots: Int = Int(min(max(isOwnSidecar ? 1 : store.replicas(of: other.spec), 1), Self.maximumSlots))
@@ -56,6 +56,15 @@ struct SingleWriterCheck {
             }
         }
         return nil
+    }
+
+    /// A renamed service starts only once the old one is gone. Without the option, the old one could not restart.
+    private func waits(_ new: Service, for old: Service) -> Bool {
+        guard old.spec.hasSingleWriter, store.services.contains(old.id) else { return false }
+        var dated: Service = new
+        // A service that is being created has no time yet.
+        if !store.services.contains(new.id) { dated.createdAt = old.createdAt }
+        return OldServiceWait(of: dated, for: old) != nil
     }
 
     private func mayShareNode(_ first: Service, _ second: Service) -> Bool {

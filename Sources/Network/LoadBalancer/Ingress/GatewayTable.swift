@@ -19,6 +19,8 @@ package struct GatewayTable: Sendable, Equatable {
         package var isDualStack: Bool
         /// The backends in the kernel's order.
         var slots: [IPv4Address]
+        /// See ``PublishedPort/otherTargets``.
+        var otherTargets: [IPv4Address: UInt16] = [:]
 
         /// Canaries included.
         package var allBackends: [IPv4Address] { backends + (policy.canary?.backends ?? []) }
@@ -49,7 +51,11 @@ package struct GatewayTable: Sendable, Equatable {
         var start: Int = 0
         for (index, port) in forwarded.enumerated() {
             let former: PublishedPort = forwarded[start]
-            if port.backends != former.backends || port.policy != former.policy { start = index }
+            if port.backends != former.backends || port.policy != former.policy
+                || port.otherTargets != former.otherTargets
+            {
+                start = index
+            }
             guard !port.backends.isEmpty || port.policy.canary?.backends.isEmpty == false else { continue }
             // A hash has no counter to share.
             let count: Int = port.policy.hashesSource ? 1 : Self.poolsPerService
@@ -58,7 +64,7 @@ package struct GatewayTable: Sendable, Equatable {
             if first.key == port.key {
                 pools[port.key] = Pool(
                     backends: port.backends, targetPort: port.targetPort, policy: port.policy.behindHost,
-                    isDualStack: port.isDualStack, slots: port.backends)
+                    isDualStack: port.isDualStack, slots: port.backends, otherTargets: port.otherTargets)
             } else {
                 pools[first.key]?.targetPort = nil
                 (targets[first.key], targets[port.key]) = (first.targetPort, port.targetPort)
@@ -108,7 +114,8 @@ package struct GatewayTable: Sendable, Equatable {
             guard let pool = pools[key] else { continue }
             let rules: PolicyRules = PolicyRules(
                 name: key.chainName, backends: pool.slots, policy: pool.policy, ipv6: pool.isDualStack ? ipv6 : nil,
-                port: pool.targetPort.map { String($0) } ?? "\(RuleText.port) map @targets")
+                port: pool.targetPort.map { String($0) } ?? "\(RuleText.port) map @targets",
+                otherPorts: pool.otherTargets)
             objects += rules.objects
         }
         return objects

@@ -19,6 +19,8 @@ package struct PublishedPort: Sendable, Equatable {
     package var transport: TransportProtocol
     package var publishedPort: UInt16
     package var targetPort: UInt16
+    /// The backends, canaries included, whose version listens on another port than `targetPort`.
+    package var otherTargets: [IPv4Address: UInt16] = [:]
     package var mode: Mode
     package struct Key: Sendable, Hashable, Comparable, CustomStringConvertible {
         package var transport: TransportProtocol

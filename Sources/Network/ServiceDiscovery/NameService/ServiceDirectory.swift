@@ -103,6 +103,8 @@ package struct EndpointRecord: Sendable, Hashable, Codable, Identifiable {
     package var aliases: [String]
     /// Nil if the task serves. Among ``ServiceRecord/fallbacks`` with the same name, the lowest rank answers.
     package var fallbackRank: Int?
+    /// The ports to which the edge connects in the task's version.
+    package var edgePorts: [UInt16]?
 
     package init(
         address: IPv4Address, taskName: String, containerName: String, containerID: String, aliases: [String] = [],
